@@ -52,16 +52,18 @@ struct driver_base::state final : stream_hub::observer {
         gate{owner, own_strand, options.keys, options.component} {}
 
   /// All frames of a read are one step, since their sender sent them before this moment. What follows each step, such
-  /// as setting the timer, follows them once.
+  /// as setting the timer and sending, follows them once.
   void frames_begin() override {
     batch_keeps = self.shared_from_this();
     batch_began = clock::now();
     is_batch_empty = true;
+    self.hold_streams();
   }
 
-  void frames_end() override {
+  void frames_end(const connection& from) override {
     const auto kept = std::exchange(batch_keeps, nullptr);
-    if (!is_batch_empty) self.input([](time_point) {});
+    if (!is_batch_empty) self.after_read(from);
+    self.send_held();
   }
 
   void stream_received(const connection& from, const bytes& frame) override {

@@ -200,6 +200,11 @@ protected:
     send_held();
   }
 
+  /// Ends the step in which the core received all frames of one read. An override must call `input`, too.
+  virtual void after_read(const connection& /*from*/) {
+    input([](time_point) {});
+  }
+
 private:
   void hold_streams();
   void send_held();

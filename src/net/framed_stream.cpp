@@ -94,7 +94,7 @@ bool framed_stream::send(bytes_view header, std::span<const bytes> body) {
     // Flush later, so that all frames sent by the current handler share one system call. While this stream hands out
     // received frames, it flushes at the end of that.
     is_flush_due_ = true;
-    if (!is_in_turn_ && !told_->will_flush(*this))
+    if (!told_->will_flush(*this) && !is_in_turn_)
       asio::post(socket_.get_executor(), [self = shared_from_this()] { self->flush(); });
   }
   return true;
@@ -136,7 +136,9 @@ std::size_t framed_stream::write_queued(std::error_code& error) {
   std::array<asio::const_buffer, write_queue::pieces_max> pieces;
   const std::size_t count = queue_.gather(views);
   for (std::size_t i = 0; i < count; ++i) pieces[i] = asio::const_buffer{views[i].data(), views[i].size()};
-  const std::size_t written = socket_.write_some(std::span<const asio::const_buffer>{pieces.data(), count}, error);
+  const std::size_t written =
+      count == 1 ? socket_.write_some(pieces.front(), error)  // a cheaper system call
+                 : socket_.write_some(std::span<const asio::const_buffer>{pieces.data(), count}, error);
   if (!error) queue_.consume(written);
   return written;
 }
@@ -188,7 +190,7 @@ void framed_stream::take_turn(bool has_read) {
   told.frames_begin();
   take_frames();
   const bool is_partial = has_read && counters_->frames_received == frames_before && !is_paused_;
-  told.frames_end();
+  told.frames_end(*this);
   if (is_partial && phase_ == phase::up) told_->stream_progress(*this, transfer::arriving);
   is_in_turn_ = false;
   if (is_flush_due_) flush();

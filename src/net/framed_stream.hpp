@@ -59,7 +59,7 @@ public:
   public:
     /// The frames that a read has delivered follow, and then `frames_end`.
     virtual void frames_begin() {}
-    virtual void frames_end() {}
+    virtual void frames_end(framed_stream& /*from*/) {}
     virtual void stream_frame(framed_stream& from, const bytes& frame) = 0;
     virtual void stream_state(framed_stream& which, link_state state) = 0;
     /// `arriving`: a read delivered part of a frame and completed none. `leaving`: the peer took more after the send

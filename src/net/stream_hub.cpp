@@ -193,8 +193,8 @@ void stream_hub::frames_begin() {
 }
 
 /// The driver may have shut down meanwhile, but still exists.
-void stream_hub::frames_end() {
-  if (auto* const receiver = std::exchange(receives_, nullptr)) receiver->frames_end();
+void stream_hub::frames_end(framed_stream& from) {
+  if (auto* const receiver = std::exchange(receives_, nullptr)) receiver->frames_end(from.identity());
 }
 
 void stream_hub::stream_frame(framed_stream& from, const bytes& frame) {

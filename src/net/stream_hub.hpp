@@ -28,7 +28,7 @@ public:
   public:
     /// The calls of `stream_received` between these two belong to one read. The second one always follows.
     virtual void frames_begin() {}
-    virtual void frames_end() {}
+    virtual void frames_end(const connection& /*from*/) {}
     /// Part of a long frame was received or sent.
     virtual void stream_transfer(const connection& /*which*/, transfer /*what*/) {}
     virtual void stream_received(const connection& from, const bytes& frame) = 0;
@@ -93,7 +93,7 @@ private:
   void add_accepted(stream_socket socket, const endpoint& from);
   void acceptable(std::error_code error);
   void frames_begin() override;
-  void frames_end() override;
+  void frames_end(framed_stream& from) override;
   void stream_frame(framed_stream& from, const bytes& frame) override;
   void stream_state(framed_stream& which, link_state state) override;
   void stream_progress(framed_stream& which, transfer what) override;

@@ -142,6 +142,7 @@ public:
   /// The state for readers on other threads. Publish it after every flush.
   [[nodiscard]] serving_state serving() const noexcept;
   [[nodiscard]] replica_status status() const;
+  [[nodiscard]] bool is_client(const connection& peer) const noexcept;
   /// Returns an incarnation for `begin_anew`, above every one that the view lists for this node.
   [[nodiscard]] std::uint64_t next_incarnation() noexcept;
   [[nodiscard]] const replica_counters& counters() const noexcept;

@@ -13,12 +13,16 @@ constexpr std::size_t forwarding_overhead = 128;
 
 }  // namespace
 
+bool core::is_client(const connection& peer) const noexcept {
+  const accepted_link* const from = accepted_.find(peer.number);
+  return from != nullptr && from->role == link_role::client;
+}
+
 /// Returns true if a peer that sends writes understands the status `unsettled`. Older releases do not, and write only
 /// to the head.
 bool core::knows_forwarding(const connection& peer) const noexcept {
   if (is_successor(peer)) return true;
-  const accepted_link* const from = accepted_.find(peer.number);
-  return from != nullptr && from->role == link_role::client && from->version >= stream_version_with_forwarding;
+  return is_client(peer) && accepted_.find(peer.number)->version >= stream_version_with_forwarding;
 }
 
 void core::forward_write(const connection& from, const asker& who, write_request request, const step_context& at) {

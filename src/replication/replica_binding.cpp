@@ -88,10 +88,17 @@ void replica_binding::let_go() noexcept {
 void replica_binding::after_input(time_point now) {
   transport_figures_.refresh(*this, now);
   ++inputs_;
-  if (is_flush_posted_) return;
-  is_flush_posted_ = true;
+  if (std::exchange(is_flush_due_, true)) return;
   flush_by_ = now + flush_delay_max;
   post_flush();
+}
+
+/// Other replicas send their frames in batches, and so does a client that is the only one to send. A later flush would
+/// collect nothing more, and cost a pass of the event loop at each replica.
+void replica_binding::after_read(const connection& from) {
+  const bool is_one_of_many = core_.is_client(from) && std::exchange(last_client_, from.number) != from.number;
+  if (is_one_of_many || std::exchange(is_flush_due_, true)) return driver_base::after_read(from);
+  flush();
 }
 
 /// While many clients send, each of them a little, the flush waits for a pause between their requests.
@@ -101,19 +108,24 @@ void replica_binding::post_flush() {
     if (!alive) return;
     auto& self = static_cast<replica_binding&>(*alive);
     if (self.inputs_ != seen && clock::now() < self.flush_by_) return self.post_flush();
-    const bool gathers = self.gathers_writes(clock::now());
-    self.send_at_once([&self, gathers] {
-      self.step([&self, gathers](core& c, const step_context& at) {
-        c.flush(at, gathers);
-        if (self.engine_queue_) self.write_to_engine(at.now);
-        self.published_.publish(c.serving());
-      });
-    });
-    self.is_flush_posted_ = false;  // only now, since a flush needs no further one
-    self.tend_backup();
-    // Only now, since the thread that writes would take the processor, and delay the successor.
-    if (!gathers && self.disk_ != nullptr && self.disk_->bytes_waiting() != 0) self.disk_->flush();
+    self.flush();
   });
+}
+
+/// Only the caller that has set `is_flush_due_` calls this.
+void replica_binding::flush() {
+  const bool gathers = gathers_writes(clock::now());
+  send_at_once([this, gathers] {
+    step([this, gathers](core& c, const step_context& at) {
+      c.flush(at, gathers);
+      if (engine_queue_) write_to_engine(at.now);
+      published_.publish(c.serving());
+    });
+    is_flush_due_ = false;  // this step needs no further flush, but a link that fails while sending does
+  });
+  tend_backup();
+  // Only now, since the thread that writes would take the processor, and delay the successor.
+  if (!gathers && disk_ != nullptr && disk_->bytes_waiting() != 0) disk_->flush();
 }
 
 /// Whether the head waits for more writes before it passes on those that it has.

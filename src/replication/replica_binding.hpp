@@ -132,7 +132,9 @@ private:
   void core_transfer(const connection& which, transfer what, time_point now) override;
   [[nodiscard]] std::optional<time_point> core_deadline() const override;
   void after_input(time_point now) override;
+  void after_read(const connection& from) override;
   void post_flush();
+  void flush();
   [[nodiscard]] bool gathers_writes(time_point now);
   void hand_on_events() override {}  // events are passed on at once: completions are posted, not called
   void drop_events() noexcept override {}
@@ -254,12 +256,13 @@ private:
   std::shared_ptr<backup_run> backup_;
   bool was_set_aside_ = false;  // the log in the directory was damaged
   view view_;
-  endpoint advertised_;        // see `replica::change_address`
-  bool is_listening_ = false;  // it has read its disk, if it has one
-  bool is_following_ = false;  // the core takes its view from the authority
-  bool is_flush_posted_ = false;
-  std::uint64_t inputs_ = 0;  // of the core, since the start
-  time_point flush_by_{};     // the posted flush waits no longer than this for a pause in the inputs
+  endpoint advertised_;            // see `replica::change_address`
+  bool is_listening_ = false;      // it has read its disk, if it has one
+  bool is_following_ = false;      // the core takes its view from the authority
+  bool is_flush_due_ = false;      // a flush is posted, or follows in this handler
+  std::uint64_t last_client_ = 0;  // stream of the latest request
+  std::uint64_t inputs_ = 0;       // of the core, since the start
+  time_point flush_by_{};          // the posted flush waits no longer than this for a pause in the inputs
 };
 
 template <class Function>

@@ -155,11 +155,13 @@ void replica_binding::disk_synced(std::uint64_t items) {
     }
     log(log_level::warning, "the disk works again: it has finished a write after " + seconds_of(*hung));
   }
+  const bool flushes_here = !std::exchange(is_flush_due_, true);  // the successor waits for this news
   step([&](core& c, const step_context& at) {
     if (items > kept_before_) c.synced(items - kept_before_, at);
     const std::uint64_t copy = disk_->copy_bytes();
     if (disk_->bytes_since_copy() > copy + copy / 4 + log_bytes_min) static_cast<void>(c.copy_to_disk(at));
   });
+  if (flushes_here) flush();
 }
 
 /// A disk that hangs keeps all writes of the chain waiting, and reports no error.

@@ -148,8 +148,9 @@ void client_binding::put(call& asked) {
   switch (inbox_.put(asked)) {
     case inbox<call>::taken::joined: return;
     case inbox<call>::taken::first:
-      asio::post(executor(),
-                 [self = std::static_pointer_cast<client_binding>(shared_from_this())] { self->take_calls(); });
+      asio::post(executor(), [self = std::static_pointer_cast<client_binding>(shared_from_this())] {
+        self->send_at_once([&] { self->take_calls(); });
+      });
       return;
     case inbox<call>::taken::full: break;
   }
