@@ -16,25 +16,30 @@ class call_of : public call {
 public:
   using done = completion<void(std::error_code, Result)>;
 
-  call_of(duration timeout, done when_over) : call{deadline_after(timeout)}, done_{std::move(when_over)} {}
+  call_of(duration timeout, done when_over)
+      : call{deadline_after(timeout), when_over.slot().is_connected()}, done_{std::move(when_over)} {}
 
   void fail(std::error_code why) override { done_(why, {}); }
 
 protected:
-  /// Returns the handler for the operation that carries out this call: `next(error, result)` on the strand, with
-  /// cancellation.
-  template <class Next>
-  auto handler(const std::shared_ptr<call_table>& table, Next next) {
-    return asio::bind_executor(asio::any_io_executor{table->executor()},
-                               asio::bind_cancellation_slot(slot(), std::move(next)));
+  /// Returns the handler for the operation that carries out this call. It runs on the strand, so that calls complete in
+  /// the order of their answers. It must not own the table or its targets: they own the handler.
+  auto handler(const std::shared_ptr<call_table>& table, std::uint64_t number) {
+    auto ended = [this, self = shared_from_this(), weak = std::weak_ptr{table}, number](std::error_code error,
+                                                                                        Result result) {
+      const auto alive = weak.lock();
+      if (alive != nullptr && try_again(alive, number, error)) return;
+      done_(error, std::move(result));
+      if (alive != nullptr) alive->forget(number);
+    };
+    return asio::bind_executor(table->any_executor(), asio::bind_cancellation_slot(slot(), std::move(ended)));
   }
-  void finish(const std::weak_ptr<call_table>& table, std::uint64_t number, std::error_code error, Result result) {
-    const auto alive = table.lock();
+
+  /// Called when an operation has ended. Returns whether another one carries out this call now.
+  virtual bool try_again(const std::shared_ptr<call_table>& table, std::uint64_t number, std::error_code error) {
     // The client was destroyed, because another chain has replaced the one that it used.
     const bool is_orphan = error == asio::error::operation_aborted && !is_cancelled();
-    if (is_orphan && alive != nullptr && alive->start_over(number)) return;
-    done_(error, std::move(result));
-    if (alive != nullptr) alive->forget(number);
+    return is_orphan && table->start_over(number, shared_from_this());
   }
 
 private:
@@ -56,33 +61,31 @@ public:
 
   void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
     if (with.own == nullptr) return ask_others(with, table, number);
-    // The handler must not own the replica or the table: both own the handler, so neither would ever be destroyed.
-    with.own->async_read(key_, level_, after_, time_left(),
-                         handler(table, [this, self = shared_from_this(), weak = std::weak_ptr{table}, number](
-                                            std::error_code error, replication::read_result result) {
-                           const auto alive = weak.lock();
-                           const bool elsewhere = error == errc::not_serving || error == errc::busy ||
-                                                  error == errc::not_head || error == errc::not_running;
-                           if (elsewhere && alive != nullptr && alive->targets().client != nullptr)
-                             return ask_others(alive->targets(), alive, number);
-                           finish(weak, number, error, std::move(result));
-                         }));
+    is_at_own_replica_ = true;
+    with.own->async_read(key_, level_, after_, time_left(), handler(table, number));
   }
 
 private:
+  bool try_again(const std::shared_ptr<call_table>& table, std::uint64_t number, std::error_code error) override {
+    const bool elsewhere =
+        error == errc::not_serving || error == errc::busy || error == errc::not_head || error == errc::not_running;
+    if (!is_at_own_replica_ || !elsewhere || table->targets().client == nullptr)
+      return call_of::try_again(table, number, error);
+    ask_others(table->targets(), table, number);
+    return true;
+  }
+
   void ask_others(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) {
     auto options = replication::read_options{time_left()};
     options.where(with.reads).after(after_);
-    with.client->async_read(key_, level_, options,
-                            handler(table, [this, self = shared_from_this(), weak = std::weak_ptr{table}, number](
-                                               std::error_code error, replication::read_result result) {
-                              finish(weak, number, error, std::move(result));
-                            }));
+    is_at_own_replica_ = false;
+    with.client->async_read(key_, level_, options, handler(table, number));
   }
 
   bytes key_;
   replication::consistency level_;
   replication::session_token after_;
+  bool is_at_own_replica_ = false;
 };
 
 class write_call final : public call_of<replication::write_result> {
@@ -91,11 +94,7 @@ public:
       : call_of{timeout, std::move(when_over)}, what_{std::move(what)} {}
 
   void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
-    with.client->async_write(what_, replication::write_options{time_left()},
-                             handler(table, [this, self = shared_from_this(), weak = std::weak_ptr{table}, number](
-                                                std::error_code error, replication::write_result result) {
-                               finish(weak, number, error, result);
-                             }));
+    with.client->async_write(what_, replication::write_options{time_left()}, handler(table, number));
   }
 
 private:
@@ -124,15 +123,16 @@ call_table::call_table(net::strand strand, std::size_t waiting_max)
 
 void call_table::start(std::uint64_t number, std::shared_ptr<call> what) {
   if (refusal_) return what->fail(refusal_);
-  if (targets_.client != nullptr) {
-    call& begun = *under_way_.emplace(number, std::move(what)).first->second;
-    begun.begin(targets_, shared_from_this(), number);
-    return;
-  }
+  if (targets_.client != nullptr) return begin(number, what);
   if (waiting_.size() >= waiting_max_) return what->fail(errc::would_overflow);
   deadlines_.emplace(what->deadline(), number);
   waiting_.emplace(number, std::move(what));
   arm();
+}
+
+void call_table::begin(std::uint64_t number, const std::shared_ptr<call>& what) {
+  if (what->can_be_cancelled()) under_way_.emplace(number, what);
+  what->begin(targets_, shared_from_this(), number);
 }
 
 void call_table::cancel(std::uint64_t number) {
@@ -146,9 +146,10 @@ void call_table::cancel(std::uint64_t number) {
   kept->cancel();
 }
 
-bool call_table::start_over(std::uint64_t number) {
+bool call_table::start_over(std::uint64_t number, std::shared_ptr<call> what) {
   if (closed_) return false;
-  if (const auto runs = under_way_.extract(number)) start(number, runs.mapped());
+  forget(number);
+  start(number, std::move(what));
   return true;
 }
 
@@ -157,10 +158,7 @@ void call_table::serve(call_targets with) {
   targets_ = std::move(with);
   if (targets_.client == nullptr) return;
   refusal_.clear();
-  for (auto& [number, what] : std::exchange(waiting_, {})) {
-    call& begun = *under_way_.emplace(number, std::move(what)).first->second;
-    begun.begin(targets_, shared_from_this(), number);
-  }
+  for (auto& [number, what] : std::exchange(waiting_, {})) begin(number, what);
   arm();
 }
 

@@ -31,7 +31,8 @@ class call_table;
 /// One read or write. It is completed exactly once.
 class call : public std::enable_shared_from_this<call> {
 public:
-  explicit call(time_point deadline) noexcept : deadline_{deadline} {}
+  call(time_point deadline, bool can_be_cancelled) noexcept
+      : deadline_{deadline}, can_be_cancelled_{can_be_cancelled} {}
   call(const call&) = delete;
   call& operator=(const call&) = delete;
   virtual ~call() = default;
@@ -41,6 +42,8 @@ public:
   virtual void fail(std::error_code why) = 0;
 
   [[nodiscard]] time_point deadline() const noexcept { return deadline_; }
+  /// Whether the user's handler has a cancellation slot.
+  [[nodiscard]] bool can_be_cancelled() const noexcept { return can_be_cancelled_; }
   /// Cancels the operation that carries out this call, at the user's request. Call it on the table's strand.
   void cancel() {
     is_cancelled_ = true;
@@ -48,12 +51,15 @@ public:
   }
 
 protected:
-  [[nodiscard]] asio::cancellation_slot slot() noexcept { return cancellation_.slot(); }
+  [[nodiscard]] asio::cancellation_slot slot() noexcept {
+    return can_be_cancelled_ ? cancellation_.slot() : asio::cancellation_slot{};
+  }
   [[nodiscard]] bool is_cancelled() const noexcept { return is_cancelled_; }
   [[nodiscard]] duration time_left() const noexcept;
 
 private:
   time_point deadline_;
+  bool can_be_cancelled_;
   asio::cancellation_signal cancellation_;
   bool is_cancelled_ = false;
 };
@@ -69,6 +75,8 @@ public:
   call_table(net::strand strand, std::size_t waiting_max);
 
   [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
+  /// The same strand. Converting it for each call would allocate.
+  [[nodiscard]] const asio::any_io_executor& any_executor() const noexcept { return any_strand_; }
   /// Returns a number for a call that is about to start.
   [[nodiscard]] std::uint64_t reserve() noexcept { return next_.fetch_add(1, std::memory_order_relaxed); }
 
@@ -83,7 +91,7 @@ public:
   /// Fails all waiting and all new calls, for good.
   void close(std::error_code why);
   /// Starts a call again whose client was destroyed before the call completed. Returns false after `close`.
-  [[nodiscard]] bool start_over(std::uint64_t number);
+  [[nodiscard]] bool start_over(std::uint64_t number, std::shared_ptr<call> what);
   /// Removes a completed call.
   void forget(std::uint64_t number) { under_way_.erase(number); }
 
@@ -93,18 +101,20 @@ public:
 private:
   using calls = std::map<std::uint64_t, std::shared_ptr<call>>;
 
+  void begin(std::uint64_t number, const std::shared_ptr<call>& what);
   void fail_waiting(std::error_code why);
   void arm();
   void expire();
 
   net::strand strand_;
+  asio::any_io_executor any_strand_{strand_};
   std::size_t waiting_max_;
   std::atomic<std::uint64_t> next_{1};
   call_targets targets_;
   std::error_code refusal_;
   bool closed_ = false;
   calls waiting_;
-  calls under_way_;
+  calls under_way_;                                     ///< only those that can be cancelled
   std::multimap<time_point, std::uint64_t> deadlines_;  ///< deadlines of the waiting calls
   asio::steady_timer timer_;
 };
