@@ -7,10 +7,11 @@ artillery=$1 clients=$2/usr
 
 agent= scratch=$(mktemp -d)
 trap 'kill "$agent" 2>/dev/null; wait; rm -rf "$scratch"' EXIT
-ulimit -n "$(ulimit -Hn)"
+ulimit -Sn 1024 # the usual limit, which the agent raises
 export ARTILLERY_SOCKET=$scratch/socket
 "$artillery" agent --no-discovery --redis 127.0.0.1:0 -o jsonl >"$scratch/events" &
 agent=$!
+ulimit -Sn "$(ulimit -Hn)"
 "$artillery" status --wait >/dev/null
 port=$(sed -n 's/.*"redis":"127.0.0.1:\([0-9]*\)".*/\1/p' "$scratch/events" | head -n 1)
 

@@ -50,9 +50,13 @@ def objects(client):
         for i in range(1000):
             many.get(f"p{i}")
         check(many.execute()[1000:] == [b"%d" % i for i in range(1000)], "a pipeline")
-    check(client.delete(*(f"p{i}" for i in range(1000)), "none") == 1000, "DEL counts what existed")
+    check(client.delete(*(f"p{i}" for i in range(1000)), "none", "") == 1000, "DEL counts what existed")
     large = b"x" * 1_000_000
     check(client.set("large", large) and client.get("large") == large, "a large value")
+    with client.pipeline(transaction=False) as many:
+        for _ in range(30):
+            many.set("large", large).get("large")
+        check(many.execute() == [True, large] * 30, "a pipeline that is larger than the buffers of its connection")
     try:
         client.lpush("k", "v")
         check(False, "an unknown command is an error")
@@ -60,18 +64,38 @@ def objects(client):
         check("artillery supports" in str(refused), "an unknown command names the others")
 
 
+def replies_to(requests, ends=True):
+    """Sends requests, and returns all that arrives until the agent closes the connection."""
+    with connect() as link:
+        link.settimeout(30)
+        link.sendall(requests)
+        if ends:
+            link.shutdown(socket.SHUT_WR)
+        return link.makefile("rb").read()
+
+
+def late_replies():
+    """A connection lasts while its requests wait for the chain, also if the agent reads nothing from it meanwhile."""
+    check(replies_to(b"SET a 1\r\n") == b"+OK\r\n", "a reply after the client has closed its half")
+    check(replies_to(b"SET a 1\r\nQUIT\r\n", ends=False) == b"+OK\r\n" * 2, "replies before QUIT")
+    largest = b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1048576\r\n" + b"x" * 1048576 + b"\r\n"
+    check(replies_to(largest * 3) == b"+OK\r\n" * 3, "values of the largest size")
+    check(replies_to(b"SET a 1\r\n" * 3000) == b"+OK\r\n" * 3000, "more requests than the agent handles at once")
+
+
 def disturbances(client):
     """Clients that do nothing, never read, or send half a request, take little memory, and do not delay others."""
     alone, before = slowest_of_hundred(client), memory()
-    # Each end of a connection is an open file, in this process and in the agent.
-    idle = [connect() for _ in range(min(9000, resource.getrlimit(resource.RLIMIT_NOFILE)[0] - 200))]
+    # Each end of a connection is an open file, in this process and in the agent. The agent keeps some for its node.
+    idle = [connect() for _ in range(min(10_000, resource.getrlimit(resource.RLIMIT_NOFILE)[0] * 2 // 3 - 600))]
+    check(replies_to(b"PING\r\n") == b"+PONG\r\n", "another client can connect")
     idle_takes = memory() - before
     deaf, half = connect(), connect()
-    deaf.setblocking(False)
+    deaf.settimeout(0.5)
     try:
         while True:
             deaf.send(b"GET large\r\n" * 1000)
-    except BlockingIOError:
+    except TimeoutError:
         pass
     half.sendall(b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000)
     together = slowest_of_hundred(client)
@@ -83,6 +107,7 @@ def disturbances(client):
     check(together < 3 * alone, "other clients are hardly slower")
 
 
-user = redis.Redis(port=port)
+user = redis.Redis(port=port, socket_timeout=30)
 objects(user)
+late_replies()
 disturbances(user)

@@ -243,6 +243,46 @@ TEST_CASE("a Redis client that sends without reading is not handled for ever", "
   CHECK_FALSE(one.talk().is_full());
 }
 
+TEST_CASE("replies that a Redis client has not read keep further requests waiting, and none is lost", "[redis]") {
+  client one;
+  const std::string value(100'000, 'x');
+  one.say("SET a " + value);
+  const std::size_t reply_size = one.say("GET a").size();
+  one.chain.answers_at_once = false;
+  one.chain.reads_locally = false;
+  one.say("GET a");
+  one.chain.reads_locally = GENERATE(true, false);
+  std::size_t asked = 1;
+  for (; asked < 300 && !one.talk().is_full(); ++asked) one.say("GET a");
+  std::size_t received = 0;
+  while (one.chain.waiting() != 0) {
+    while (one.chain.waiting() != 0) one.chain.answer_next(one.chain.waiting() - 1);
+    const std::size_t size = one.replies().size();
+    CHECK(size < 80 * reply_size);
+    received += size;
+  }
+  CHECK(received == asked * reply_size);
+}
+
+TEST_CASE("a refused transaction of a Redis client changes nothing", "[redis]") {
+  client one;
+  CHECK(one.say("MULTI") == "+OK\r\n");
+  CHECK(one.say("SET a 1").starts_with("-ERR artillery has no transactions"));
+  const auto [end, reply] =
+      GENERATE(table<std::string, std::string>({{"EXEC", "-EXECABORT"}, {"DISCARD", "+OK"}, {"RESET", "+RESET"}}));
+  CHECK(one.say(end).starts_with(reply));
+  CHECK(one.say("GET a") == "$-1\r\n");
+}
+
+TEST_CASE("a short MGET cannot make a reply of any size", "[redis]") {
+  client one;
+  one.say("SET a " + std::string(1'000'000, 'x'));
+  std::string keys;
+  for (int i = 0; i < 100; ++i) keys += " a";
+  CHECK(one.say("MGET" + keys).starts_with("-ERR the values have more than 64 MiB"));
+  CHECK(one.say("EXISTS" + keys) == ":100\r\n");
+}
+
 TEST_CASE("errors of the chain name their cause to Redis clients", "[redis]") {
   client one;
   one.chain.reads_locally = false;

@@ -17,8 +17,6 @@ namespace tool::agent {
 /// Lets clients of Redis use the chain through this agent.
 class redis_server {
 public:
-  static constexpr std::size_t clients_max = 10'000;
-
   /// Listens at `at`. If another program uses the port, waits for at most `patience`, and then throws `failure`.
   redis_server(const asio::any_io_executor& executor, const artillery::endpoint& at, artillery::duration patience,
                artillery::node& node, std::size_t value_size_max, line_writer& log);
@@ -35,6 +33,7 @@ private:
 
   redis_service service_;
   redis::request_reader::limits allowed_;
+  std::size_t clients_max_;
   artillery::endpoint bound_;
   connection_acceptor<asio::ip::tcp> acceptor_;
   std::vector<std::weak_ptr<redis_session>> sessions_;

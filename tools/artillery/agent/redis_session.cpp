@@ -1,6 +1,7 @@
 #include "agent/redis_session.hpp"
 
 #include <asio/buffer.hpp>
+#include <asio/post.hpp>
 #include <asio/write.hpp>
 #include <utility>
 
@@ -9,44 +10,69 @@ namespace {
 
 /// A connection that once had large replies does not keep the memory.
 constexpr std::size_t outgoing_kept_max = std::size_t{16} << 10U;
+constexpr std::size_t read_ahead_max = std::size_t{32} << 20U;
 
 }  // namespace
 
 redis_session::redis_session(asio::ip::tcp::socket socket, redis_service& of,
-                             const redis::request_reader::limits& allowed)
-    : socket_{std::move(socket)}, service_{of}, requests_{allowed} {
+                             const redis::request_reader::limits& allowed, warning_sink warn)
+    : socket_{std::move(socket)}, service_{of}, requests_{allowed}, warn_{std::move(warn)} {
   service_.note_client(1);
-}
-
-redis_session::~redis_session() {
-  service_.note_client(-1);
 }
 
 void redis_session::start(std::uint64_t number) {
   std::error_code ignored;
   socket_.set_option(asio::ip::tcp::no_delay{true}, ignored);
   socket_.set_option(asio::socket_base::keep_alive{true}, ignored);  // notices clients whose machine has failed
+  socket_.non_blocking(true, ignored);
   talk_ = std::make_shared<redis::conversation>(service_, number, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->proceed();
+    if (const auto self = weak.lock()) self->proceed_soon();
   });
   read();
 }
 
 void redis_session::stop() {
+  if (!socket_.is_open()) return;
+  service_.note_client(-1);
   std::error_code ignored;
   socket_.close(ignored);
+  kept_.reset();
+}
+
+/// The chain answers requests in groups. Their replies leave with one system call.
+void redis_session::proceed_soon() {
+  if (std::exchange(is_due_, true)) return;
+  if (!talk_->has_unfinished()) return proceed();
+  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->proceed(); });
 }
 
 /// Handles what has arrived, sends what is ready, and reads on.
 void redis_session::proceed() {
-  if (is_handling_ || !socket_.is_open()) return;
-  is_handling_ = true;
+  if (!socket_.is_open()) return;
+  is_due_ = true;
   handle_requests();
-  is_handling_ = false;
-  send();
-  const bool ends = talk_->is_over() || (is_at_end_ && !talk_->has_unfinished());
-  if (ends && !is_sending_) return stop();
-  if (!talk_->is_full() && !talk_->is_over() && !is_at_end_) read();
+  const bool has_more = talk_->is_full();
+  const bool has_sent = send();
+  // Sending has made room for more. Other clients come first.
+  is_due_ = has_sent && (has_more || talk_->has_replies());
+  if (is_due_) return asio::post(socket_.get_executor(), [self = shared_from_this()] { self->proceed(); });
+  kept_ = talk_->has_unfinished() ? shared_from_this() : nullptr;
+  const bool ends = talk_->is_over() || is_at_end_;
+  if (ends && !talk_->has_unfinished() && !is_sending_) return stop();
+  if (ends) return;
+  if (!has_more) return read();
+  if (is_sending_) read_ahead();
+}
+
+/// Some clients send a whole pipeline before they read any reply. Unless the agent takes it, both wait for ever.
+void redis_session::read_ahead() {
+  if (is_reading_) return;
+  if (requests_.size() >= read_ahead_max / 16) requests_.reserve(read_ahead_max);
+  if (requests_.size() < read_ahead_max) return read();
+  if (std::exchange(has_warned_, true)) return;
+  warn_("a client of Redis has sent " + std::to_string(read_ahead_max >> 20U) +
+        " MiB of requests without reading the replies. It has to wait until it reads them. If it hangs, use shorter "
+        "pipelines");
 }
 
 void redis_session::handle_requests() {
@@ -78,18 +104,31 @@ void redis_session::read() {
                           });
 }
 
-void redis_session::send() {
-  if (is_sending_) return;
+/// Returns true if there were replies, and the system has taken all of them.
+bool redis_session::send() {
+  if (is_sending_) return false;
   talk_->take_replies(outgoing_);
-  if (outgoing_.empty()) return;
+  if (outgoing_.empty()) return false;
+  std::error_code ignored;  // the next write meets it again
+  const std::size_t sent = socket_.write_some(asio::buffer(outgoing_), ignored);
+  if (sent == outgoing_.size()) {
+    forget_sent();
+    return true;
+  }
   is_sending_ = true;
-  asio::async_write(socket_, asio::buffer(outgoing_), [self = shared_from_this()](std::error_code error, std::size_t) {
-    self->is_sending_ = false;
-    self->outgoing_.clear();
-    if (self->outgoing_.capacity() > outgoing_kept_max) self->outgoing_.shrink_to_fit();
-    if (error) return self->stop();
-    self->proceed();
-  });
+  asio::async_write(socket_, asio::buffer(outgoing_) + sent,
+                    [self = shared_from_this()](std::error_code error, std::size_t) {
+                      self->is_sending_ = false;
+                      self->forget_sent();
+                      if (error) return self->stop();
+                      self->proceed();
+                    });
+  return false;
+}
+
+void redis_session::forget_sent() {
+  outgoing_.clear();
+  if (outgoing_.capacity() > outgoing_kept_max) outgoing_.shrink_to_fit();
 }
 
 }  // namespace tool::agent

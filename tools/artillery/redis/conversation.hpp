@@ -5,10 +5,11 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
+#include <vector>
 
 #include "redis/reply_writer.hpp"
 #include "redis/request_reader.hpp"
@@ -18,8 +19,8 @@ namespace tool::redis {
 
 /// One client's requests and their replies. It does no input or output of its own.
 ///
-/// The replies come in the order of the requests, and the requests take effect in that order, also if the client sends
-/// many at once. Only those that cannot affect each other run at the same time: reads, or writes of different objects.
+/// The replies come in the order of the requests. A read sees the writes that the client sent before it, and no later
+/// ones. Consecutive reads run at the same time, and so do consecutive writes of different objects.
 class conversation : public std::enable_shared_from_this<conversation> {
 public:
   /// `on_reply` is called when `take_replies` has something new that no call of `handle` caused.
@@ -34,13 +35,14 @@ public:
 
   /// Whether the client has to read replies, or wait, before more of its requests are handled.
   [[nodiscard]] bool is_full() const noexcept {
-    return places_.size() >= unfinished_max || held_ >= held_max || ready_.size() >= ready_max;
+    return places_.size() >= unfinished_max || held_ >= held_max || has_many_replies();
   }
   /// The connection must end when all replies are sent.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
   [[nodiscard]] bool has_unfinished() const noexcept { return !places_.empty(); }
+  [[nodiscard]] bool has_replies() const noexcept { return !ready_.empty(); }
   /// Moves the next replies to `out`, which must be empty.
-  void take_replies(std::string& out) noexcept { out.swap(ready_); }
+  void take_replies(std::string& out);
 
   // --- for the commands ---
 
@@ -59,10 +61,7 @@ public:
       write(reply_writer{ready_, spoken_});
       return;
     }
-    std::string text;
-    write(reply_writer{text, spoken_});
-    add_place()->text = std::move(text);
-    places_.back()->is_ready = true;
+    fill(places_.emplace_back(place{.spoken = spoken_}), write);
   }
   /// Whether a read may take effect now, before the replies to earlier requests.
   [[nodiscard]] bool can_read_now() const noexcept { return waiting_.empty() && writing_.empty() && !is_alone_; }
@@ -72,48 +71,87 @@ public:
     writes,  ///< one object, without a read
     both
   };
-  using finish = std::function<void(const std::function<void(reply_writer)>&)>;
-  /// Runs `work` when the order of requests permits it. `work` calls what it gets once, to reply. `key`: of the object
-  /// that is written.
-  void run(effect what, std::string key, std::function<void(const finish&)> work);
+
+  /// Ends a task with its reply. Does nothing if the conversation has ended.
+  class finish {
+  public:
+    finish(conversation& in, std::uint64_t number) noexcept : in_{in.weak_from_this()}, number_{number} {}
+
+    template <class Write>
+    void operator()(const Write& write) const {
+      const auto in = in_.lock();
+      if (in == nullptr) return;
+      in->fill(in->place_of(number_), write);
+      in->ended(number_);
+    }
+
+  private:
+    std::weak_ptr<conversation> in_;
+    std::uint64_t number_;
+  };
+
+  /// Runs `work(finish)` when the order of requests permits it. `work` calls `finish` once, to reply. `key`: of the
+  /// object that is written.
+  template <class Work>
+  void run(effect what, std::string_view key, Work work) {
+    const std::uint64_t number = add_task(what, key);
+    if (waiting_.empty() && try_begin(place_of(number))) return work(finish{*this, number});
+    waiting_.push_back({number, std::move(work)});
+  }
 
 private:
   static constexpr std::size_t unfinished_max = 1024;
   static constexpr std::size_t held_max = std::size_t{1} << 20U;
-  static constexpr std::size_t ready_max = std::size_t{1} << 20U;
+  static constexpr std::size_t replies_max = std::size_t{1} << 20U;
+  /// The size of a reply is unknown until its read has ended.
+  static constexpr std::size_t reading_max = 64;
 
-  /// Place of a reply among the others.
+  /// Place of a reply among the others, and the task that makes it.
   struct place {
-    std::string text;
-    std::size_t held = 0;  ///< size of the request
-    bool is_ready = false;
+    protocol spoken;
+    effect what = effect::reads;
+    std::size_t key_hash = 0;  ///< if two keys have the same, their writes only wait for each other
+    std::size_t held = 0;      ///< size of the request
+    std::string text = {};     ///< empty until the reply is ready
   };
   struct task {
-    effect what;
-    std::string key;
+    std::uint64_t number;  ///< of its place
     std::function<void(const finish&)> work;
-    std::shared_ptr<place> reply;
   };
 
-  const std::shared_ptr<place>& add_place() { return places_.emplace_back(std::make_shared<place>()); }
-  [[nodiscard]] bool may_begin(const task& next) const;
+  template <class Write>
+  void fill(place& at, const Write& write) {
+    write(reply_writer{at.text, at.spoken});
+    early_ += at.text.size();
+  }
+  [[nodiscard]] place& place_of(std::uint64_t number) {
+    return places_[static_cast<std::size_t>(number - first_place_)];
+  }
+  [[nodiscard]] bool has_many_replies() const noexcept { return ready_.size() + early_ >= replies_max; }
+  bool refuse_transaction(std::string_view name);
+  std::uint64_t add_task(effect what, std::string_view key);
+  [[nodiscard]] bool may_begin(const place& next) const;
+  [[nodiscard]] bool try_begin(const place& next);
   void begin_tasks();
-  void ended(effect what, const std::string& key);
+  void ended(std::uint64_t number);
 
   service& service_;
   std::uint64_t number_;
   std::function<void()> on_reply_;
   protocol spoken_ = protocol::resp2;
   std::string name_;
-  std::string ready_;                          ///< replies that can be sent
-  std::deque<std::shared_ptr<place>> places_;  ///< of the replies after those
+  std::string ready_;              ///< replies that can be sent
+  std::deque<place> places_;       ///< of the replies after those
+  std::uint64_t first_place_ = 0;  ///< its number
+  std::size_t early_ = 0;          ///< size of the replies in `places_`
   std::deque<task> waiting_;
-  std::set<std::string> writing_;  ///< keys
+  std::vector<std::size_t> writing_;  ///< hashes of keys, oldest first
   std::size_t reading_ = 0;
   std::size_t size_ = 0;   ///< of the request that is being handled
   std::size_t held_ = 0;   ///< size of the requests that wait or run
   bool is_alone_ = false;  ///< a task with both effects runs
   bool is_beginning_ = false;
+  bool is_in_transaction_ = false;
   bool is_over_ = false;
 };
 

@@ -52,8 +52,24 @@ void for_each_place(std::size_t count, call_series::call_function call, call_ser
   std::make_shared<call_series>(count, std::move(call), std::move(done))->go_on();
 }
 
+/// Reads the objects, and passes each value with its place to `take`. An error that `take` returns ends the series.
+template <class Take>
+void read_each(service& from, std::vector<bytes> keys, Take take, call_series::done_function done) {
+  const std::size_t count = keys.size();
+  auto read_one = [&from, keys = std::move(keys), take](std::size_t place, const call_series::done_function& then) {
+    const auto here = from.try_read(keys[place].text());
+    if (here.found()) return then(take(place, here.value));
+    if (here.absent()) return then({});
+    from.read(keys[place], [take, place, then](std::error_code error, const read_result& result) {
+      then(error || !result.value ? error : take(place, *result.value));
+    });
+  };
+  for_each_place(count, std::move(read_one), std::move(done));
+}
+
 /// Repeats itself if the object changes between its two steps.
 void erase_object(service& in, const bytes& key, std::function<void(std::error_code, bool was_there)> done) {
+  if (key.empty() || key.size() > artillery::replication::key_size_max) return done({}, false);  // it cannot exist
   in.read(key, [&in, key, done = std::move(done)](std::error_code error, const read_result& found) mutable {
     if (error || !found.found()) return done(error, false);
     in.write(artillery::replication::write::erase(key, condition::is(found.version)),
@@ -83,20 +99,23 @@ void set_after_read(service& in, const bytes& key, const bytes& value, const set
 }  // namespace
 
 void read_all(service& from, std::vector<bytes> keys, std::function<void(std::error_code, values)> done) {
-  const std::size_t count = keys.size();
-  const auto found = std::make_shared<values>(count);
-  const auto read_one = [&from, keys = std::move(keys), found](std::size_t place,
-                                                               const call_series::done_function& then) {
-    const auto here = from.try_read(keys[place].text());
-    if (here.found()) (*found)[place] = here.value;
-    if (here.found() || here.absent()) return then({});
-    from.read(keys[place], [found, place, then](std::error_code error, const read_result& result) {
-      (*found)[place] = result.value;
-      then(error);
-    });
+  const auto found = std::make_shared<values>(keys.size());
+  const auto take = [found, size = std::make_shared<std::size_t>(0)](std::size_t place, const bytes& value) {
+    (*found)[place] = value;
+    *size += value.size();
+    return *size > values_size_max ? std::make_error_code(std::errc::message_size) : std::error_code{};
   };
-  for_each_place(count, read_one,
-                 [found, done = std::move(done)](std::error_code error) { done(error, std::move(*found)); });
+  read_each(from, std::move(keys), take,
+            [found, done = std::move(done)](std::error_code error) { done(error, std::move(*found)); });
+}
+
+void count_all(service& in, std::vector<bytes> keys, std::function<void(std::error_code, std::size_t)> done) {
+  const auto found = std::make_shared<std::size_t>(0);
+  const auto take = [found](std::size_t /*place*/, const bytes& /*value*/) {
+    ++*found;
+    return std::error_code{};
+  };
+  read_each(in, std::move(keys), take, [found, done = std::move(done)](std::error_code error) { done(error, *found); });
 }
 
 void erase_all(service& in, std::vector<bytes> keys, std::function<void(std::error_code, std::size_t)> done) {

@@ -14,8 +14,16 @@ namespace tool::redis {
 
 using values = std::vector<std::optional<artillery::bytes>>;
 
-/// Reads the objects, each with strong consistency. The values come in the order of the keys.
+/// Limits the memory of one reply: a short request can name a large object many times.
+inline constexpr std::size_t values_size_max = std::size_t{64} << 20U;
+
+/// Reads the objects, each with strong consistency. The values come in the order of the keys. Fails with
+/// `std::errc::message_size` if they have more than `values_size_max` bytes together.
 void read_all(service& from, std::vector<artillery::bytes> keys, std::function<void(std::error_code, values)> done);
+
+/// Counts the objects that exist.
+void count_all(service& in, std::vector<artillery::bytes> keys,
+               std::function<void(std::error_code, std::size_t found)> done);
 
 /// Erases the objects, and counts those that existed. After an error, some of them may have been erased.
 void erase_all(service& in, std::vector<artillery::bytes> keys,

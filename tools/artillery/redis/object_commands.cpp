@@ -36,11 +36,13 @@ void read_one(conversation& in, const arguments& request, void (*write)(reply_wr
   });
 }
 
-/// Reads all keys of the request, and replies with what `write` makes of the values.
-void read_many(conversation& in, const arguments& request, void (*write)(reply_writer, const values&)) {
-  in.run(conversation::effect::reads, {}, [&of = in.chain(), keys = keys_of(request), write](const auto& finish) {
-    read_all(of, keys, [finish, write](std::error_code error, const values& found) {
-      finish([&](reply_writer to) { error ? explain(error, to) : write(to, found); });
+/// Passes all keys of the request to `call`, and replies with the number that it returns.
+void count_with(conversation& in, const arguments& request, conversation::effect what, decltype(count_all)* call) {
+  in.run(what, {}, [&of = in.chain(), keys = keys_of(request), call](const auto& finish) {
+    call(of, keys, [finish](std::error_code error, std::size_t count) {
+      finish([&](reply_writer to) {
+        error ? explain(error, to) : static_cast<void>(to.number(static_cast<std::int64_t>(count)));
+      });
     });
   });
 }
@@ -71,7 +73,7 @@ bool wants_expiry(const arguments& request) {
 void write_object(conversation& in, const arguments& request, const set_rule& rule,
                   void (*write)(reply_writer, const set_rule&, const set_outcome&)) {
   const bool only_writes = !rule.returns_old && rule.what != set_rule::when::if_present;
-  in.run(only_writes ? conversation::effect::writes : conversation::effect::both, std::string{request[1]},
+  in.run(only_writes ? conversation::effect::writes : conversation::effect::both, request[1],
          [&of = in.chain(), key = bytes{request[1]}, value = bytes{request[2]}, rule, write](const auto& finish) {
            set_object(of, key, value, rule, [finish, rule, write](std::error_code error, const set_outcome& done) {
              finish([&](reply_writer to) { error ? explain(error, to) : write(to, rule, done); });
@@ -91,17 +93,21 @@ void size_of(conversation& in, const arguments& request) {
   });
 }
 
+/// Runs alone, so that a connection collects only one large reply at a time.
 void get_many(conversation& in, const arguments& request) {
-  read_many(in, request, [](reply_writer to, const values& found) {
-    to.list(found.size());
-    for (const std::optional<bytes>& each : found) write_value(to, each);
+  in.run(conversation::effect::both, {}, [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
+    read_all(of, keys, [finish](std::error_code error, const values& found) {
+      finish([&](reply_writer to) {
+        if (error) return explain(error, to);
+        to.list(found.size());
+        for (const std::optional<bytes>& each : found) write_value(to, each);
+      });
+    });
   });
 }
 
 void exists(conversation& in, const arguments& request) {
-  read_many(in, request, [](reply_writer to, const values& found) {
-    to.number(std::count_if(found.begin(), found.end(), [](const auto& each) { return each.has_value(); }));
-  });
+  count_with(in, request, conversation::effect::reads, count_all);
 }
 
 void set(conversation& in, const arguments& request) {
@@ -122,13 +128,7 @@ void set_if_absent(conversation& in, const arguments& request) {
 }
 
 void erase(conversation& in, const arguments& request) {
-  in.run(conversation::effect::both, {}, [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
-    erase_all(of, keys, [finish](std::error_code error, std::size_t erased) {
-      finish([&](reply_writer to) {
-        error ? explain(error, to) : static_cast<void>(to.number(static_cast<std::int64_t>(erased)));
-      });
-    });
-  });
+  count_with(in, request, conversation::effect::both, erase_all);
 }
 
 }  // namespace tool::redis

@@ -13,10 +13,12 @@ constexpr std::string_view line_end = "\r\n";
 }  // namespace
 
 std::span<char> request_reader::room() {
+  // If the last read filled the buffer, the client sends more at once than fits.
+  if (end_ == buffer_.size() && end_ < buffer_kept_max) buffer_.resize(4 * end_);
   if (first_ == end_) {
     first_ = at_ = end_ = 0;
     // A connection that once sent something large does not keep the memory.
-    if (buffer_.size() > 64 * buffer_size_min) buffer_ = std::vector<char>(buffer_size_min);
+    if (buffer_.capacity() > buffer_kept_max) buffer_ = std::vector<char>(buffer_size_min);
   }
   if (end_ == buffer_.size() && first_ > 0) {
     std::memmove(buffer_.data(), buffer_.data() + first_, end_ - first_);
@@ -24,7 +26,7 @@ std::span<char> request_reader::room() {
     end_ -= first_;
     first_ = 0;
   }
-  if (end_ == buffer_.size()) buffer_.resize(std::max(buffer_size_min, 4 * buffer_.size()));
+  if (end_ == buffer_.size()) buffer_.resize(std::max(buffer_size_min, 2 * buffer_.size()));
   return std::span{buffer_}.subspan(end_);
 }
 

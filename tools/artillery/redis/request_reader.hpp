@@ -34,6 +34,10 @@ public:
   /// Returns memory for the next bytes from the client. Ends the validity of `request`.
   [[nodiscard]] std::span<char> room();
   void received(std::size_t count) noexcept { end_ += count; }
+  /// Bytes that are in memory. Those of earlier requests count until `room` drops them.
+  [[nodiscard]] std::size_t size() const noexcept { return end_; }
+  /// Lets the memory grow to this size without copies. Ends the validity of `room` and `request`.
+  void reserve(std::size_t size) { buffer_.reserve(size); }
 
   enum class outcome : std::uint8_t {
     incomplete,
@@ -47,6 +51,7 @@ public:
 
 private:
   static constexpr std::size_t buffer_size_min = 1024;
+  static constexpr std::size_t buffer_kept_max = 64 * buffer_size_min;
 
   void forget_request() noexcept;
   bool begin_request();
