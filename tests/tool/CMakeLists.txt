@@ -5,14 +5,15 @@ endif()
 
 artillery_test(tool_tests
   SOURCES command_line_test.cpp control_message_test.cpp control_socket_test.cpp line_writer_test.cpp notation_test.cpp
-    output_test.cpp redis_test.cpp "${PROJECT_SOURCE_DIR}/tools/artillery/agent/line_writer.cpp"
+    output_test.cpp redis_test.cpp workload_test.cpp "${PROJECT_SOURCE_DIR}/tools/artillery/agent/line_writer.cpp"
   LINKS artillery_command
   LABELS tool)
 
 # Tests real agents and the demo as processes. The class that starts processes belongs to the demo.
 set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_test(tool_process_tests
-  SOURCES agent_test.cpp demo_test.cpp discovery_test.cpp processes.cpp talk_test.cpp "${demo}/child.cpp" "${demo}/files.cpp"
+  SOURCES agent_test.cpp bench_test.cpp demo_test.cpp discovery_test.cpp processes.cpp talk_test.cpp
+    "${demo}/child.cpp" "${demo}/files.cpp"
   LINKS artillery_command base
   LABELS tool WAITS)
 target_include_directories(tool_process_tests PRIVATE "${demo}")

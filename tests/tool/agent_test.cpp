@@ -16,12 +16,14 @@
 #include "exit_code.hpp"
 #include "net/inherited_descriptors.hpp"
 #include "nlohmann/json.hpp"
+#include "tool/chain_of_three.hpp"
 #include "tool/processes.hpp"
 
 // Tests the real command with real agents, alone and in a chain of three.
 
 using nlohmann::json;
 using namespace std::chrono_literals;
+using tests::chain_of_three;
 using tests::finished;
 using tests::running_agent;
 
@@ -44,21 +46,6 @@ std::string answer_to(const running_agent& agent, const std::string& bytes) {
     return {};
   }
 }
-
-/// Three agents that formed a chain, in which `k` is "v".
-struct chain_of_three {
-  chain_of_three() {
-    for (const running_agent* one : {&a, &b, &c}) {
-      REQUIRE(one->command({"status", "--wait", "--timeout", "20s"}).code == 0);
-    }
-    REQUIRE(a.command({"put", "k", "v"}).code == 0);
-  }
-
-  running_agent a{{"--expect", "3", "--name", "a"}};
-  std::string seed = json::parse(a.command({"status", "-o", "json"}).out).at("membership");
-  running_agent b{{"--expect", "3", "--name", "b", "--seed", seed}};
-  running_agent c{{"--expect", "3", "--name", "c", "--seed", seed}};
-};
 
 }  // namespace
 

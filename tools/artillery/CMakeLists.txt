@@ -1,10 +1,16 @@
 # The whole command except the agent and main(). Tests and the demo use the same code.
 add_library(artillery_command STATIC
   backup_json.cpp
+  bench/latencies.cpp
+  bench/load.cpp
+  bench/request_source.cpp
+  bench/summary.cpp
+  bench/workload.cpp
   byte_json.cpp
   command_line.cpp
   command_line_agent.cpp
   command_line_backup.cpp
+  command_line_bench.cpp
   command_line_chain.cpp
   command_line_cluster.cpp
   command_line_discovery.cpp
@@ -14,6 +20,7 @@ add_library(artillery_command STATIC
   commands/announce.cpp
   commands/announced_program.cpp
   commands/backup.cpp
+  commands/bench.cpp
   commands/can_stop.cpp
   commands/chain.cpp
   commands/cluster.cpp

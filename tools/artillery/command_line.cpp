@@ -29,6 +29,7 @@ constexpr const char* program_footer = R"(Examples:
   artillery chain status                       show the replicas of the chain, in order
   artillery key generate shop.key              make a key, with which agents on several machines can work together
   artillery backup shop.backup                 write all objects to a file; `artillery restore` founds a chain with it
+  artillery bench                              measure throughput and latency of the chain
   artillery discover                           list services on the network; `artillery announce` offers one
 
 Exit codes:
@@ -159,6 +160,15 @@ void add_common_options_of_metrics(CLI::App& app, common_options& options) {
       ->group(common_options_group);
 }
 
+void add_consistency_option(CLI::App& app, artillery::replication::consistency& level) {
+  add_parsed_option(
+      app, "--consistency", level, [](const std::string& text) { return parse_consistency(text); },
+      "strong, eventual, bounded:<duration> or bounded:<writes>, such as bounded:50ms or bounded:3",
+      "How recent the value must be")
+      ->type_name("strong|eventual|bounded:LIMIT")
+      ->default_str("strong");
+}
+
 void add_timeout_option(CLI::App& app, common_options& options) {
   add_parsed_option(app, "--timeout", options.timeout, wait_up_to(std::chrono::hours{24}),
                     "1ms to 24h, such as 500ms, 2s, 1m", "How long to wait for the answer")
@@ -222,6 +232,7 @@ std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen) {
   add_key_commands(*app, chosen);
   add_object_commands(*app, chosen);
   add_backup_commands(*app, chosen);
+  add_bench_command(*app, chosen);
   add_discovery_commands(*app, chosen);
   return app;
 }

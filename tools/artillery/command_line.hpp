@@ -42,6 +42,7 @@ void add_chain_commands(CLI::App& app, std::optional<command>& chosen);
 void add_key_commands(CLI::App& app, std::optional<command>& chosen);
 void add_object_commands(CLI::App& app, std::optional<command>& chosen);
 void add_backup_commands(CLI::App& app, std::optional<command>& chosen);
+void add_bench_command(CLI::App& app, std::optional<command>& chosen);
 void add_discovery_commands(CLI::App& app, std::optional<command>& chosen);
 
 /// Adds --cluster, --name, --socket and -o.
@@ -56,6 +57,8 @@ CLI::Option* add_provider_option(CLI::App& app, std::vector<provider_choice>& pr
 CLI::Option* add_remote_link_option(CLI::App& app, std::vector<artillery::endpoint>& links);
 /// Adds --key FILE, for commands that use the network by themselves.
 CLI::Option* add_key_option(CLI::App& app, std::string& file);
+/// Adds --consistency, for reads.
+void add_consistency_option(CLI::App& app, artillery::replication::consistency& level);
 /// Adds --timeout for a request to the agent.
 void add_timeout_option(CLI::App& app, common_options& options);
 /// Adds --timeout for a query to members.

@@ -33,12 +33,7 @@ Examples:
   artillery get photo --output photo.jpg
   artillery get limit --raw --consistency bounded:200ms)");
   add_key(*get, options->key);
-  add_parsed_option(
-      *get, "--consistency", options->consistency, [](const std::string& text) { return parse_consistency(text); },
-      "strong, eventual, bounded:<duration> or bounded:<writes>, such as bounded:50ms or bounded:3",
-      "How recent the value must be")
-      ->type_name("strong|eventual|bounded:LIMIT")
-      ->default_str("strong");
+  add_consistency_option(*get, options->consistency);
   CLI::Option* raw = get->add_flag("--raw", options->raw, "Print only the value, byte for byte");
   get->add_option("--output", options->output, "Write the value to this file")->type_name("FILE")->excludes(raw);
   add_timeout_option(*get, options->common);

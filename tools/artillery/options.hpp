@@ -14,6 +14,7 @@
 #include "artillery/logging.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/types.hpp"
+#include "bench/workload.hpp"
 #include "providers.hpp"
 
 /// The parsed command line, as plain values.
@@ -274,14 +275,30 @@ struct seek_options {
   bool all_addresses = false;
 };
 
+/// Measures a running chain.
+struct bench_options {
+  common_options common;
+  bench::workload mix = bench::parse_workload(bench::default_workload);
+  std::uint64_t objects = 10'000;
+  std::size_t value_size = 100;
+  std::uint64_t clients = 16;
+  std::uint64_t depth = 1;
+  artillery::duration length = std::chrono::seconds{10};
+  artillery::replication::consistency consistency;
+  bench::read_place read_at = bench::read_place::any;
+  std::uint64_t seed = 1;
+  std::string key_file;  ///< empty: none
+};
+
 struct version_options {
   common_options common;
 };
 
-using command = std::variant<agent_options, members_options, tags_options, join_options, advertise_options,
-                             forget_options, leave_options, watch_options, reachability_options, event_options,
-                             send_options, query_options, answer_options, status_options, metrics_options,
-                             can_stop_options, chain_options, key_options, get_options, write_options, backup_options,
-                             restore_options, discover_options, announce_options, seek_options, version_options>;
+using command =
+    std::variant<agent_options, members_options, tags_options, join_options, advertise_options, forget_options,
+                 leave_options, watch_options, reachability_options, event_options, send_options, query_options,
+                 answer_options, status_options, metrics_options, can_stop_options, chain_options, key_options,
+                 get_options, write_options, backup_options, restore_options, discover_options, announce_options,
+                 seek_options, bench_options, version_options>;
 
 }  // namespace tool

@@ -30,6 +30,7 @@ namespace tool {
 [[nodiscard]] exit_code run(const discover_options& options);
 [[nodiscard]] exit_code run(const announce_options& options);
 [[nodiscard]] exit_code run(const seek_options& options);
+[[nodiscard]] exit_code run(const bench_options& options);
 [[nodiscard]] exit_code run(const version_options& options);
 
 }  // namespace tool

@@ -1,0 +1,115 @@
+#include <chrono>
+#include <csignal>
+#include <iterator>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "catch.hpp"
+#include "nlohmann/json.hpp"
+#include "tool/chain_of_three.hpp"
+#include "tool/processes.hpp"
+
+// Tests `artillery bench` with real agents.
+
+namespace tests {
+namespace {
+
+nlohmann::json status_at(const running_agent& agent) {
+  return nlohmann::json::parse(agent.command({"status", "-o", "json"}).out);
+}
+
+/// A benchmark that runs until something ends it. The constructor waits until it measures.
+class endless_bench {
+public:
+  endless_bench(const running_agent& at, const std::string& timeout)
+      : at_{at},
+        process_{{ARTILLERY_COMMAND, "bench", "--socket", at.socket(), "--workload=a", "--objects=10", "--clients=2",
+                  "--duration=1h", "--read-at=tail", "--timeout", timeout, "-o", "jsonl"},
+                 at.scratch().file("bench")} {
+    await_writes();
+  }
+
+  /// Waits until the chain has committed more writes than can have been under way.
+  void await_writes() const {
+    const auto committed = [this] { return status_at(at_).at("replica").at("commit").get<std::uint64_t>(); };
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+    for (const std::uint64_t before = committed(); committed() < before + 500;)
+      REQUIRE(std::chrono::steady_clock::now() < deadline);
+  }
+  void interrupt() const { process_.signal(SIGINT); }
+  [[nodiscard]] finished result() {
+    return {process_.wait(), next_line(process_), content_of(at_.scratch().file("bench"))};
+  }
+
+private:
+  const running_agent& at_;
+  demo::child process_;
+};
+
+}  // namespace
+
+TEST_CASE("a benchmark reports percentiles, can be repeated, and leaves the chain's objects as they were",
+          "[tool][bench]") {
+  const chain_of_three chain;
+  const finished first = chain.a.command({"bench", "--workload", "read=25,update=25,insert=25,read-update=25",
+                                          "--objects", "50", "--duration", "200ms", "-o", "json"});
+  INFO(first.err);
+  REQUIRE(first.code == 0);
+  const auto summary = nlohmann::json::parse(first.out);
+  CHECK(summary.at("ended_early").is_null());
+  CHECK(summary.at("absent") == 0);
+  const auto& all = summary.at("parts").at(0).at("operations").back();
+  CHECK(all.at("p50_us") > 0);
+  CHECK(all.at("p50_us") <= all.at("p99_us"));
+  CHECK(all.at("p99_us") <= all.at("max_us"));
+
+  const std::string line = summary.at("command");
+  std::istringstream words{line.substr(line.find("bench"))};
+  const finished second =
+      chain.b.command({std::istream_iterator<std::string>{words}, std::istream_iterator<std::string>{}});
+  CHECK_THAT(second.out, Catch::Contains("99.9 %") && Catch::Contains("\nread-update ") && Catch::Contains(line));
+
+  const finished backup = chain.a.command({"backup", chain.a.scratch().file("backup"), "-o", "json"});
+  CHECK(nlohmann::json::parse(backup.out).at("objects") == 1);
+}
+
+TEST_CASE("a benchmark goes on when the tail fails, and reports each view of the chain apart", "[tool][bench]") {
+  chain_of_three chain;
+  const auto is_tail = [](const running_agent& one) { return status_at(one).at("chain").at("role") == "tail"; };
+  running_agent& tail = is_tail(chain.a) ? chain.a : is_tail(chain.b) ? chain.b : chain.c;
+  endless_bench load{&tail == &chain.a ? chain.b : chain.a, "30s"};
+  tail.process().signal(SIGKILL);
+  load.await_writes();
+  load.interrupt();
+  const finished ended = load.result();
+  CHECK(ended.code == 1);
+  const auto summary = nlohmann::json::parse(ended.out);
+  CHECK(summary.at("ended_early") == "interrupted");
+  const auto& parts = summary.at("parts");
+  CHECK(parts.at(0).at("replicas") == 3);
+  CHECK(parts.at(1).at("from_s") == parts.at(0).at("until_s"));
+  CHECK(parts.back().at("replicas") == 2);
+}
+
+TEST_CASE("a benchmark whose chain stops reports what it has measured, and which objects remain", "[tool][bench]") {
+  running_agent agent;
+  REQUIRE(agent.command({"status", "--wait"}).code == 0);
+  endless_bench load{agent, "2s"};
+  agent.process().signal(SIGKILL);
+  const finished ended = load.result();
+  CHECK(ended.code == 1);
+  CHECK_THAT(ended.err, Catch::Contains("did not complete an operation within 2s") && Catch::Contains("/9 may remain"));
+  CHECK(nlohmann::json::parse(ended.out).at("parts").at(0).at("operations").back().at("count") > 400);
+}
+
+TEST_CASE("a benchmark that cannot run says why", "[tool][bench]") {
+  const running_agent waiting{{"--expect", "3"}};
+  CHECK_THAT(waiting.command({"bench"}).err, Catch::Contains("no chain yet"));
+  CHECK(waiting.command({"bench", "--workload", "read=99"}).code == 2);
+  const running_agent small{{"--value-size-max", "1K"}};
+  REQUIRE(small.command({"status", "--wait"}).code == 0);
+  CHECK_THAT(small.command({"bench", "--value-size", "2K"}).err, Catch::Contains("lower --value-size"));
+}
+
+}  // namespace tests

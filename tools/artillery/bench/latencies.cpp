@@ -1,0 +1,40 @@
+#include "bench/latencies.hpp"
+
+#include <algorithm>
+#include <bit>
+
+namespace tool::bench {
+namespace {
+
+constexpr std::uint64_t buckets_per_doubling = 128;
+
+std::size_t bucket_of(std::uint64_t ticks) noexcept {
+  const auto dropped_bits = static_cast<unsigned>(std::bit_width(ticks / (2 * buckets_per_doubling)));
+  return dropped_bits * buckets_per_doubling + (ticks >> dropped_bits);
+}
+
+std::uint64_t largest_in(std::size_t bucket) noexcept {
+  const std::uint64_t dropped_bits = std::max<std::uint64_t>(bucket / buckets_per_doubling, 1) - 1;
+  return ((bucket - dropped_bits * buckets_per_doubling + 1) << dropped_bits) - 1;
+}
+
+}  // namespace
+
+void latencies::add(artillery::duration taken) {
+  const std::size_t bucket = bucket_of(static_cast<std::uint64_t>(taken.count()));
+  if (bucket >= buckets_.size()) buckets_.resize(bucket + 1);
+  ++buckets_[bucket];
+  ++count_;
+  longest_ = std::max(longest_, taken);
+}
+
+artillery::duration latencies::quantile(std::uint64_t thousandths) const noexcept {
+  std::uint64_t seen = 0;
+  for (std::size_t bucket = 0; bucket < buckets_.size(); ++bucket) {
+    seen += buckets_[bucket];
+    if (1000 * seen >= thousandths * count_) return std::min(longest_, artillery::duration{largest_in(bucket)});
+  }
+  return longest_;
+}
+
+}  // namespace tool::bench

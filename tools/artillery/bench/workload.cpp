@@ -1,0 +1,68 @@
+#include "bench/workload.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <numeric>
+#include <stdexcept>
+
+#include "notation.hpp"
+
+namespace tool::bench {
+namespace {
+
+workload named_workload(const std::string& name) {
+  if (name == "a") return {{50, 50, 0, 0}};
+  if (name == "b") return {{95, 5, 0, 0}};
+  if (name == "c") return {{100, 0, 0, 0}};
+  if (name == "d") return {{95, 0, 5, 0}, distribution::latest};
+  if (name == "f") return {{50, 0, 0, 50}};
+  if (name == default_workload) return {{65, 25, 10, 0}};
+  const std::string fault =
+      name == "e" ? "the workload e needs scans, which a chain does not have" : "there is no workload '" + name + "'";
+  throw std::invalid_argument{fault + ": expected a, b, c, d, f, read-mostly, or shares such as read=90,update=10"};
+}
+
+void add_share(workload& to, std::string_view text) {
+  if (text.ends_with('%')) text.remove_suffix(1);
+  const auto words = parse_tag(text);
+  const auto what = words ? find_named<operation>(operation_names, words->first) : std::nullopt;
+  const auto percent = words ? parse_number(words->second) : std::nullopt;
+  if (!what || !percent || *percent > 100)
+    throw std::invalid_argument{
+        "invalid share '" + std::string{text} +
+        "': expected read, update, insert or read-update, then = and a whole number from 0 to 100"};
+  std::uint64_t& share = to.shares.at(static_cast<std::size_t>(*what));
+  if (share != 0) throw std::invalid_argument{"the share of " + words->first + " is given twice"};
+  share = *percent;
+}
+
+}  // namespace
+
+workload parse_workload(std::string_view text) {
+  std::string plain;
+  for (const char each : text) {
+    if (each != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
+  }
+  if (plain.find('=') == std::string::npos) return named_workload(plain);
+  workload made;
+  for (std::size_t begin = 0; begin < plain.size();) {
+    const std::size_t end = std::min(plain.find(',', begin), plain.size());
+    add_share(made, std::string_view{plain}.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  const std::uint64_t sum = std::accumulate(made.shares.begin(), made.shares.end(), std::uint64_t{0});
+  if (sum != 100) throw std::invalid_argument{"the shares add up to " + std::to_string(sum) + ": expected 100"};
+  return made;
+}
+
+std::string shares_text(const workload& of) {
+  std::string text;
+  for (std::size_t i = 0; i < of.shares.size(); ++i) {
+    if (of.shares[i] == 0) continue;
+    if (!text.empty()) text += ',';
+    text += std::string{operation_names[i]} + '=' + std::to_string(of.shares[i]);
+  }
+  return text;
+}
+
+}  // namespace tool::bench
