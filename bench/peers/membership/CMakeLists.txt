@@ -32,7 +32,7 @@ endforeach()
 set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_bench(membership
   SOURCES
-    "${PROJECT_SOURCE_DIR}/bench/membership.cpp" cpu_quota.cpp crowd.cpp library.cpp samples.cpp trials.cpp
+    "${PROJECT_SOURCE_DIR}/bench/membership.cpp" ../cpu_quota.cpp crowd.cpp library.cpp samples.cpp trials.cpp
     trials_events.cpp trials_faults.cpp ../own_network.cpp ../patience.cpp ../peer.cpp
     "${demo}/child.cpp" "${demo}/process_usage.cpp" "${demo}/scratch.cpp"
   LINKS artillery_command base)

@@ -60,7 +60,9 @@ request_figures send_requests(const std::string& programs, const std::string& re
   for (const auto& each : running) {
     if (each->wait() != 0) throw tool::failure{tool::exit_code::failed, "redis-benchmark failed; see " + remarks};
     const request_figures found = result_of(*each);
-    all.per_second += found.per_second;
+    // All have sent as many requests, so the slowest one determines the rate. The sum would overstate it.
+    const double together = found.per_second * static_cast<double>(ports.size());
+    all.per_second = each == running.front() ? together : std::min(all.per_second, together);
     all.median = std::max(all.median, found.median);
     all.slowest = std::max(all.slowest, found.slowest);
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,13 +12,14 @@
 
 namespace peers::replication {
 
-/// Measures a chain of three agents beside Redis with two replicas. README.md describes it.
+/// Measures a chain of three agents beside Redis, etcd and floors. README.md describes it.
 class trials {
 public:
   trials(const storage::place& at, std::size_t rounds);
 
-  /// Reports progress on standard error.
-  void run();
+  [[nodiscard]] static std::vector<std::string> groups();
+  /// Measures one of the groups.
+  void run(const std::string& group);
   [[nodiscard]] const std::vector<storage::comparison>& results() const noexcept { return results_; }
 
 private:
@@ -28,12 +29,25 @@ private:
     request_figures theirs;
   };
 
-  [[nodiscard]] pair compare(const std::vector<std::uint16_t>& our_ports, const request_load& ours,
-                             const request_load& theirs) const;
+  [[nodiscard]] pair compare(const std::vector<std::uint16_t>& our_ports, const request_load& wanted) const;
+  /// Calls both functions once in each round. The first one changes from round to round.
+  void alternate(const std::function<void()>& ours, const std::function<void()>& theirs) const;
+  /// Adds a result with the medians of two rates.
+  void compare_rates(const std::string& measure, const std::function<double()>& ours, const std::string& beside,
+                     const std::function<double()>& theirs, std::optional<double> least);
+  [[nodiscard]] request_figures send(const std::vector<std::uint16_t>& ports, const request_load& wanted,
+                                     const std::vector<pid_t>& servers = {}) const;
+  [[nodiscard]] double rate_of(const storage::writer_maker& make, std::size_t clients) const;
+  void fill(std::uint16_t port) const;
+
   void reads_at_one_replica();
   void reads_at_all_replicas();
   void requests_in_batches();
   void writes();
+  void beside_etcd();
+  void read_capacity();
+  void large_values();
+  void mixes();
 
   storage::place at_;
   std::size_t rounds_;

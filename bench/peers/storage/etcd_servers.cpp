@@ -21,7 +21,7 @@ std::string url(std::size_t port) {
 
 }  // namespace
 
-etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& what)
+etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& what, bool is_durable)
     : interrupt_{at.interrupt}, programs_{at.programs}, remarks_{at.directory + "/etcd.log"}, what_{what} {
   std::string members;
   for (std::size_t i = 0; i < count; ++i)
@@ -29,11 +29,26 @@ etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& wh
   for (std::size_t i = 0; i < count; ++i) {
     directories_.push_back(at.directory + "/etcd" + std::to_string(i));
     processes_.push_back(std::make_unique<demo::child>(
-        std::vector<std::string>{programs_ + "/etcd", "--name", "m" + std::to_string(i), "--data-dir",
-                                 directories_.back(), "--listen-client-urls", url(first_client_port + i),
-                                 "--advertise-client-urls", url(first_client_port + i), "--listen-peer-urls",
-                                 url(first_peer_port + i), "--initial-advertise-peer-urls", url(first_peer_port + i),
-                                 "--initial-cluster", members, "--logger", "zap", "--log-level", "error"},
+        std::vector<std::string>{programs_ + "/etcd",
+                                 "--name",
+                                 "m" + std::to_string(i),
+                                 "--data-dir",
+                                 directories_.back(),
+                                 "--listen-client-urls",
+                                 url(first_client_port + i),
+                                 "--advertise-client-urls",
+                                 url(first_client_port + i),
+                                 "--listen-peer-urls",
+                                 url(first_peer_port + i),
+                                 "--initial-advertise-peer-urls",
+                                 url(first_peer_port + i),
+                                 "--initial-cluster",
+                                 members,
+                                 "--logger",
+                                 "zap",
+                                 "--log-level",
+                                 "error",
+                                 is_durable ? "--unsafe-no-fsync=false" : "--unsafe-no-fsync"},
         remarks_));
   }
 }
@@ -59,7 +74,13 @@ std::uint16_t etcd_servers::leader() const {
 
 writer_maker etcd_servers::clients() const {
   return [port = leader(), what = what_](asio::io_context& io, writer::acknowledged done) {
-    return std::make_unique<etcd_writer>(io, port, what, std::move(done));
+    return std::make_unique<etcd_writer>(io, port, etcd_writer::method::put, what, std::move(done));
+  };
+}
+
+writer_maker etcd_servers::readers() const {
+  return [port = leader(), what = what_](asio::io_context& io, writer::acknowledged done) {
+    return std::make_unique<etcd_writer>(io, port, etcd_writer::method::get, what, std::move(done));
   };
 }
 

@@ -53,9 +53,11 @@ std::string field(unsigned number, const std::string& text) {
 
 }  // namespace
 
-etcd_writer::etcd_writer(asio::io_context& io, std::uint16_t port, const payload& what, acknowledged done)
-    : line_writer{io, port}, what_{what}, done_{std::move(done)} {
-  headers_ = header(":method", "POST") + header(":scheme", "http") + header(":path", "/etcdserverpb.KV/Put") +
+etcd_writer::etcd_writer(asio::io_context& io, std::uint16_t port, method called, const payload& what,
+                         acknowledged done)
+    : line_writer{io, port}, called_{called}, what_{what}, done_{std::move(done)} {
+  headers_ = header(":method", "POST") + header(":scheme", "http") +
+             header(":path", called == method::put ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range") +
              header(":authority", "127.0.0.1") + header("content-type", "application/grpc") + header("te", "trailers");
   constexpr std::uint32_t window_max = (1U << 31U) - 1;  // enough for all answers of a run
   out = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(frame_type::settings, 0, 0, {}) +
@@ -65,11 +67,12 @@ etcd_writer::etcd_writer(asio::io_context& io, std::uint16_t port, const payload
 void etcd_writer::write(std::size_t count) {
   const artillery::time_point now = artillery::clock::now();
   for (std::size_t i = 0; i < count; ++i) {
-    const std::string request = field(1, what_.next_key(written_)) + field(2, std::string(what_.value_size, 'v'));
+    std::string request = field(1, what_.next_key(written_));
+    if (called_ == method::put) request += field(2, std::string(what_.value_size, 'v'));
     out += frame(frame_type::headers, ends_headers, next_stream_, headers_);
     out += frame(frame_type::data, ends_stream, next_stream_, '\0' + big_endian(request.size(), 4) + request);
     next_stream_ += 2;
-    puts_.push_back({now});
+    calls_.push_back({now});
   }
   flush();
 }
@@ -87,7 +90,7 @@ std::size_t etcd_writer::take(std::string_view answers) {
   return done;
 }
 
-/// A put that succeeded has data in its answer. One that failed has only headers.
+/// A call that succeeded has data in its answer. One that failed has only headers.
 void etcd_writer::take_frame(std::uint8_t type, std::uint8_t flags, std::uint32_t stream, std::string_view content) {
   const bool is_acknowledgement = (flags & acknowledges) != 0;
   const auto kind = static_cast<frame_type>(type);
@@ -97,12 +100,12 @@ void etcd_writer::take_frame(std::uint8_t type, std::uint8_t flags, std::uint32_
   if (kind == frame_type::go_away || kind == frame_type::reset)
     throw tool::failure{tool::exit_code::failed, "etcd ended a connection or stream"};
   if (kind != frame_type::data && kind != frame_type::headers) return;
-  put& answered = puts_.at((stream - oldest_stream_) / 2);
+  call& answered = calls_.at((stream - oldest_stream_) / 2);
   if (kind == frame_type::data) answered.is_answered = true;
   if ((flags & ends_stream) == 0) return;
-  if (!answered.is_answered) throw tool::failure{tool::exit_code::failed, "etcd refused a put"};
+  if (!answered.is_answered) throw tool::failure{tool::exit_code::failed, "etcd refused a request"};
   const artillery::time_point began = std::exchange(answered.began, {});
-  for (; !puts_.empty() && puts_.front().began == artillery::time_point{}; oldest_stream_ += 2) puts_.pop_front();
+  for (; !calls_.empty() && calls_.front().began == artillery::time_point{}; oldest_stream_ += 2) calls_.pop_front();
   done_(began, 1);
 }
 

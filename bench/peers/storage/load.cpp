@@ -62,6 +62,14 @@ void write_while(const writer_maker& make, const load& wanted, int interrupt, co
   }
 }
 
+void fill(const writer_maker& make, int interrupt, std::size_t count) {
+  constexpr std::size_t depth = 256;
+  std::size_t written = 0;
+  write_while(
+      make, {1, depth}, interrupt, [&](time_point, time_point, std::size_t writes) { written += writes; },
+      [&] { return written < count; });
+}
+
 pace measure(const writer_maker& make, const load& wanted, int interrupt, duration length) {
   std::optional<time_point> first;
   std::optional<time_point> begins;  // with the first write that counts

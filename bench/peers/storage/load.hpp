@@ -30,6 +30,9 @@ using observer = std::function<void(artillery::time_point began, artillery::time
 void write_while(const writer_maker& make, const load& wanted, int interrupt, const observer& see,
                  const std::function<bool()>& goes_on);
 
+/// Writes this many objects as fast as one client can.
+void fill(const writer_maker& make, int interrupt, std::size_t count);
+
 struct pace {
   double writes_per_second = 0;
   double client_share = 0;  ///< of one processor, which the clients used

@@ -86,7 +86,9 @@ private:
 /// Members of a cluster of etcd. Clients connect to the leader.
 class etcd_servers final : public servers {
 public:
-  etcd_servers(const place& at, std::size_t count, const payload& what);
+  etcd_servers(const place& at, std::size_t count, const payload& what, bool is_durable = true);
+  /// Like `clients`, but each of their requests is a linearizable read.
+  [[nodiscard]] writer_maker readers() const;
   [[nodiscard]] writer_maker clients() const override;
   [[nodiscard]] std::vector<pid_t> processes() const override;
   [[nodiscard]] std::vector<std::string> directories() const override;

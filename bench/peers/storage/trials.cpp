@@ -43,15 +43,6 @@ double median(std::vector<double> values) {
   return percentile(std::move(values), 0.5);
 }
 
-/// Writes this many objects as fast as one client can.
-void fill(const servers& into, int interrupt, std::size_t count) {
-  constexpr std::size_t depth = 256;
-  std::size_t written = 0;
-  write_while(
-      into.clients(), {1, depth}, interrupt, [&](time_point, time_point, std::size_t writes) { written += writes; },
-      [&] { return written < count; });
-}
-
 }  // namespace
 
 std::vector<std::string> trials::groups() {
@@ -127,7 +118,7 @@ void trials::restart() {
   constexpr std::size_t restarts = 3;
   const payload what{.keys = wanted_.objects};
   const auto objects_per_second = [&](restartable_servers& of) {
-    fill(of, at_.interrupt, wanted_.objects);
+    fill(of.clients(), at_.interrupt, wanted_.objects);
     std::vector<double> rates;
     for (std::size_t i = 0; i < restarts; ++i)
       rates.push_back(static_cast<double>(wanted_.objects) / seconds(of.restart()));
@@ -149,7 +140,7 @@ void trials::copies() {
   constexpr duration limit = 60s;
   const payload what{.keys = 100'000, .value_size = 1000};
   const artillery_servers chain{place_for("copies"), replicas, what};
-  fill(chain, at_.interrupt, what.keys);
+  fill(chain.clients(), at_.interrupt, what.keys);
   std::vector<double> during;
   std::vector<double> otherwise;
   bool is_copying = false;
@@ -187,7 +178,7 @@ void trials::growth() {
   double most_disk = 0;
   double memory = 0;
   for (std::size_t step = 1; step <= steps; ++step) {
-    fill(chain, at_.interrupt, wanted_.overwrites / steps);
+    fill(chain.clients(), at_.interrupt, wanted_.overwrites / steps);
     double disk = 0;
     memory = 0;
     for (const pid_t each : chain.processes()) memory = std::max(memory, demo::usage_of(each).own_mebibytes);

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <cstddef>
+
+#include "artillery/clock.hpp"
+
+namespace peers::replication {
+
+/// The floor for large values: three threads that each receive a whole value over TCP and pass it on. The last one
+/// answers with a byte. They neither check nor keep anything. Returns values per second, with `depth` in flight.
+[[nodiscard]] double relayed_per_second(std::size_t value_size, std::size_t depth, artillery::duration length);
+
+}  // namespace peers::replication
