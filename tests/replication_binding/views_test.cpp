@@ -115,6 +115,14 @@ TEST_CASE("a chain can shrink from three replicas to one and grow back without a
   CHECK(chain.change(1, view_change::remove(chain.node(1))) == errc::invalid_argument);
   CHECK(chain.at(0).status().role == role::none);
 
+  // This node returns without its data, so it needs a copy. The other one keeps its data.
+  chain.kill(0);
+  chain.start(0);
+  REQUIRE(chain.until([&] {
+    const auto asking = chain.at(1).status().candidates;
+    return std::any_of(asking.begin(), asking.end(),
+                       [&](const member& m) { return m.id == chain.at(0).status().self; });
+  }));
   CHECK_FALSE(chain.change(1, view_change::add(chain.node(0))));
   REQUIRE(chain.is_chain_of(2));
   CHECK(chain.change(1, view_change::add(chain.node(2))) == errc::not_tail);
