@@ -260,15 +260,17 @@ int main(int argc, char** argv) {
     std::size_t deep;
     std::size_t reads;
   };
-  for (const depth& each : {depth{"strong reads over TCP, 64 deep: processor time", 64, 100'000},
-                            depth{"strong reads over TCP, one at a time: processor time", 1, 10'000}}) {
-    std::vector<double> costs_with;
-    std::vector<double> costs_without;
-    for (std::size_t i = 0; i < rounds; ++i) {
-      costs_with.push_back(with.round(each.deep, each.reads));
-      costs_without.push_back(without.round(each.deep, each.reads));
+  for (const depth& each : {depth{"strong reads over TCP, 64 deep: processor time", 64, 5'000},
+                            depth{"strong reads over TCP, one at a time: processor time", 1, 500}}) {
+    // The speed of a shared machine jumps. Short turns give both sides the same share of its slow times.
+    const std::size_t turns = 20 * rounds;
+    double cost_with = 0;
+    double cost_without = 0;
+    for (std::size_t i = 0; i < turns; ++i) {
+      cost_with += with.round(each.deep, each.reads) / static_cast<double>(turns);
+      cost_without += without.round(each.deep, each.reads) / static_cast<double>(turns);
     }
-    is_met &= print(each.what, "us", percentile(costs_with, 0.5), "without key", percentile(costs_without, 0.5), 1.35);
+    is_met &= print(each.what, "us", cost_with, "without key", cost_without, 1.35);
   }
 
   {
