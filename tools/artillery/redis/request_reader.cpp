@@ -67,7 +67,8 @@ std::optional<std::int64_t> request_reader::take_number(const char* name) {
   constexpr std::size_t size_max = 32;
   const std::string_view rest{buffer_.data() + at_, std::min(end_ - at_, size_max + line_end.size())};
   const std::size_t size = rest.find(line_end);
-  if (std::min(size, rest.size()) > size_max) throw protocol_error{"invalid " + std::string{name} + " length"};
+  if (size == std::string_view::npos && rest.size() == size_max + line_end.size())
+    throw protocol_error{"invalid " + std::string{name} + " length"};
   if (size == std::string_view::npos) return std::nullopt;
   std::int64_t value = 0;
   const auto [end, fault] = std::from_chars(rest.data() + 1, rest.data() + size, value);
