@@ -3,7 +3,8 @@
 // to their logs. With --peers, also etcd with three members, and Redis with two replicas that sync their files, too.
 // --only growth overwrites a few objects ten million times, and prints the memory and disk use of the agents.
 //
-//   ./dev bench storage --peers [--only writes,restart,copies,growth] [--rounds N] [--overwrites N] [-o table|json]
+//   ./dev bench storage --peers [--only writes,restart,copies,growth] [--rounds N] [--overwrites N] [--busy N]
+//                               [-o table|json]
 
 #include <unistd.h>
 
@@ -13,7 +14,9 @@
 #include <cstdio>
 #include <string>
 
+#include "busy_threads.hpp"
 #include "own_network.hpp"
+#include "report.hpp"
 #include "scratch.hpp"
 #include "trials.hpp"
 
@@ -34,8 +37,9 @@ int run(const settings& wanted, bool as_json) {
   const demo::scratch_directory scratch;
   const peers::own_network network{scratch.path() + "/network.log"};
   trials trials{wanted, {STORAGE_PEERS, scratch.path(), interrupt.number()}};
+  const auto competitors = busy_threads(wanted.busy);
   trials.run();
-  return print(trials.results(), as_json) ? 0 : 1;
+  return print(trials.results(), wanted.busy, as_json) ? 0 : 1;
 }
 
 }  // namespace
@@ -54,6 +58,9 @@ int main(int count, char** words) {
       ->capture_default_str();
   app.add_option("--overwrites", wanted.overwrites, "How many writes `growth` makes")
       ->check(CLI::Range(10, 1'000'000'000))
+      ->capture_default_str();
+  app.add_option("--busy", wanted.busy, "How many threads compete for the processors")
+      ->check(CLI::Range(0, 1000))
       ->capture_default_str();
   app.add_option("-o,--format", format, "How to print")->check(CLI::IsMember({"table", "json"}))->capture_default_str();
   CLI11_PARSE(app, count, words);

@@ -13,7 +13,6 @@
 namespace peers {
 namespace {
 
-constexpr unsigned period_us = 100'000;
 constexpr std::string_view second_version = "/sys/fs/cgroup";
 constexpr std::string_view first_version = "/sys/fs/cgroup/cpu";
 
@@ -43,10 +42,11 @@ std::string cpu_quota::missing() {
   return has_second_version() || has_first_version() ? "" : "the cpu controller of control groups";
 }
 
-cpu_quota::cpu_quota(const std::string& name, unsigned percent, unsigned competitors, const std::string& remarks)
-    : folder_{std::string{has_second_version() ? second_version : first_version} + '/' + name} {
+cpu_quota::cpu_quota(const std::string& name, unsigned percent, unsigned competitors, const std::string& remarks,
+                     std::chrono::microseconds period)
+    : folder_{std::string{has_second_version() ? second_version : first_version} + '/' + name}, period_{period} {
   std::filesystem::create_directory(folder_);
-  limit(std::to_string(period_us * percent / 100));
+  limit(std::to_string(period.count() * percent / 100));
   for (unsigned i = 0; i < competitors; ++i) {
     competitors_.push_back(
         std::make_unique<demo::child>(std::vector<std::string>{"/bin/sh", "-c", "while :; do :; done"}, remarks));
@@ -71,9 +71,9 @@ void cpu_quota::lift() {
 
 void cpu_quota::limit(const std::string& quota) const {
   if (has_second_version()) {
-    write(folder_ + "/cpu.max", quota + ' ' + std::to_string(period_us));
+    write(folder_ + "/cpu.max", quota + ' ' + std::to_string(period_.count()));
   } else {
-    write(folder_ + "/cpu.cfs_period_us", std::to_string(period_us));
+    write(folder_ + "/cpu.cfs_period_us", std::to_string(period_.count()));
     write(folder_ + "/cpu.cfs_quota_us", quota);
   }
 }

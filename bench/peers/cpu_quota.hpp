@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,8 +19,9 @@ public:
   [[nodiscard]] static std::string missing();
 
   /// `name` must be unique on this machine. `percent` is the share of one processor. `competitors` processes are always
-  /// busy.
-  cpu_quota(const std::string& name, unsigned percent, unsigned competitors, const std::string& remarks);
+  /// busy. The group gets its share anew in each `period`. The kernel demands at least 1 ms for each period.
+  cpu_quota(const std::string& name, unsigned percent, unsigned competitors, const std::string& remarks,
+            std::chrono::microseconds period = std::chrono::milliseconds{100});
   ~cpu_quota();
   cpu_quota(const cpu_quota&) = delete;
   cpu_quota& operator=(const cpu_quota&) = delete;
@@ -32,6 +34,7 @@ private:
   void limit(const std::string& quota) const;
 
   std::string folder_;
+  std::chrono::microseconds period_;
   std::vector<std::unique_ptr<demo::child>> competitors_;
 };
 

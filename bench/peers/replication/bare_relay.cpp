@@ -1,14 +1,17 @@
 #include "bare_relay.hpp"
 
+#include <pthread.h>
+
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/read.hpp>
 #include <asio/write.hpp>
+#include <deque>
 #include <thread>
 #include <utility>
 #include <vector>
 
-#include "load.hpp"
+#include "processor_time.hpp"
 
 namespace peers::replication {
 namespace {
@@ -24,9 +27,18 @@ void relay(tcp::socket from, tcp::socket to, std::size_t received, std::size_t s
   }
 }
 
+double processor_seconds_of(std::vector<std::jthread>& threads) {
+  double sum = 0;
+  for (std::jthread& each : threads) {
+    if (clockid_t its_clock{}; ::pthread_getcpuclockid(each.native_handle(), &its_clock) == 0)
+      sum += storage::seconds_on(its_clock);
+  }
+  return sum;
+}
+
 }  // namespace
 
-double relayed_per_second(std::size_t value_size, std::size_t depth, artillery::duration length) {
+storage::measurement measure_relay(std::size_t value_size, std::size_t depth, artillery::duration length) {
   constexpr std::size_t hops = 3;
   asio::io_context io;
   tcp::acceptor acceptor{io, {asio::ip::address_v4::loopback(), 0}};
@@ -45,14 +57,27 @@ double relayed_per_second(std::size_t value_size, std::size_t depth, artillery::
   tcp::socket answers = acceptor.accept();
 
   const std::vector<char> value(value_size, 'v');
+  const double load_before = storage::seconds_on(CLOCK_THREAD_CPUTIME_ID);
   const artillery::time_point began = artillery::clock::now();
-  for (std::size_t i = 1; i < depth; ++i) asio::write(values, asio::buffer(value));
-  std::size_t count = 0;
-  for (char answer = 0; artillery::clock::now() - began < length; ++count) {
-    asio::write(values, asio::buffer(value));
+  std::deque<artillery::time_point> in_flight;
+  std::vector<double> latencies;
+  for (char answer = 0; artillery::clock::now() - began < length; in_flight.pop_front()) {
+    while (in_flight.size() < depth) {
+      in_flight.push_back(artillery::clock::now());
+      asio::write(values, asio::buffer(value));
+    }
     asio::read(answers, asio::buffer(&answer, 1));
+    latencies.push_back(storage::microseconds_per_second *
+                        storage::seconds(artillery::clock::now() - in_flight.front()));
   }
-  return static_cast<double>(count) / storage::seconds(artillery::clock::now() - began);
+  const double counted = storage::seconds(artillery::clock::now() - began);
+  const auto count = static_cast<double>(latencies.size());
+  return {.operations = count,
+          .per_second = count / counted,
+          .median = storage::percentile(latencies, 0.5),
+          .slowest = storage::percentile(latencies, 0.99),
+          .processor = storage::microseconds_per_second * processor_seconds_of(relays) / count,
+          .load_share = (storage::seconds_on(CLOCK_THREAD_CPUTIME_ID) - load_before) / counted};
 }
 
 }  // namespace peers::replication

@@ -3,11 +3,12 @@
 #include <cstddef>
 
 #include "artillery/clock.hpp"
+#include "measurement.hpp"
 
 namespace peers::replication {
 
 /// The floor for large values: three threads that each receive a whole value over TCP and pass it on. The last one
-/// answers with a byte. They neither check nor keep anything. Returns values per second, with `depth` in flight.
-[[nodiscard]] double relayed_per_second(std::size_t value_size, std::size_t depth, artillery::duration length);
+/// answers with a byte. They neither check nor keep anything. `depth` values are in flight.
+[[nodiscard]] storage::measurement measure_relay(std::size_t value_size, std::size_t depth, artillery::duration length);
 
 }  // namespace peers::replication

@@ -1,12 +1,13 @@
 #pragma once
 
-#include <sys/types.h>
-
-#include <cstdint>
+#include <cstddef>
+#include <deque>
 #include <string>
 #include <vector>
 
+#include "addresses.hpp"
 #include "agents.hpp"
+#include "cpu_quota.hpp"
 #include "servers.hpp"
 
 namespace peers::replication {
@@ -14,19 +15,25 @@ namespace peers::replication {
 /// A chain of agents that keep their objects in memory, and also speak the protocol of Redis.
 class chain_servers {
 public:
-  /// `name`: of the cluster, unique in a run.
-  chain_servers(const storage::place& at, const std::string& name, std::size_t count);
+  /// `name`: of the cluster, unique in a run. `options`: further options of each agent.
+  chain_servers(const storage::place& at, const std::string& name, std::size_t count,
+                const std::vector<std::string>& options = {});
 
-  /// Where clients of Redis connect, one port for each agent, from head to tail.
-  [[nodiscard]] const std::vector<std::uint16_t>& ports() const noexcept { return ports_; }
-  [[nodiscard]] std::vector<pid_t> processes() const;
-  /// Runs `artillery bench` with these options for a second.
-  [[nodiscard]] double operations_per_second(const std::vector<std::string>& options) const;
+  /// The ports are those for clients of Redis, from head to tail.
+  [[nodiscard]] const addresses& all() const noexcept { return all_; }
+  /// The control socket of one agent.
+  [[nodiscard]] const std::string& socket() const noexcept { return socket_; }
+  /// The last log lines of the agents.
+  [[nodiscard]] std::string remarks() const { return agents_.remarks(); }
+
+  /// Limits each agent to this share of one processor, from 5 on.
+  void limit(unsigned percent);
 
 private:
-  std::string remarks_;
-  mutable demo::agents agents_;
-  std::vector<std::uint16_t> ports_;
+  std::deque<cpu_quota> quotas_;  // must outlive the agents
+  demo::agents agents_;
+  addresses all_;
+  std::string socket_;
 };
 
 }  // namespace peers::replication

@@ -1,32 +1,41 @@
 #pragma once
 
-#include <sys/types.h>
-
 #include <cstddef>
-#include <cstdint>
 #include <string>
-#include <vector>
+
+#include "addresses.hpp"
+#include "artillery/clock.hpp"
+#include "measurement.hpp"
+#include "servers.hpp"
 
 namespace peers::replication {
 
-/// Requests that each server of a run gets.
+/// Requests that each port of a run gets.
 struct request_load {
   std::string command;  ///< "get" or "set", of objects with 100 bytes
   std::size_t clients = 1;
   std::size_t depth = 1;  ///< requests that each client sends at once
-  std::size_t requests = 0;
 };
 
-struct request_figures {
-  double per_second = 0;
-  double median = 0;     ///< latency in microseconds
-  double slowest = 0;    ///< its 99th percentile
-  double processor = 0;  ///< microseconds for each request, of all given processes together
+/// Runs Debian's redis-benchmark, one for each port at the same time. The functions throw tool::failure.
+class redis_benchmark {
+public:
+  redis_benchmark(storage::place at, addresses to, request_load wanted);
+
+  /// Sends this many requests to each port.
+  [[nodiscard]] storage::measurement send(std::size_t requests) const;
+  /// Sends requests for about this time. The program takes only a number of requests, so the rate of the previous run
+  /// determines it. A run that takes less than half of the time is discarded.
+  [[nodiscard]] storage::measurement send_for(artillery::duration length);
+
+private:
+  storage::place at_;
+  addresses to_;
+  request_load wanted_;
+  double per_second_ = 0;  // at each port, in the previous run
 };
 
-/// Lets Debian's redis-benchmark send requests to these ports at the same time. Throws tool::failure.
-[[nodiscard]] request_figures send_requests(const std::string& programs, const std::string& remarks,
-                                            const std::vector<std::uint16_t>& ports, const std::vector<pid_t>& servers,
-                                            const request_load& wanted);
+/// Writes the objects that redis-benchmark reads.
+void fill_for_redis_benchmark(const storage::place& at, const addresses& to);
 
 }  // namespace peers::replication

@@ -1,59 +1,91 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chain_servers.hpp"
+#include "columns.hpp"
+#include "comparison.hpp"
+#include "constant_servers.hpp"
 #include "redis_benchmark.hpp"
-#include "report.hpp"
 #include "servers.hpp"
 
 namespace peers::replication {
 
+struct settings {
+  std::vector<std::string> groups;
+  std::size_t rounds = 5;
+  artillery::duration length = std::chrono::milliseconds{700};  ///< of one measurement
+  unsigned share = 10;   ///< percent of one processor for each agent with a limit
+  std::size_t busy = 0;  ///< threads that compete for the processors
+};
+
 /// Measures a chain of three agents beside Redis, etcd and floors. README.md describes it.
 class trials {
 public:
-  trials(const storage::place& at, std::size_t rounds);
+  trials(settings wanted, const storage::place& at);
 
   [[nodiscard]] static std::vector<std::string> groups();
   /// Measures one of the groups.
   void run(const std::string& group);
   [[nodiscard]] const std::vector<storage::comparison>& results() const noexcept { return results_; }
+  [[nodiscard]] const std::vector<point>& points() const noexcept { return points_; }
 
 private:
-  /// The figures of both products with one load, as medians of all rounds.
-  struct pair {
-    request_figures ours;
-    request_figures theirs;
+  static constexpr std::size_t replicas = 3;
+  static constexpr std::size_t batch = 64;
+  static constexpr std::chrono::milliseconds warm_up{150};
+
+  /// Measures one product once.
+  using run_once = std::function<storage::measurement()>;
+  struct contender {
+    std::string name;
+    run_once run;
   };
 
-  [[nodiscard]] pair compare(const std::vector<std::uint16_t>& our_ports, const request_load& wanted) const;
-  /// Calls both functions once in each round. The first one changes from round to round.
-  void alternate(const std::function<void()>& ours, const std::function<void()>& theirs) const;
-  /// Adds a result with the medians of two rates.
-  void compare_rates(const std::string& measure, const std::function<double()>& ours, const std::string& beside,
-                     const std::function<double()>& theirs, std::optional<double> least);
-  [[nodiscard]] request_figures send(const std::vector<std::uint16_t>& ports, const request_load& wanted,
-                                     const std::vector<pid_t>& servers = {}) const;
-  [[nodiscard]] double rate_of(const storage::writer_maker& make, std::size_t clients) const;
-  void fill(std::uint16_t port) const;
+  // trials.cpp: ways to measure
+  /// Measures each contender once in each round. Each round begins with another one.
+  [[nodiscard]] storage::trial interleave(const std::string& load, const std::vector<contender>& contenders) const;
+  [[nodiscard]] run_once by_redis_benchmark(const addresses& to, const request_load& wanted) const;
+  [[nodiscard]] run_once by_own_clients(const storage::writer_maker& make, std::size_t clients,
+                                        const std::vector<pid_t>& servers) const;
+  [[nodiscard]] run_once by_native_load(const chain_servers& chain, const std::vector<std::string>& options) const;
+  /// Adds a result: the throughput of the first side beside that of the second. A third side is the floor.
+  void compare_rates(const storage::trial& found, std::optional<double> least);
+  /// Likewise for the processor time of the servers.
+  void compare_server_times(const storage::trial& found, double most);
+  /// Adds a result and a point of a plot. The first side has read at all replicas, the second one at the tail.
+  void compare_with_tail(const storage::trial& found, const std::string& plot, const std::string& x);
+  [[nodiscard]] static std::string clients_text(std::size_t count);
 
+  // trials_peers.cpp: beside other servers
   void reads_at_one_replica();
   void reads_at_all_replicas();
   void requests_in_batches();
   void writes();
   void beside_etcd();
-  void read_capacity();
   void large_values();
-  void mixes();
 
+  // trials_scaling.cpp: beside other set-ups of artillery
+  void threads();
+  void read_capacity();
+  void reads_beside_writes();
+  void mixes();
+  /// Keeps the agents at these ports saturated with reads, while writers send this many writes a second to the head.
+  [[nodiscard]] run_once by_saturation(const chain_servers& chain, const addresses& to, unsigned writes) const;
+
+  settings wanted_;
   storage::place at_;
-  std::size_t rounds_;
   chain_servers chain_;
-  storage::redis_servers redis_;
+  storage::redis_servers redis_servers_;
+  addresses redis_;  // the port of the master, once for each replica
+  constant_servers bare_;
   std::vector<storage::comparison> results_;
+  std::vector<point> points_;
 };
 
 }  // namespace peers::replication

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <array>
@@ -26,16 +25,7 @@ using artillery::time_point;
 
 namespace {
 
-/// The first connections, sessions and elections of a load do not count.
-constexpr duration warm_up = 300ms;
 constexpr duration look_every = 5ms;
-
-/// Processor time of this thread.
-double processor_seconds() {
-  timespec used{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) * 1e-9;
-}
 
 }  // namespace
 
@@ -70,26 +60,37 @@ void fill(const writer_maker& make, int interrupt, std::size_t count) {
       [&] { return written < count; });
 }
 
-pace measure(const writer_maker& make, const load& wanted, int interrupt, duration length) {
-  std::optional<time_point> first;
-  std::optional<time_point> begins;  // with the first write that counts
-  time_point last{};
-  double processor = 0;
-  std::size_t count = 0;
-  write_while(
-      make, wanted, interrupt,
-      [&](time_point /*began*/, time_point ended, std::size_t writes) {
-        if (!first) first = ended;
-        if (begins) count += writes;
-        if (!begins && ended - *first > warm_up) {
-          begins = ended;
-          processor = processor_seconds();
-        }
-        last = ended;
-      },
-      [&] { return !begins || clock::now() - *begins < length; });
-  const double length_counted = seconds(last - *begins);
-  return {static_cast<double>(count) / length_counted, (processor_seconds() - processor) / length_counted};
+measurement measure(const writer_maker& make, const load& wanted, const std::vector<pid_t>& servers, int interrupt,
+                    duration length) {
+  std::optional<time_point> first;   // answer
+  std::optional<time_point> begins;  // when the warm-up has ended
+  server_time servers_before;
+  double load_before = 0;
+  std::vector<double> latencies;
+  measurement found;
+  const auto see = [&](time_point began, time_point ended, std::size_t writes) {
+    if (!first) first = ended;
+    if (!begins) return;
+    found.operations += static_cast<double>(writes);
+    latencies.push_back(microseconds_per_second * seconds(ended - began));
+  };
+  const auto goes_on = [&] {
+    if (!begins && first && clock::now() - *first >= wanted.warm_up) {
+      servers_before = time_of(servers);
+      load_before = seconds_on(CLOCK_THREAD_CPUTIME_ID);
+      begins = clock::now();
+    }
+    if (!begins || clock::now() - *begins < length) return true;
+    const double counted = seconds(clock::now() - *begins);
+    found.per_second = found.operations / counted;
+    found.load_share = (seconds_on(CLOCK_THREAD_CPUTIME_ID) - load_before) / counted;
+    add_server_time(found, servers_before, time_of(servers));
+    return false;
+  };
+  write_while(make, wanted, interrupt, see, goes_on);
+  found.median = percentile(latencies, 0.5);
+  found.slowest = percentile(latencies, 0.99);
+  return found;
 }
 
 double floor_per_second(const std::string& directory, std::size_t group, std::size_t record_size, duration length) {

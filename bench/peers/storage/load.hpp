@@ -6,13 +6,11 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
+#include "measurement.hpp"
+#include "processor_time.hpp"
 #include "writer.hpp"
 
 namespace peers::storage {
-
-[[nodiscard]] inline double seconds(artillery::duration length) {
-  return std::chrono::duration<double>(length).count();
-}
 
 /// Waits for this time. Throws tool::failure once `interrupt`, such as a signalfd, is readable.
 void pause(int interrupt, artillery::duration length);
@@ -21,6 +19,8 @@ void pause(int interrupt, artillery::duration length);
 struct load {
   std::size_t clients = 1;
   std::size_t depth = 1;
+  /// Time after the first answer that `measure` does not count, since it has the first sessions and elections.
+  artillery::duration warm_up = std::chrono::milliseconds{300};
 };
 
 /// Called for each acknowledged write or batch.
@@ -33,13 +33,9 @@ void write_while(const writer_maker& make, const load& wanted, int interrupt, co
 /// Writes this many objects as fast as one client can.
 void fill(const writer_maker& make, int interrupt, std::size_t count);
 
-struct pace {
-  double writes_per_second = 0;
-  double client_share = 0;  ///< of one processor, which the clients used
-};
-
-/// Writes for this time, after a start that does not count.
-[[nodiscard]] pace measure(const writer_maker& make, const load& wanted, int interrupt, artillery::duration length);
+/// Writes for this time, after the warm-up. `servers`: the processes whose processor time counts.
+[[nodiscard]] measurement measure(const writer_maker& make, const load& wanted, const std::vector<pid_t>& servers,
+                                  int interrupt, artillery::duration length);
 
 /// What the disk allows three replicas: each appends the bytes of a group to a file of its own and syncs it, all at the
 /// same time. The next group begins when all three have finished. Returns records per second.

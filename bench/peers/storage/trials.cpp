@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdio>
 #include <filesystem>
-#include <map>
 #include <memory>
 #include <utility>
 
@@ -32,17 +31,6 @@ struct named_load {
 constexpr std::array loads{named_load{"1 client", {1, 1}, false}, named_load{"16 clients", {16, 1}, false},
                            named_load{"64 clients", {64, 1}, true}, named_load{"1 client, 64 deep", {1, 64}, true}};
 
-double percentile(std::vector<double> values, double share) {
-  if (values.empty()) return 0;
-  const auto rank = static_cast<std::size_t>(share * static_cast<double>(values.size() - 1));
-  const auto at = values.begin() + static_cast<std::ptrdiff_t>(rank);
-  std::nth_element(values.begin(), at, values.end());
-  return *at;
-}
-double median(std::vector<double> values) {
-  return percentile(std::move(values), 0.5);
-}
-
 }  // namespace
 
 std::vector<std::string> trials::groups() {
@@ -62,10 +50,17 @@ void trials::run() {
   const auto wants = [this](const char* group) {
     return std::find(wanted_.only.begin(), wanted_.only.end(), group) != wanted_.only.end();
   };
-  if (wanted_.only.empty() || wants("writes")) writes();
-  if (wanted_.only.empty() || wants("restart")) restart();
-  if (wanted_.only.empty() || wants("copies")) copies();
-  if (wants("growth")) growth();
+  const auto run_group = [this](void (trials::*group)()) {
+    const other_programs others;
+    const std::size_t first = results_.size();
+    (this->*group)();
+    const double share = others.share();
+    for (std::size_t i = first; i < results_.size(); ++i) results_[i].source.other_programs = share;
+  };
+  if (wanted_.only.empty() || wants("writes")) run_group(&trials::writes);
+  if (wanted_.only.empty() || wants("restart")) run_group(&trials::restart);
+  if (wanted_.only.empty() || wants("copies")) run_group(&trials::copies);
+  if (wants("growth")) run_group(&trials::growth);
 }
 
 /// Each round measures all products with each load, and begins with another product.
@@ -80,35 +75,35 @@ void trials::writes() {
   }
   products.emplace_back("bare server", std::make_unique<bare_server>(at, what));
   products.emplace_back("append+sync", nullptr);
-  std::map<std::pair<std::string, std::string>, std::vector<double>> rates;
-  std::map<std::string, double> busiest;  // share of a processor that the clients used
+  const auto measure_once = [&](const servers* product, const load& with) -> measurement {
+    if (product != nullptr)
+      return measure(product->clients(), with, product->processes(), at.interrupt, wanted_.length);
+    const double rate = floor_per_second(at.directory, with.clients * with.depth, what.object_size(), wanted_.length);
+    return {.operations = rate * seconds(wanted_.length), .per_second = rate};
+  };
+  std::array<trial, loads.size()> found;
+  for (std::size_t at_load = 0; at_load < loads.size(); ++at_load) {
+    found[at_load].load = std::string{"writes, "} + loads[at_load].name;
+    for (const auto& [name, product] : products) found[at_load].sides.push_back({name});
+  }
   for (std::size_t round = 0; round < wanted_.rounds; ++round) {
-    for (const named_load& each : loads) {
+    for (std::size_t at_load = 0; at_load < loads.size(); ++at_load) {
       for (std::size_t i = 0; i < products.size(); ++i) {
-        const auto& [name, product] = products[(i + round) % products.size()];
-        const auto& [clients, depth] = each.what;
-        if (product == nullptr) {
-          rates[{each.name, name}].push_back(
-              floor_per_second(at.directory, clients * depth, what.object_size(), wanted_.length));
-          continue;
-        }
-        const pace found = measure(product->clients(), each.what, at.interrupt, wanted_.length);
-        rates[{each.name, name}].push_back(found.writes_per_second);
-        busiest[name] = std::max(busiest[name], found.client_share);
+        const std::size_t next = (i + round) % products.size();
+        found[at_load].sides[next].rounds.push_back(measure_once(products[next].second.get(), loads[at_load].what));
       }
     }
     std::fprintf(stderr, "writes: %zu of %zu rounds\n", round + 1, wanted_.rounds);
   }
-  for (const auto& [name, share] : busiest)
-    std::fprintf(stderr, "writes: the clients of %s used up to %.0f %% of a processor\n", name.c_str(), 100 * share);
-  for (const named_load& each : loads) {
-    const double ours = median(rates.at({each.name, "ours"}));
-    for (const auto& [name, product] : products) {
-      if (name == "ours") continue;
-      comparison made{std::string{"writes, "} + each.name, "/s", ours, name, median(rates.at({each.name, name}))};
+  for (std::size_t at_load = 0; at_load < loads.size(); ++at_load) {
+    const trial& each = found[at_load];
+    const auto rates = [&each](std::size_t of) { return each.sides[of].samples(&measurement::per_second); };
+    for (std::size_t i = 1; i < products.size(); ++i) {
+      const auto& [name, product] = products[i];
+      comparison made{each.load, "/s", rates(0), name, rates(i), {}, {}, each};
       if (name == "etcd") made.least = 3;
       if (name == "Redis") made.least = 1;
-      if (product == nullptr && each.is_group) made.least = 0.5;
+      if (product == nullptr && loads[at_load].is_group) made.least = 0.5;
       results_.push_back(std::move(made));
     }
   }
@@ -122,14 +117,14 @@ void trials::restart() {
     std::vector<double> rates;
     for (std::size_t i = 0; i < restarts; ++i)
       rates.push_back(static_cast<double>(wanted_.objects) / seconds(of.restart()));
-    return median(std::move(rates));
+    return rates;
   };
   const place at = place_for("restart");
-  const double ours = objects_per_second(*std::make_unique<artillery_servers>(at, 1, what));
+  const std::vector<double> ours = objects_per_second(*std::make_unique<artillery_servers>(at, 1, what));
   std::fprintf(stderr, "restart: artillery\n");
-  results_.push_back({"objects loaded at a restart", "/s", ours, "wanted", 1e6, 1.0});
+  results_.push_back({"objects loaded at a restart", "/s", ours, "wanted", {1e6}, 1.0});
   if (!wanted_.with_peers) return;
-  const double theirs = objects_per_second(*std::make_unique<redis_servers>(at, 1, what));
+  const std::vector<double> theirs = objects_per_second(*std::make_unique<redis_servers>(at, 1, what));
   std::fprintf(stderr, "restart: Redis\n");
   results_.push_back({"objects loaded at a restart", "/s", ours, "Redis", theirs});
 }
@@ -159,13 +154,8 @@ void trials::copies() {
       });
   std::fprintf(stderr, "copies: %zu in %.0f s, %zu writes during them, %zu at other times\n", copies,
                seconds(clock::now() - began), during.size(), otherwise.size());
-  results_.push_back({"99th percentile of a write during a copy",
-                      "ms",
-                      percentile(std::move(during), 0.99),
-                      "at other times",
-                      percentile(std::move(otherwise), 0.99),
-                      {},
-                      3.0});
+  results_.push_back({"99th percentile of a write during a copy", "ms", during, "at other times", otherwise, {}, 3.0});
+  results_.back().tail = 0.99;
 }
 
 void trials::growth() {
@@ -191,8 +181,8 @@ void trials::growth() {
   }
   const double live = static_cast<double>(what.keys * what.object_size()) / mebibyte;
   results_.push_back(
-      {"memory of a process after all overwrites", "MiB", memory, "after a fifth", first_memory, {}, 1.1});
-  results_.push_back({"disk use of a replica", "MiB", most_disk, "allowed", 2.5 * live + fixed_disk, {}, 1.0});
+      {"memory of a process after all overwrites", "MiB", {memory}, "after a fifth", {first_memory}, {}, 1.1});
+  results_.push_back({"disk use of a replica", "MiB", {most_disk}, "allowed", {2.5 * live + fixed_disk}, {}, 1.0});
 }
 
 }  // namespace peers::storage

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
-#include "report.hpp"
+#include "comparison.hpp"
 #include "servers.hpp"
 
 namespace peers::storage {
@@ -18,6 +18,7 @@ struct settings {
   artillery::duration length = std::chrono::seconds{1};  ///< of one measurement
   std::size_t objects = 1'000'000;                       ///< that a restart loads
   std::size_t overwrites = 10'000'000;
+  std::size_t busy = 0;  ///< threads that compete for the processors
 };
 
 /// The measurements of README.md.
