@@ -1,8 +1,8 @@
 // A strong read of a clean object by the replica's own process (`replica::try_read`, a chain of one, 100-byte values,
-// 100,000 keys in random order). The floor for comparison is a lookup of the same key in
-// std::unordered_map<std::string, std::string>, a copy of the value, and one reading of CLOCK_BOOTTIME. Also compares
-// 16 keys in one call with 16 bare lookups with copies, and measures two threads at once. Both sides are measured
-// alternately in one run, so that they run under the same conditions. All results are medians.
+// 100,000 keys in random order). The floor is a lookup of the same key in std::unordered_map<std::string, bytes> and
+// one reading of CLOCK_BOOTTIME. Like the replica, the floor shares the value and does not copy it. A second floor only
+// borrows the value. Also compares 16 keys in one call with 16 lookups, and measures two threads at once. All sides are
+// measured alternately in one run, so that they run under the same conditions. All results are medians.
 //
 //   bench_read_floor [pairs] [reads per turn]
 
@@ -16,7 +16,9 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <numeric>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -97,7 +99,7 @@ private:
   replica replica_;
 };
 
-using floor_map = std::unordered_map<std::string, std::string>;
+using floor_map = std::unordered_map<std::string, bytes>;
 
 struct workload {
   floor_map map;
@@ -105,21 +107,28 @@ struct workload {
   std::vector<std::uint32_t> order;
 };
 
+/// `Value` is `bytes` to share the value, as `try_read` does, or `bytes_view` to borrow it without a reference count.
+template <class Value>
 std::uint64_t read_floor(const workload& work, std::size_t begin, std::size_t end) {
   std::uint64_t sum = 0;
   for (std::size_t i = begin; i < end; ++i) {
-    const std::string copy = work.map.find(work.names[work.order[i]])->second;
-    sum += static_cast<unsigned char>(copy[i % value_size]);
+    const Value value = work.map.find(work.names[work.order[i]])->second;
+    sum += std::to_integer<std::uint64_t>(value.data()[i % value_size]);
     sum += static_cast<std::uint64_t>(artillery::clock::now().time_since_epoch().count()) & 1U;
   }
   return sum;
 }
 
-std::uint64_t read_bare(const workload& work, std::size_t begin, std::size_t end) {
+/// Finds all keys of a batch before it touches a value, so that the processor can overlap the cache misses.
+std::uint64_t read_floor_batched(const workload& work, std::size_t begin, std::size_t end) {
   std::uint64_t sum = 0;
-  for (std::size_t i = begin; i < end; ++i) {
-    const std::string copy = work.map.find(work.names[work.order[i]])->second;
-    sum += static_cast<unsigned char>(copy[i % value_size]);
+  std::array<const bytes*, batch> places{};
+  std::array<bytes, batch> found;
+  for (std::size_t i = begin; i + batch <= end; i += batch) {
+    for (std::size_t k = 0; k < batch; ++k) places[k] = &work.map.find(work.names[work.order[i + k]])->second;
+    for (std::size_t k = 0; k < batch; ++k) found[k] = *places[k];
+    for (const bytes& one : found) sum += std::to_integer<std::uint64_t>(one.data()[i % value_size]);
+    sum += static_cast<std::uint64_t>(artillery::clock::now().time_since_epoch().count()) & 1U;
   }
   return sum;
 }
@@ -178,15 +187,23 @@ double median(std::vector<double> of) {
   return of[of.size() / 2];
 }
 
-void report(const char* what, double ours, double floor, double target) {
-  std::printf("%-44s ours %7.1f ns   floor %7.1f ns   ratio %.2f   target <= %.2f   %s\n", what, ours, floor,
-              ours / floor, target, ours / floor <= target ? "met" : "MISSED");
+/// Prints the medians, their ratio, and the range of the ratios of single pairs.
+void report(const char* what, const std::vector<double>& ours, const std::vector<double>& floor,
+            std::optional<double> target) {
+  std::vector<double> ratios(ours.size());
+  std::transform(ours.begin(), ours.end(), floor.begin(), ratios.begin(), std::divides{});
+  const auto [least, most] = std::minmax_element(ratios.begin(), ratios.end());
+  const double ratio = median(ours) / median(floor);
+  std::printf("%-44s ours %7.1f ns   floor %7.1f ns   ratio %.2f (%.2f to %.2f)", what, median(ours), median(floor),
+              ratio, *least, *most);
+  if (target) std::printf("   target <= %.2f   %s", *target, ratio <= *target ? "met" : "MISSED");
+  std::printf("\n");
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::array wanted{bench::count{"pairs", 7}, bench::count{"reads per turn", 300'000}};
+  const std::array wanted{bench::count{"pairs", 7}, bench::count{"reads per turn", 300'000, batch}};
   const auto [pair_count, read_count] = bench::counts_of(argc, argv, "bench_read_floor", wanted);
   const std::size_t pairs = pair_count;  // the lambdas below copy it; a structured binding cannot be copied
   const std::size_t reads = read_count;
@@ -200,19 +217,22 @@ int main(int argc, char** argv) {
   }
   for (std::size_t i = 0; i < 2 * reads; ++i) work.order.push_back(static_cast<std::uint32_t>(random.below(keys)));
 
-  std::vector<double> ours, floor, batched, bare, ours_two, floor_two;
+  std::vector<double> ours, floor, borrowed, batched, floor_batched, ours_two, floor_two;
   for (std::size_t pair = 0; pair <= pairs; ++pair) {
-    const double f = timed(reads, 1, [&](std::size_t) { return read_floor(work, 0, reads); });
+    const double f = timed(reads, 1, [&](std::size_t) { return read_floor<bytes>(work, 0, reads); });
     const double o = timed(reads, 1, [&](std::size_t) { return read_ours(work, here, 0, reads); });
-    const double b = timed(reads, 1, [&](std::size_t) { return read_bare(work, 0, reads); });
+    const double b = timed(reads, 1, [&](std::size_t) { return read_floor_batched(work, 0, reads); });
     const double m = timed(reads, 1, [&](std::size_t) { return read_ours_batched(work, here, 0, reads); });
-    const double f2 = timed(2 * reads, 2, [&](std::size_t t) { return read_floor(work, t * reads, (t + 1) * reads); });
+    const double v = timed(reads, 1, [&](std::size_t) { return read_floor<bytes_view>(work, 0, reads); });
+    const double f2 =
+        timed(2 * reads, 2, [&](std::size_t t) { return read_floor<bytes>(work, t * reads, (t + 1) * reads); });
     const double o2 =
         timed(2 * reads, 2, [&](std::size_t t) { return read_ours(work, here, t * reads, (t + 1) * reads); });
     if (pair == 0) continue;  // the first pair only warms the caches
     floor.push_back(f);
     ours.push_back(o);
-    bare.push_back(b);
+    borrowed.push_back(v);
+    floor_batched.push_back(b);
     batched.push_back(m);
     floor_two.push_back(f2);
     ours_two.push_back(o2);
@@ -221,8 +241,9 @@ int main(int argc, char** argv) {
       "strong clean read in process: %zu pairs of %zu reads, %zu keys, %zu-byte values, medians of processor time per "
       "read\n",
       pairs, reads, keys, value_size);
-  report("one key (look-up, copy, clock)", median(ours), median(floor), 1.3);
-  report("16 keys in a call (look-ups, copies)", median(batched), median(bare), 1.3);
+  report("one key, the floor shares the value", ours, floor, 1.3);
+  report("one key, the floor borrows the value", ours, borrowed, std::nullopt);
+  report("16 keys in a call, the floor shares them", batched, floor_batched, 1.3);
   const double gain = 2 * median(ours) / median(ours_two);
   const double floor_gain = 2 * median(floor) / median(floor_two);
   std::printf("%-44s ours %7.2f x    floor %7.2f x    ratio %.2f   target >= 0.90   %s\n", "gain of two threads", gain,
