@@ -43,7 +43,7 @@ int run(const settings& wanted, const std::string& format) {
   if (format == "json") {
     std::printf("%s\n", bench::to_json(rows).dump(2).c_str());
   } else {
-    std::printf("%s", bench::to_table(rows).c_str());
+    std::printf("%s%s", bench::to_table(rows).c_str(), bench::to_percentile_table(rows).c_str());
   }
   return bench::tell_missed(rows) ? 0 : 1;
 }

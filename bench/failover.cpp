@@ -49,6 +49,7 @@ int run(int times, const std::string& format, const std::string& columns) {
     std::printf("%s\n", bench::to_json(rows).dump(2).c_str());
   } else {
     std::printf("%s\n%s", failover::table_of(samples).c_str(), bench::to_table(rows).c_str());
+    std::printf("%s", bench::to_percentile_table(rows).c_str());
     std::printf("\nfailed writes: %llu of the load's\n", static_cast<unsigned long long>(trials.failed_writes()));
   }
   const bool all_met = bench::tell_missed(rows);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <functional>
+#include <utility>
 
 namespace failover {
 
@@ -29,12 +30,22 @@ std::vector<duration> values_of(const std::vector<sample>& samples, ending how, 
   return found;
 }
 
+/// By nearest rank, like the percentiles.
 duration median(const std::vector<duration>& sorted) {
-  return sorted.empty() ? duration{} : sorted[sorted.size() / 2];
+  return sorted.empty() ? duration{} : sorted[(sorted.size() - 1) / 2];
 }
 
 std::string name_of(ending how, place where) {
   return std::string{how == ending::killed ? "kill of the " : "leave of the "} + std::string{to_string(where)};
+}
+
+bench::row row_of(std::string measure, const std::vector<duration>& sorted, std::string beside, duration target) {
+  bench::row made{std::move(measure), "ms", milliseconds(median(sorted)), std::move(beside), milliseconds(target), {}};
+  bench::series ours{"ours", {}};
+  for (const duration value : sorted) ours.values.push_back(milliseconds(value));
+  made.samples.push_back(std::move(ours));
+  made.shows_percentiles = true;
+  return made;
 }
 
 }  // namespace
@@ -47,29 +58,18 @@ std::vector<bench::row> rows_of(const std::vector<sample>& samples, duration gat
     if (gaps.empty()) continue;
     const duration detection =
         median(values_of(samples, ending::killed, where, [](const sample& s) { return s.detection; }));
-    rows.push_back({name_of(ending::killed, where) + ": median gap in acknowledged writes",
-                    "ms",
-                    milliseconds(median(gaps)),
-                    "detection + lease + 50 ms",
-                    milliseconds(detection + gate + 50ms),
-                    {}});
+    const std::string name = name_of(ending::killed, where);
+    rows.push_back(row_of(name + ": median gap in acknowledged writes", gaps, "detection + lease + 50 ms",
+                          detection + gate + 50ms));
     const auto reads = values_of(samples, ending::killed, where, [](const sample& s) { return s.read_gap; });
-    rows.push_back({name_of(ending::killed, where) + ": median gap in strong reads of clean objects at the others",
-                    "ms",
-                    milliseconds(median(reads)),
-                    "reads continue",
-                    50.0,
-                    {}});
+    rows.push_back(
+        row_of(name + ": median gap in strong reads of clean objects at the others", reads, "reads continue", 50ms));
   }
   for (const place where : places) {
     const auto gaps = values_of(samples, ending::left, where, [](const sample& s) { return s.gap; });
     if (gaps.empty()) continue;
-    rows.push_back({name_of(ending::left, where) + ": median gap in acknowledged writes",
-                    "ms",
-                    milliseconds(median(gaps)),
-                    "orderly leave",
-                    50.0,
-                    {}});
+    rows.push_back(
+        row_of(name_of(ending::left, where) + ": median gap in acknowledged writes", gaps, "orderly leave", 50ms));
   }
   return rows;
 }

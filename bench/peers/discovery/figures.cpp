@@ -17,6 +17,7 @@ struct wish {
   const char* unit;
   double (*figure)(std::vector<double>);
   std::optional<double> at_most;
+  double scale = 1;  ///< converts a sample to the unit
 };
 
 double median(std::vector<double> values) {
@@ -28,25 +29,24 @@ double last_percent(std::vector<double> values) {
 double mean(std::vector<double> values) {
   return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
 }
-double percentage(std::vector<double> values) {
-  return 100 * mean(std::move(values));
-}
 
 constexpr std::array wishes{
     wish{measure::seen, "published until seen, median", "ms", median, 5.0},
     wish{measure::seen_under_loss, "published until seen, 20 % loss, median", "ms", median, std::nullopt},
     wish{measure::seen_under_loss, "published until seen, 20 % loss, 99th percentile", "ms", last_percent, 1500.0},
-    wish{measure::goodbye_missed, "goodbyes missed, 20 % loss", "%", percentage, 2.0},
+    wish{measure::goodbye_missed, "goodbyes missed, 20 % loss", "%", mean, 2.0, 100},
     wish{measure::idle_datagrams, "datagrams a minute and host, idle", "", mean, 6.0},
     wish{measure::sought, "sought until found, median", "ms", median, 15.0},
 };
 
-std::optional<double> figure_of(const std::vector<sample>& samples, const wish& wanted, product of) {
+/// Adds the samples of a product to the row, and returns their figure. Returns nothing if there are no samples.
+std::optional<double> add_series(bench::row& to, const std::vector<sample>& samples, const wish& wanted, product of) {
   std::vector<double> values;
   for (const sample& one : samples) {
-    if (one.what == wanted.what && one.of == of) values.push_back(one.value);
+    if (one.what == wanted.what && one.of == of) values.push_back(wanted.scale * one.value);
   }
   if (values.empty()) return std::nullopt;
+  to.samples.push_back({std::string{to_string(of)}, values});
   return wanted.figure(std::move(values));
 }
 
@@ -62,17 +62,21 @@ double percentile(std::vector<double> values, double share) {
 std::vector<bench::row> rows_of(const std::vector<sample>& samples) {
   std::vector<bench::row> rows;
   for (const wish& wanted : wishes) {
-    const auto ours = figure_of(samples, wanted, product::ours);
+    bench::row made{wanted.text, wanted.unit, 0, {}, wanted.at_most, {}};
+    const auto ours = add_series(made, samples, wanted, product::ours);
     if (!ours) continue;
-    bench::row& made = rows.emplace_back(bench::row{wanted.text, wanted.unit, *ours, {}, wanted.at_most, {}});
+    made.ours = *ours;
+    made.shows_percentiles = wanted.figure == median;
     for (const product peer : {product::avahi, product::zeroconf}) {
-      if (const auto theirs = figure_of(samples, wanted, peer)) made.peers.emplace_back(to_string(peer), *theirs);
+      if (const auto theirs = add_series(made, samples, wanted, peer))
+        made.peers.emplace_back(to_string(peer), *theirs);
     }
-    if (const auto floor = figure_of(samples, wanted, product::floor)) {
+    if (const auto floor = add_series(made, samples, wanted, product::floor)) {
       char text[48];
       std::snprintf(text, sizeof text, "floor %.2f %s", *floor, wanted.unit);
       made.beside = text;
     }
+    rows.push_back(std::move(made));
   }
   return rows;
 }
