@@ -1,8 +1,8 @@
 // Measures artillery nodes and, with --peers, nodes of memberlist and Serf, all as processes on this machine: how soon
 // nodes know each other, what they cost when idle, how fast events, failures and leaves are reported, and whether there
-// are false reports.
+// are false reports. The peers run with their defaults, and also with a gossip interval of 20 ms.
 //
-//   ./dev bench membership --peers [--nodes 8,32,64] [--only views,idle,…] [-o table|json] [--columns FILE]
+//   ./dev bench membership --peers [--nodes 8,32,64] [--only views,idle,…] [--busy 4] [-o table|json] [--columns FILE]
 
 #include <unistd.h>
 
@@ -11,7 +11,10 @@
 #include <CLI/Formatter.hpp>
 #include <cstdio>
 #include <fstream>
+#include <stop_token>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "bench_row.hpp"
 #include "exit_code.hpp"
@@ -23,7 +26,19 @@
 
 namespace {
 
-int run(const peers::settings& wanted, const std::string& format, const std::string& columns) {
+/// Starts threads that compete with the nodes for the processors, until the threads are destroyed.
+std::vector<std::jthread> busy_threads(std::size_t count) {
+  std::vector<std::jthread> made(count);
+  for (std::jthread& one : made) {
+    one = std::jthread{[](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+      }
+    }};
+  }
+  return made;
+}
+
+int run(const peers::settings& wanted, std::size_t busy, const std::string& format, const std::string& columns) {
   if (const std::string missing = peers::own_network::missing(); !missing.empty()) {
     std::fprintf(stderr, "bench_membership: skipped: it needs %s\n", missing.c_str());
     return 0;
@@ -37,14 +52,17 @@ int run(const peers::settings& wanted, const std::string& format, const std::str
   }
   const auto interrupt = demo::interrupts();
   const demo::scratch_directory scratch;
+  const auto competitors = busy_threads(busy);  // after interrupts(), so that they inherit the signal mask
   peers::trials trials{wanted, scratch.path(), interrupt.number()};
   trials.run();
   const auto rows = peers::rows_of(trials.samples());
   if (!columns.empty()) std::ofstream{columns} << peers::columns_of(trials.samples());
   if (format == "json") {
-    std::printf("%s\n", bench::to_json(rows).dump(2).c_str());
+    nlohmann::json all = bench::to_json(rows);
+    for (nlohmann::json& row : all) row["busy_threads"] = busy;
+    std::printf("%s\n", all.dump(2).c_str());
   } else {
-    std::printf("%s", bench::to_table(rows).c_str());
+    std::printf("%s%s", bench::to_table(rows).c_str(), bench::to_percentile_table(rows).c_str());
   }
   return bench::tell_missed(rows) ? 0 : 1;
 }
@@ -54,6 +72,7 @@ int run(const peers::settings& wanted, const std::string& format, const std::str
 int main(int count, char** words) {
   peers::settings wanted;
   bool with_peers = false;
+  std::size_t busy = 0;
   int quiet = static_cast<int>(wanted.quiet.count());
   std::string format = "table";
   std::string columns;
@@ -79,6 +98,9 @@ int main(int count, char** words) {
   app.add_option("--only", wanted.only, "Only these measures")
       ->delimiter(',')
       ->check(CLI::IsMember(peers::trials::groups()));
+  app.add_option("--busy", busy, "Number of threads that keep the processors busy")
+      ->check(CLI::Range(0, 256))
+      ->capture_default_str();
   app.add_option("-o,--format", format, "How to print")->check(CLI::IsMember({"table", "json"}))->capture_default_str();
   app.add_option("--columns", columns, "Also each figure, to this file, for bench/peers/membership/plot.gp");
   CLI11_PARSE(app, count, words);
@@ -86,7 +108,7 @@ int main(int count, char** words) {
   wanted.libraries = {peers::library::ours};
   if (with_peers) wanted.libraries.assign(peers::all_libraries.begin(), peers::all_libraries.end());
   try {
-    return run(wanted, format, columns);
+    return run(wanted, busy, format, columns);
   } catch (const std::exception& failed) {
     std::fprintf(stderr, "bench_membership: %s\n", failed.what());
     return 1;

@@ -25,7 +25,7 @@ crowd::crowd(library of, std::size_t size, const std::string& directory)
   for (std::size_t i = 0; i < size; ++i) {
     const std::string name = numbered("n%03u", i);
     places_.push_back(numbered("127.0.0.1:%u", first_port + i));
-    peers_.push_back(std::make_unique<peer>(name, std::vector{program_of(of), name, places_.back()},
+    peers_.push_back(std::make_unique<peer>(name, command_of(of, name, places_.back()),
                                             directory + '/' + std::string{to_string(of)} + ".log"));
   }
 }

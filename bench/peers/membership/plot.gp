@@ -1,34 +1,49 @@
 # gnuplot -e "columns='membership.columns'" -e "image='bench/membership.svg'" bench/peers/membership/plot.gp
-# Of a run with all measures, at 8, 32 and 64 nodes.
-set terminal svg size 1000,760 background "white" font "sans,12"
+# Needs a run with all measures, at 8, 32 and 64 nodes. The curves show every sample at its percentile, so a flat
+# part separates results of two kinds.
+set terminal svg size 1200,800 background "white" font "sans,12"
 set output image
-set style data boxplot
-set style boxplot nooutliers
-set style fill solid 0.3 border
-set boxwidth 0.6
-set grid ytics
+libraries = "ours memberlist serf memberlist-20ms serf-20ms"
+array titles = ["artillery", "memberlist", "Serf", "memberlist, 20 ms", "Serf, 20 ms"]
+set linetype 1 lc rgb "#2ca02c" lw 2 pt 7 ps 0.5
+set linetype 2 lc rgb "#1f77b4" lw 2 pt 7 ps 0.5
+set linetype 3 lc rgb "#ff7f0e" lw 2 pt 7 ps 0.5
+set linetype 4 lc rgb "#1f77b4" lw 2 pt 6 ps 0.5 dt "-"
+set linetype 5 lc rgb "#ff7f0e" lw 2 pt 6 ps 0.5 dt "-"
+values(measure, l, nodes) = sprintf("< awk '$1 == \"%s\" && $2 == \"%s\" && $3 == %s { print $4 }' %s", measure, word(libraries, l), nodes, columns)
+ranked(measure, l, nodes) = values(measure, l, nodes) . " | sort -g | awk '{ v[NR] = $1 } END { print v[1], 0; for (i = 1; i <= NR; ++i) print v[i], 100 * i / NR }'"
+set multiplot layout 2,3
+set grid
 set key off
-sizes = "8 32 64"
-libraries = "ours memberlist serf"
-colours = "#2ca02c #1f77b4 #ff7f0e"
-of(measure, library, nodes) = sprintf("< awk '$1 == \"%s\" && $2 == \"%s\" && $3 == %s { print $4 }' %s", measure, library, nodes, columns)
-set multiplot layout 2,2
-set xtics ("ours, 8" 1, "memberlist" 2, "Serf" 3, "ours, 32" 5, "memberlist" 6, "Serf" 7, "ours, 64" 9, "memberlist" 10, "Serf" 11) rotate by -35
-set logscale y
-set ylabel "s"
-set yrange [0.01:100]
-set title "all joined at once until every view is full"
-plot for [s=1:3] for [l=1:3] of("views_full", word(libraries, l), word(sizes, s)) using (4 * s + l - 4):1 lc rgb word(colours, l)
-set title "an event of 64 bytes at the last node"
-set ylabel "ms"
-set yrange [0.5:2000]
-plot for [s=1:3] for [l=1:3] of("event", word(libraries, l), word(sizes, s)) using (4 * s + l - 4):1 lc rgb word(colours, l)
-unset logscale y
-set xtics ("ours" 1, "memberlist" 2, "Serf" 3) norotate
-set ylabel "s"
-set yrange [0:*]
-set title "SIGKILL until the first report, 32 nodes"
-plot for [l=1:3] of("first_report", word(libraries, l), "32") using (l):1 lc rgb word(colours, l)
+set ylabel "percentile"
+set yrange [0:101]
+set ytics (0, 10, 25, 50, 75, 90, 100)
+set logscale x
+set xlabel "ms"
+set xrange [0.1:200000]
+set xtics ("1" 1, "10" 10, "100" 100, "1,000" 1000, "10,000" 10000)
+do for [nodes in "8 32 64"] {
+  set title "event of 64 bytes at the last node, " . nodes . " nodes"
+  plot for [l=1:5] ranked("event", l, nodes) with steps lt l
+}
+set xtics autofreq
+set xlabel "s"
+set autoscale x
 set title "leave at the last node, 32 nodes"
-plot for [l=1:3] of("leave", word(libraries, l), "32") using (l):1 lc rgb word(colours, l)
+plot for [l=1:5] ranked("leave", l, "32") with steps lt l
+unset logscale x
+set key bottom right
+set title "SIGKILL until the first report, 32 nodes"
+plot for [l=1:5] ranked("first_report", l, "32") with steps lt l title titles[l]
+set key top left
+set title "all joined at once until every view is full"
+set xlabel "nodes"
+set xrange [0:18]
+set xtics ("8" 3, "32" 9, "64" 15)
+set ylabel "s"
+set logscale y
+set yrange [0.001:100]
+set ytics autofreq
+set key bottom right
+plot for [s=1:3] for [l=1:5] values("views_full", l, word("8 32 64", s)) using (6 * s + l - 6):1 with points lt l title (s == 1 ? titles[l] : "")
 unset multiplot

@@ -10,7 +10,7 @@
 namespace peers {
 namespace {
 
-enum class statistic : std::uint8_t { median, worst, sum };
+enum class statistic : std::uint8_t { median, mean, worst, sum };
 
 /// How a measure is reported, and its target.
 struct wish {
@@ -30,16 +30,20 @@ constexpr double idle_datagrams_max = 2.0 + 1.0 / 60;
 constexpr std::array wishes{
     wish{measure::views_full, statistic::median, "all joined at once until every view is full, median", "s",
          kind::faster_peer},
-    wish{measure::cpu, statistic::median, "processor per node and minute, idle", "s", kind::at_most, 0.05},
-    wish{measure::resident, statistic::median, "resident memory per node", "MiB", kind::at_most, 4.0},
-    wish{measure::own_memory, statistic::median, "memory that a node shares with no other", "MiB"},
-    wish{measure::datagrams, statistic::median, "datagrams per node and second, idle", "", kind::at_most,
+    wish{measure::cpu, statistic::mean, "processor per node and minute, idle", "s", kind::at_most, 0.05},
+    wish{measure::resident, statistic::mean, "resident memory per node", "MiB", kind::at_most, 4.0},
+    wish{measure::own_memory, statistic::mean, "memory that a node shares with no other", "MiB"},
+    wish{measure::datagrams, statistic::mean, "datagrams per node and second, idle", "", kind::at_most,
          idle_datagrams_max},
-    wish{measure::payload, statistic::median, "bytes in them per node and second, idle", "B", kind::at_most, 83.0},
+    wish{measure::payload, statistic::mean, "bytes in them per node and second, idle", "B", kind::at_most, 83.0},
     wish{measure::event, statistic::median, "event of 64 bytes at the last node, median", "ms", kind::at_most, 50.0},
     wish{measure::event, statistic::worst, "event of 64 bytes at the last node, worst", "ms"},
+    wish{measure::event_datagrams, statistic::mean, "datagrams per event and node", ""},
+    wish{measure::event_bytes, statistic::mean, "bytes in them per event and node", "B"},
+    wish{measure::late, statistic::sum, "events that took more than 5 s", ""},
     wish{measure::missed, statistic::sum, "events that missed a node", "", kind::at_most, 0.0},
     wish{measure::event_under_loss, statistic::median, "event at the last node, 10 % loss, median", "ms"},
+    wish{measure::late_under_loss, statistic::sum, "events that took more than 5 s, 10 % loss", ""},
     wish{measure::missed_under_loss, statistic::sum, "events that missed a node, 10 % loss", "", kind::at_most, 0.0},
     wish{measure::first_report, statistic::median, "SIGKILL until the first report, median", "s", kind::faster_peer},
     wish{measure::first_report, statistic::worst, "SIGKILL until the first report, worst", "s", kind::at_most, 12.0},
@@ -61,32 +65,40 @@ constexpr std::array wishes{
 double figure_of(std::vector<double> values, statistic how) {
   std::sort(values.begin(), values.end());
   switch (how) {
-    case statistic::median: return values[values.size() / 2];
+    case statistic::median: return values[(values.size() - 1) / 2];  // by nearest rank, like the percentiles
+    case statistic::mean:
+      return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
     case statistic::worst: return values.back();
     case statistic::sum: return std::accumulate(values.begin(), values.end(), 0.0);
   }
   return 0;
 }
 
-std::optional<double> figure_of(const std::vector<sample>& samples, const wish& wanted, std::size_t nodes, library of) {
+std::vector<double> values_of(const std::vector<sample>& samples, measure what, std::size_t nodes, library of) {
   std::vector<double> values;
   for (const sample& one : samples) {
-    if (one.what == wanted.what && one.nodes == nodes && one.of == of) values.push_back(one.value);
+    if (one.what == what && one.nodes == nodes && one.of == of) values.push_back(one.value);
   }
-  if (values.empty()) return std::nullopt;
-  return figure_of(std::move(values), wanted.how);
+  return values;
 }
 
 std::optional<bench::row> row_of(const std::vector<sample>& samples, const wish& wanted, std::size_t nodes) {
-  const auto ours = figure_of(samples, wanted, nodes, library::ours);
-  if (!ours) return std::nullopt;
-  bench::row made{std::to_string(nodes) + " nodes: " + wanted.text, wanted.unit, *ours, {}, {}, {}};
+  bench::row made{std::to_string(nodes) + " nodes: " + wanted.text, wanted.unit, 0, {}, {}, {}};
+  made.shows_percentiles = wanted.how == statistic::median;
   if (wanted.target == kind::at_most) made.target = wanted.at_most;
-  for (const library peer : {library::memberlist, library::serf}) {
-    const auto theirs = figure_of(samples, wanted, nodes, peer);
-    if (!theirs) continue;
-    made.peers.emplace_back(to_string(peer), *theirs);
-    if (wanted.target == kind::faster_peer) made.target = std::min(made.target.value_or(*theirs), *theirs);
+  for (const library of : all_libraries) {
+    const auto values = values_of(samples, wanted.what, nodes, of);
+    if (values.empty() && of == library::ours) return std::nullopt;
+    if (values.empty()) continue;
+    made.samples.push_back({std::string{to_string(of)}, values});
+    const double figure = figure_of(values, wanted.how);
+    if (of == library::ours) {
+      made.ours = figure;
+      continue;
+    }
+    made.peers.emplace_back(to_string(of), figure);
+    if (wanted.target == kind::faster_peer && of == with_defaults(of))
+      made.target = std::min(made.target.value_or(figure), figure);
   }
   return made;
 }
@@ -102,8 +114,12 @@ std::string_view to_string(measure what) noexcept {
     case measure::datagrams: return "datagrams";
     case measure::payload: return "payload";
     case measure::event: return "event";
+    case measure::event_datagrams: return "event_datagrams";
+    case measure::event_bytes: return "event_bytes";
+    case measure::late: return "late";
     case measure::missed: return "missed";
     case measure::event_under_loss: return "event_under_loss";
+    case measure::late_under_loss: return "late_under_loss";
     case measure::missed_under_loss: return "missed_under_loss";
     case measure::first_report: return "first_report";
     case measure::last_report: return "last_report";

@@ -19,8 +19,12 @@ enum class measure : std::uint8_t {
   datagrams,
   payload,
   event,
+  late,
   missed,
+  event_datagrams,
+  event_bytes,
   event_under_loss,
+  late_under_loss,
   missed_under_loss,
   first_report,
   last_report,
@@ -46,7 +50,7 @@ struct sample {
 };
 
 /// Returns our measurements with those of the peers, and the targets. If a target is the figure of the faster peer, it
-/// exists only with peers.
+/// exists only with peers, and only peers with their default settings count.
 [[nodiscard]] std::vector<bench::row> rows_of(const std::vector<sample>& samples);
 
 /// Returns a line for each sample, for plot.gp.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <cstdlib>
 #include <utility>
 
 #include "exit_code.hpp"
@@ -45,7 +46,10 @@ void trials::run() {
     if (!wanted_.only.empty() && !asked) continue;
     const time_point began = clock::now();
     (this->*steps[i])();
-    std::fprintf(stderr, "%s: done in %.0f s\n", names[i].c_str(), seconds(clock::now() - began));
+    double load = 0;
+    ::getloadavg(&load, 1);
+    std::fprintf(stderr, "%s: done in %.0f s, load average %.1f\n", names[i].c_str(), seconds(clock::now() - began),
+                 load);
   }
 }
 
@@ -127,18 +131,11 @@ void trials::idle() {
   struct usage {
     time_point at;
     traffic sent;
-    double cpu_seconds = 0;
-    double resident = 0;
-    double own = 0;
+    std::vector<demo::process_usage> nodes;
   };
   const auto usage_now = [](const crowd& of) {
-    usage now{.at = clock::now(), .sent = of.network().sent()};
-    for (std::size_t i = 0; i < of.size(); ++i) {
-      const auto used = demo::usage_of(of.at(i).process().pid());
-      now.cpu_seconds += used.cpu_seconds;
-      now.resident += used.resident_mebibytes;
-      now.own += used.own_mebibytes;
-    }
+    usage now{.at = clock::now(), .sent = of.network().sent(), .nodes = {}};
+    for (std::size_t i = 0; i < of.size(); ++i) now.nodes.push_back(demo::usage_of(of.at(i).process().pid()));
     return now;
   };
   std::vector<usage> befores;
@@ -148,11 +145,13 @@ void trials::idle() {
     const crowd& one = *them[i];
     const usage& before = befores[i];
     const usage after = usage_now(one);
-    const auto nodes = static_cast<double>(one.size());
-    const double node_seconds = nodes * seconds(after.at - before.at);
-    keep(measure::cpu, one, (after.cpu_seconds - before.cpu_seconds) / node_seconds * 60);
-    keep(measure::resident, one, after.resident / nodes);
-    keep(measure::own_memory, one, after.own / nodes);
+    const double length = seconds(after.at - before.at);
+    for (std::size_t k = 0; k < one.size(); ++k) {
+      keep(measure::cpu, one, (after.nodes[k].cpu_seconds - before.nodes[k].cpu_seconds) / length * 60);
+      keep(measure::resident, one, after.nodes[k].resident_mebibytes);
+      keep(measure::own_memory, one, after.nodes[k].own_mebibytes);
+    }
+    const double node_seconds = static_cast<double>(one.size()) * length;
     keep(measure::datagrams, one, static_cast<double>(after.sent.datagrams - before.sent.datagrams) / node_seconds);
     keep(measure::payload, one,
          static_cast<double>(after.sent.payload_bytes - before.sent.payload_bytes) / node_seconds);

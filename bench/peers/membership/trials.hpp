@@ -57,7 +57,8 @@ private:
   [[nodiscard]] artillery::duration join_all(crowd& of) const;
   /// Starts one cluster of each library, with full views.
   [[nodiscard]] crowds assemble(std::size_t size) const;
-  void send_events(const crowds& among, measure latency, measure missed);
+  /// Sends events in each cluster in turn. Keeps their delays and, unless datagrams are lost, their cost.
+  void send_events(const crowds& among, bool under_loss);
   /// Restarts the node in each cluster, and waits until all nodes know it.
   void bring_back(const crowds& among, std::size_t victim, bool measured);
   void wait_for_full_views(const crowds& among) const;

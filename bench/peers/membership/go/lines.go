@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -37,10 +38,10 @@ func fail(err error) {
 	os.Exit(1)
 }
 
-// place reads the arguments: <name> <address:port>.
+// place reads the arguments: <name> <address:port> [gossip interval].
 func place() (name string, address string, port int) {
-	if len(os.Args) != 3 {
-		fail(fmt.Errorf("usage: %s <name> <address:port>", os.Args[0]))
+	if len(os.Args) != 3 && len(os.Args) != 4 {
+		fail(fmt.Errorf("usage: %s <name> <address:port> [gossip interval]", os.Args[0]))
 	}
 	address, text, err := net.SplitHostPort(os.Args[2])
 	if err != nil {
@@ -51,6 +52,18 @@ func place() (name string, address string, port int) {
 		fail(err)
 	}
 	return os.Args[1], address, port
+}
+
+// gossipInterval returns the interval of the arguments, such as 20ms. Without one, it returns the library's default.
+func gossipInterval(byDefault time.Duration) time.Duration {
+	if len(os.Args) < 4 {
+		return byDefault
+	}
+	interval, err := time.ParseDuration(os.Args[3])
+	if err != nil || interval <= 0 {
+		fail(fmt.Errorf("invalid gossip interval '%s': expected a positive duration, such as 20ms", os.Args[3]))
+	}
+	return interval
 }
 
 // obey does what the runner says until its end.

@@ -2,19 +2,25 @@ package main
 
 import (
 	"io"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 )
 
+// Number of recent events that a node keeps for repair. This is the default of Serf's EventBuffer.
+const eventsKept = 512
+
 // A node of memberlist, which gossips what its user hands it but knows no user events: they are sent on by those that
-// had not seen them, over its own queue, as its documentation proposes and Serf does.
+// had not seen them, over its own queue, as its documentation proposes and Serf does. Also as in Serf, each push-pull
+// carries the recent events, which repairs what gossip missed.
 type node struct {
-	list  *memberlist.Memberlist
-	queue *memberlist.TransmitLimitedQueue
-	mutex sync.Mutex
-	seen  map[string]bool
+	list   *memberlist.Memberlist
+	queue  *memberlist.TransmitLimitedQueue
+	mutex  sync.Mutex
+	seen   map[string]bool
+	recent []string
 }
 
 type broadcast string
@@ -30,6 +36,10 @@ func (n *node) first(payload string) bool {
 		return false
 	}
 	n.seen[payload] = true
+	n.recent = append(n.recent, payload)
+	if len(n.recent) > eventsKept {
+		n.recent = n.recent[1:]
+	}
 	return true
 }
 
@@ -43,8 +53,22 @@ func (n *node) NotifyMsg(message []byte) {
 func (n *node) GetBroadcasts(overhead, limit int) [][]byte {
 	return n.queue.GetBroadcasts(overhead, limit)
 }
-func (n *node) LocalState(bool) []byte        { return nil }
-func (n *node) MergeRemoteState([]byte, bool) {}
+
+// LocalState returns the recent events, a line each. An event contains no line break, since it arrives as a command.
+func (n *node) LocalState(bool) []byte {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	return []byte(strings.Join(n.recent, "\n"))
+}
+
+// MergeRemoteState delivers the events that this node missed. Like Serf, it does not gossip them again.
+func (n *node) MergeRemoteState(state []byte, _ bool) {
+	for _, payload := range strings.Split(string(state), "\n") {
+		if payload != "" && n.first(payload) {
+			report("event", payload)
+		}
+	}
+}
 
 func (n *node) NotifyJoin(of *memberlist.Node)   { report("joined", of.Name) }
 func (n *node) NotifyUpdate(of *memberlist.Node) {}
@@ -58,6 +82,7 @@ func main() {
 	config.Name = name
 	config.BindAddr = address
 	config.BindPort = port
+	config.GossipInterval = gossipInterval(config.GossipInterval)
 	config.LogOutput = io.Discard
 
 	self := &node{seen: map[string]bool{}}

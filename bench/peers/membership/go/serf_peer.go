@@ -33,6 +33,7 @@ func main() {
 	config.NodeName = name
 	config.MemberlistConfig.BindAddr = address
 	config.MemberlistConfig.BindPort = port
+	config.MemberlistConfig.GossipInterval = gossipInterval(config.MemberlistConfig.GossipInterval)
 	config.LogOutput = io.Discard
 	config.MemberlistConfig.LogOutput = io.Discard
 	config.EventCh = events
