@@ -21,8 +21,14 @@ namespace {
 
 /// What has not happened within these limits is counted as if it took that long.
 constexpr auto start_limit = 30s;
+constexpr auto views_limit = 10s;
 constexpr auto report_limit = 60s;
 constexpr auto word_limit = 20s;
+
+/// Time after which nodes with an incomplete view join again, unless joining is measured.
+constexpr auto join_again_after = 2s;
+/// A node that gossips every 20 ms uses 1 % of a processor when idle. Larger clusters would slow down all others.
+constexpr std::size_t size_at_20ms_max = 32;
 
 double seconds(artillery::duration length) {
   return std::chrono::duration<double>(length).count();
@@ -81,23 +87,33 @@ std::unique_ptr<crowd> trials::gather(library of, std::size_t size) const {
 artillery::duration trials::join_all(crowd& of) const {
   const time_point began = clock::now();
   for (std::size_t i = 1; i < of.size(); ++i) of.join(of.at(i));
-  if (!patience_.wait_until({&of}, start_limit, [&] { return of.views_full(); })) {
+  if (!patience_.wait_until({&of}, views_limit, [&] { return of.views_full(); })) {
     std::size_t refusals = 0;
     for (const auto& one : of.peers()) refusals += one->refusals();
     std::fprintf(stderr, "%s: views of %zu nodes were not full after %.0f s (%zu joins were refused)\n",
-                 to_string(of.of()).data(), of.size(), seconds(start_limit), refusals);
-    return start_limit;
+                 to_string(of.of()).data(), of.size(), seconds(views_limit), refusals);
+    return views_limit;
   }
   time_point last = began;
   for (const auto& one : of.peers()) last = std::max(last, one->last_join());
   return last - began;
 }
 
-trials::crowds trials::assemble(std::size_t size) const {
+trials::crowds trials::assemble(std::size_t size, peer_settings with) const {
   crowds made;
   for (const library of : wanted_.libraries) {
-    made.push_back(gather(of, size));
-    (void)join_all(*made.back());
+    if (of != with_defaults(of) && (with == peer_settings::defaults || size > size_at_20ms_max)) continue;
+    crowd& one = *made.emplace_back(gather(of, size));
+    // If gossip misses a node, memberlist repairs its view only after 30 s or more. Another join repairs it at once.
+    const time_point deadline = clock::now() + report_limit;
+    while (!one.views_full()) {
+      if (clock::now() > deadline)
+        throw failure{exit_code::failed, std::string{to_string(of)} + "'s nodes do not find each other"};
+      for (std::size_t i = 1; i < size; ++i) {
+        if (one.at(i).view_size() != size - 1) one.join(one.at(i));
+      }
+      (void)patience_.wait_until({&one}, join_again_after, [&] { return one.views_full(); });
+    }
   }
   return made;
 }
@@ -117,6 +133,7 @@ void trials::views() {
   for (int round = 0; round < wanted_.rounds; ++round) {
     for (const std::size_t size : wanted_.sizes) {
       for (const library of : wanted_.libraries) {
+        if (of != with_defaults(of)) continue;
         const auto made = gather(of, size);
         keep(measure::views_full, *made, seconds(join_all(*made)));
       }
@@ -126,7 +143,7 @@ void trials::views() {
 }
 
 void trials::idle() {
-  const crowds them = assemble(usual_size());
+  const crowds them = assemble(usual_size(), peer_settings::both);
   patience_.wait(all_of(them), settling);
   struct usage {
     time_point at;
@@ -216,7 +233,7 @@ void trials::bring_back(const crowds& among, std::size_t victim, bool measured) 
 }
 
 void trials::leaves() {
-  const crowds them = assemble(usual_size());
+  const crowds them = assemble(usual_size(), peer_settings::both);
   const auto all = all_of(them);
   for (int i = 0; i < wanted_.kills; ++i) {
     wait_for_full_views(them);

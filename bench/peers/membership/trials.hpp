@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <random>
 #include <string>
@@ -41,6 +42,9 @@ public:
 private:
   using crowds = std::vector<std::unique_ptr<crowd>>;
 
+  /// Whether the peers run only with their defaults, or also with a gossip interval of 20 ms.
+  enum class peer_settings : std::uint8_t { defaults, both };
+
   void views();
   void idle();
   void events();
@@ -56,7 +60,7 @@ private:
   [[nodiscard]] std::unique_ptr<crowd> gather(library of, std::size_t size) const;
   [[nodiscard]] artillery::duration join_all(crowd& of) const;
   /// Starts one cluster of each library, with full views.
-  [[nodiscard]] crowds assemble(std::size_t size) const;
+  [[nodiscard]] crowds assemble(std::size_t size, peer_settings with = peer_settings::defaults) const;
   /// Sends events in each cluster in turn. Keeps their delays and, unless datagrams are lost, their cost.
   void send_events(const crowds& among, bool under_loss);
   /// Restarts the node in each cluster, and waits until all nodes know it.

@@ -101,8 +101,7 @@ bool all_received(const std::vector<sent_event>& events, const crowd& at) {
 
 void trials::events() {
   for (const std::size_t size : wanted_.sizes) {
-    const crowds them = assemble(size);
-    wait_for_full_views(them);  // an incomplete view would make events late
+    const crowds them = assemble(size, peer_settings::both);
     patience_.wait(all_of(them), settling);
     send_events(them, false);
     std::fprintf(stderr, "events: %zu nodes\n", size);
