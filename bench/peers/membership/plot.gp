@@ -14,7 +14,7 @@ values(measure, l, nodes) = sprintf("< awk '$1 == \"%s\" && $2 == \"%s\" && $3 =
 ranked(measure, l, nodes) = values(measure, l, nodes) . " | sort -g | awk '{ v[NR] = $1 } END { print v[1], 0; for (i = 1; i <= NR; ++i) print v[i], 100 * i / NR }'"
 set multiplot layout 2,3
 set grid
-set key off
+set key bottom right font ",10" samplen 2
 set ylabel "percentile"
 set yrange [0:101]
 set ytics (0, 10, 25, 50, 75, 90, 100)
@@ -24,26 +24,23 @@ set xrange [0.1:200000]
 set xtics ("1" 1, "10" 10, "100" 100, "1,000" 1000, "10,000" 10000)
 do for [nodes in "8 32 64"] {
   set title "event of 64 bytes at the last node, " . nodes . " nodes"
-  plot for [l=1:5] ranked("event", l, nodes) with steps lt l
+  plot for [l=1:(nodes eq "64" ? 3 : 5)] ranked("event", l, nodes) with steps lt l title titles[l]
 }
 set xtics autofreq
 set xlabel "s"
 set autoscale x
 set title "leave at the last node, 32 nodes"
-plot for [l=1:5] ranked("leave", l, "32") with steps lt l
+plot for [l=1:5] ranked("leave", l, "32") with steps lt l notitle
 unset logscale x
-set key bottom right
 set title "SIGKILL until the first report, 32 nodes"
-plot for [l=1:5] ranked("first_report", l, "32") with steps lt l title titles[l]
-set key top left
-set title "all joined at once until every view is full"
+plot for [l=1:3] ranked("first_report", l, "32") with steps lt l title titles[l]
+set title "all joined at once until every view is full (limit: 10 s)"
 set xlabel "nodes"
-set xrange [0:18]
-set xtics ("8" 3, "32" 9, "64" 15)
+set xrange [0:12]
+set xtics ("8" 2, "32" 6, "64" 10)
 set ylabel "s"
 set logscale y
-set yrange [0.001:100]
+set yrange [0.001:20]
 set ytics autofreq
-set key bottom right
-plot for [s=1:3] for [l=1:5] values("views_full", l, word("8 32 64", s)) using (6 * s + l - 6):1 with points lt l title (s == 1 ? titles[l] : "")
+plot for [s=1:3] for [l=1:3] values("views_full", l, word("8 32 64", s)) using (4 * s + l - 4):1 with points lt l title (s == 1 ? titles[l] : "")
 unset multiplot

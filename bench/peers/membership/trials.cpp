@@ -27,7 +27,7 @@ constexpr auto word_limit = 20s;
 
 /// Time after which nodes with an incomplete view join again, unless joining is measured.
 constexpr auto join_again_after = 2s;
-/// A node that gossips every 20 ms uses 1 % of a processor when idle. Larger clusters would slow down all others.
+/// A node that gossips every 20 ms uses 1 % of a processor when idle. Larger clusters can saturate two processors.
 constexpr std::size_t size_at_20ms_max = 32;
 
 double seconds(artillery::duration length) {
@@ -91,7 +91,7 @@ artillery::duration trials::join_all(crowd& of) const {
     std::size_t refusals = 0;
     for (const auto& one : of.peers()) refusals += one->refusals();
     std::fprintf(stderr, "%s: views of %zu nodes were not full after %.0f s (%zu joins were refused)\n",
-                 to_string(of.of()).data(), of.size(), seconds(views_limit), refusals);
+                 std::string{to_string(of.of())}.c_str(), of.size(), seconds(views_limit), refusals);
     return views_limit;
   }
   time_point last = began;
@@ -99,20 +99,31 @@ artillery::duration trials::join_all(crowd& of) const {
   return last - began;
 }
 
-trials::crowds trials::assemble(std::size_t size, peer_settings with) const {
-  crowds made;
+std::vector<std::vector<library>> trials::line_ups(std::size_t size) const {
+  std::vector<std::vector<library>> found(1);
   for (const library of : wanted_.libraries) {
-    if (of != with_defaults(of) && (with == peer_settings::defaults || size > size_at_20ms_max)) continue;
+    if (of == with_defaults(of)) {
+      found.front().push_back(of);
+    } else if (size <= size_at_20ms_max) {
+      found.push_back({of});
+    }
+  }
+  return found;
+}
+
+trials::crowds trials::assemble(std::size_t size, const std::vector<library>& libraries) const {
+  crowds made;
+  for (const library of : libraries) {
     crowd& one = *made.emplace_back(gather(of, size));
     // If gossip misses a node, memberlist repairs its view only after 30 s or more. Another join repairs it at once.
     const time_point deadline = clock::now() + report_limit;
-    while (!one.views_full()) {
+    for (auto pause = join_again_after; !one.views_full(); pause *= 2) {
       if (clock::now() > deadline)
         throw failure{exit_code::failed, std::string{to_string(of)} + "'s nodes do not find each other"};
       for (std::size_t i = 1; i < size; ++i) {
         if (one.at(i).view_size() != size - 1) one.join(one.at(i));
       }
-      (void)patience_.wait_until({&one}, join_again_after, [&] { return one.views_full(); });
+      (void)patience_.wait_until({&one}, pause, [&] { return one.views_full(); });
     }
   }
   return made;
@@ -123,7 +134,7 @@ void trials::wait_for_full_views(const crowds& among) const {
   const auto full = [](const crowd* one) { return one->views_full(); };
   if (patience_.wait_until(all, report_limit, [&] { return std::all_of(all.begin(), all.end(), full); })) return;
   for (const crowd* one : all) {
-    if (!full(one)) std::fprintf(stderr, "%s: views are still not full\n", to_string(one->of()).data());
+    if (!full(one)) std::fprintf(stderr, "%s: views are still not full\n", std::string{to_string(one->of())}.c_str());
   }
 }
 
@@ -143,7 +154,10 @@ void trials::views() {
 }
 
 void trials::idle() {
-  const crowds them = assemble(usual_size(), peer_settings::both);
+  for (const auto& libraries : line_ups(usual_size())) measure_idle(assemble(usual_size(), libraries));
+}
+
+void trials::measure_idle(const crowds& them) {
   patience_.wait(all_of(them), settling);
   struct usage {
     time_point at;
@@ -233,7 +247,7 @@ void trials::bring_back(const crowds& among, std::size_t victim, bool measured) 
 }
 
 void trials::leaves() {
-  const crowds them = assemble(usual_size(), peer_settings::both);
+  const crowds them = assemble(usual_size());
   const auto all = all_of(them);
   for (int i = 0; i < wanted_.kills; ++i) {
     wait_for_full_views(them);
@@ -253,7 +267,8 @@ void trials::leaves() {
       return true;
     });
     for (std::size_t k = 0; k < all.size(); ++k) {
-      if (!told(k)) std::fprintf(stderr, "%s: a leave was never told to all\n", to_string(all[k]->of()).data());
+      if (!told(k))
+        std::fprintf(stderr, "%s: a leave was never told to all\n", std::string{to_string(all[k]->of())}.c_str());
       keep(measure::leave, *all[k], seconds(told(k).value_or(began[k] + word_limit) - began[k]));
     }
     for (crowd* one : all) one->at(victim).end();

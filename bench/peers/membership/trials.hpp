@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <memory>
 #include <random>
 #include <string>
@@ -42,9 +41,6 @@ public:
 private:
   using crowds = std::vector<std::unique_ptr<crowd>>;
 
-  /// Whether the peers run only with their defaults, or also with a gossip interval of 20 ms.
-  enum class peer_settings : std::uint8_t { defaults, both };
-
   void views();
   void idle();
   void events();
@@ -60,7 +56,12 @@ private:
   [[nodiscard]] std::unique_ptr<crowd> gather(library of, std::size_t size) const;
   [[nodiscard]] artillery::duration join_all(crowd& of) const;
   /// Starts one cluster of each library, with full views.
-  [[nodiscard]] crowds assemble(std::size_t size, peer_settings with = peer_settings::defaults) const;
+  [[nodiscard]] crowds assemble(std::size_t size, const std::vector<library>& libraries) const;
+  /// Likewise, for the libraries with their default settings.
+  [[nodiscard]] crowds assemble(std::size_t size) const { return assemble(size, line_ups(size).front()); }
+  /// Returns the sets of libraries that run side by side: first all with their defaults, then each other one alone.
+  [[nodiscard]] std::vector<std::vector<library>> line_ups(std::size_t size) const;
+  void measure_idle(const crowds& them);
   /// Sends events in each cluster in turn. Keeps their delays and, unless datagrams are lost, their cost.
   void send_events(const crowds& among, bool under_loss);
   /// Restarts the node in each cluster, and waits until all nodes know it.

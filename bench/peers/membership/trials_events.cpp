@@ -101,14 +101,16 @@ bool all_received(const std::vector<sent_event>& events, const crowd& at) {
 
 void trials::events() {
   for (const std::size_t size : wanted_.sizes) {
-    const crowds them = assemble(size, peer_settings::both);
-    patience_.wait(all_of(them), settling);
-    send_events(them, false);
-    std::fprintf(stderr, "events: %zu nodes\n", size);
-    if (size != usual_size()) continue;
-    for (const auto& one : them) one->network().lose(10);
-    send_events(them, true);
-    std::fprintf(stderr, "events: %zu nodes with loss\n", size);
+    for (const auto& libraries : line_ups(size)) {
+      const crowds them = assemble(size, libraries);
+      patience_.wait(all_of(them), settling);
+      send_events(them, false);
+      std::fprintf(stderr, "events: %zu nodes, %s\n", size, std::string{to_string(libraries.back())}.c_str());
+      if (size != usual_size() || libraries.front() != library::ours) continue;
+      for (const auto& one : them) one->network().lose(10);
+      send_events(them, true);
+      std::fprintf(stderr, "events: %zu nodes with loss\n", size);
+    }
   }
 }
 
