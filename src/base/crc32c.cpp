@@ -23,14 +23,57 @@ constexpr std::array<std::uint32_t, 256> make_table() {
 constexpr auto table = make_table();
 
 #if defined(__x86_64__)
+// The processor's instruction takes three cycles, but one can begin in each cycle. So long data is read in three
+// stretches of this size at once.
+constexpr std::size_t stretch = 1024;
+
+/// For each bit of a checksum: what it becomes if a stretch of zeros follows. Checksums are linear.
+constexpr std::array<std::uint32_t, 32> make_shifts() {
+  std::array<std::uint32_t, 32> made{};
+  for (unsigned bit = 0; bit < made.size(); ++bit) {
+    std::uint32_t crc = 1U << bit;
+    for (std::size_t i = 0; i < stretch; ++i) crc = table[crc & 0xffU] ^ (crc >> 8U);
+    made[bit] = crc;
+  }
+  return made;
+}
+
+/// The same for each value of each of its four bytes.
+constexpr auto shifts = [] {
+  const auto of_bits = make_shifts();
+  std::array<std::uint32_t, std::size_t{4} * 256> of_bytes{};
+  for (std::size_t i = 0; i < of_bytes.size(); ++i) {
+    for (std::size_t bit = 0; bit < 8; ++bit) of_bytes[i] ^= ((i >> bit) & 1U) != 0 ? of_bits[i / 256 * 8 + bit] : 0;
+  }
+  return of_bytes;
+}();
+
+std::uint64_t shifted(std::uint64_t crc) noexcept {
+  std::uint32_t sum = 0;
+  for (std::size_t i = 0; i < 4; ++i) sum ^= shifts[256 * i + ((crc >> (8 * i)) & 0xffU)];
+  return sum;
+}
+
+std::uint64_t word_at(bytes_view data, std::size_t at) noexcept {
+  std::uint64_t word = 0;
+  std::memcpy(&word, data.data() + at, sizeof word);
+  return word;
+}
+
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(bytes_view data, std::uint32_t start) noexcept {
   std::uint64_t crc = ~start;
   std::size_t i = 0;
-  for (; i + 8 <= data.size(); i += 8) {
-    std::uint64_t word;
-    std::memcpy(&word, data.data() + i, 8);
-    crc = _mm_crc32_u64(crc, word);
+  for (; i + 3 * stretch <= data.size(); i += 3 * stretch) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (std::size_t at = i; at < i + stretch; at += 8) {
+      crc = _mm_crc32_u64(crc, word_at(data, at));
+      second = _mm_crc32_u64(second, word_at(data, at + stretch));
+      third = _mm_crc32_u64(third, word_at(data, at + 2 * stretch));
+    }
+    crc = shifted(shifted(crc) ^ second) ^ third;
   }
+  for (; i + 8 <= data.size(); i += 8) crc = _mm_crc32_u64(crc, word_at(data, i));
   auto narrow = static_cast<std::uint32_t>(crc);
   for (; i < data.size(); ++i) narrow = _mm_crc32_u8(narrow, std::to_integer<unsigned char>(data[i]));
   return ~narrow;
