@@ -47,7 +47,8 @@ public:
   }
 
   /// Adds a row. Its key must not be in the table yet. Invalidates pointers to rows.
-  Row& insert(Row row) {
+  Row& insert(const Row& row) { return insert(Row{row}); }
+  Row& insert(Row&& row) {
     if ((rows_.size() + 1) * 2 > slots_.size()) grow();
     rows_.push_back(std::move(row));
     place(static_cast<std::uint32_t>(rows_.size()));

@@ -7,7 +7,7 @@
 
 namespace artillery::replication {
 
-void log::append(log_entry next) {
+void log::append(log_entry&& next) {
   note_start(next.record.version());
   weight_ += next.record.weight();
   entries_.push_back(std::move(next));
@@ -29,8 +29,7 @@ void log::note_start(const version& next) {
 
 log_entry log::commit_front() {
   ARTILLERY_INVARIANT(!entries_.empty());
-  log_entry first = std::move(entries_.front());
-  entries_.pop_front();
+  log_entry first = entries_.take_front();
   weight_ -= first.record.weight();
   recent_.push(first.record);
   return first;
@@ -83,14 +82,16 @@ void log::attach(std::uint64_t seq, const asker& who) {
 }
 
 void log::forget(std::uint64_t stream) {
-  for (log_entry& entry : entries_) entry.waiting.erase_if([&](const asker& a) { return a.stream == stream; });
+  for (std::size_t i = 0; i < entries_.size(); ++i)
+    entries_[i].waiting.erase_if([&](const asker& a) { return a.stream == stream; });
 }
 
 /// Leaves out `starts_`: only session tokens need it, and runs that compare hashes use none.
 void log::hash(detail::state_hash& into, time_point now) const {
   recent_.hash(into);
   into.add(entries_.size());
-  for (const log_entry& entry : entries_) {
+  for (std::size_t i = 0; i < entries_.size(); ++i) {
+    const log_entry& entry = entries_[i];
     const record& r = entry.record;
     into.add(r.what).add(r.seq).add(r.epoch).add(r.session).add(r.number).add(r.lowest).add(r.result.applied);
     into.add(r.result.version.epoch).add(r.result.version.seq);

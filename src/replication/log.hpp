@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
+#include "base/ring.hpp"
 #include "base/short_list.hpp"
 #include "base/state_hash.hpp"
 #include "replication/backlog.hpp"
@@ -47,7 +48,7 @@ public:
   [[nodiscard]] log_entry& front() noexcept { return entries_.front(); }
   [[nodiscard]] const log_entry& front() const noexcept { return entries_.front(); }
 
-  void append(log_entry next);
+  void append(log_entry&& next);
   /// Adds a record that is committed on arrival. The log must have no other uncommitted one.
   void pass(const record& next);
   /// Commits the first record, and returns it.
@@ -94,7 +95,7 @@ private:
   void note_start(const version& next);
 
   backlog recent_;
-  std::deque<log_entry> entries_;
+  detail::ring<log_entry> entries_;
   std::deque<version> starts_;      ///< the first record of each epoch, as far back as is known
   std::uint64_t epoch_before_ = 0;  ///< no record before `starts_` is of a later epoch
   std::size_t weight_ = 0;

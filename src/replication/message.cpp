@@ -251,8 +251,8 @@ struct trailing_value {
 void copy_both(bytes_view key, bytes_view value, bytes& key_out, bytes& value_out) {
   bytes_buffer both{key.size() + value.size()};
   std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), both.data()));
-  key_out = both.share(0, key.size());
-  if (!value.empty()) value_out = both.share(key.size(), value.size());
+  value_out = both.share(key.size(), value.size());
+  key_out = std::move(both).freeze(key.size());
 }
 
 object_effect take_effect(reader& body, std::size_t value_size_max, std::size_t& trails) {
@@ -477,15 +477,17 @@ std::optional<read_reply> decode_read_reply(const bytes& in) {
 }
 
 void encode(frame& out, std::uint64_t epoch, const write_request& message) {
-  writer header = begin(out, frame_kind::write, epoch);
+  constexpr std::size_t size_max = 2 + 7 * varint_size_max + sizeof(std::uint32_t);
+  detail::direct_writer header = begin_directly(out, frame_kind::write, epoch, size_max + message.key.size());
   header.put_varint(message.request).put(static_cast<std::uint8_t>(message.what)).put_varint(message.session);
-  if (message.what == write_request::kind::open_session || message.what == write_request::kind::close_session) return;
+  if (message.what == write_request::kind::open_session || message.what == write_request::kind::close_session)
+    return header.finish();
   header.put_varint(message.number).put_varint(message.number - message.lowest);
   header.put(static_cast<std::uint8_t>(message.when.what()));
   if (message.when.what() == condition::kind::if_version) put_version(header, message.when.expected());
-  header.put_sized(message.key.view());
-  if (message.what == write_request::kind::erase) return;
-  header.put(message.checksum);
+  header.put_varint(message.key.size()).put_raw(message.key);
+  if (message.what == write_request::kind::erase) return header.finish();
+  header.put_u32(message.checksum).finish();
   out.body.push_back(message.value);
 }
 

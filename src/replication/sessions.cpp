@@ -9,6 +9,7 @@ namespace artillery::replication {
 namespace {
 
 auto place_of(auto& kept, std::uint64_t number) {
+  if (kept.empty() || kept.back().number < number) return kept.end();  // the usual case
   return std::lower_bound(kept.begin(), kept.end(), number,
                           [](const answered& a, std::uint64_t wanted) { return a.number < wanted; });
 }
