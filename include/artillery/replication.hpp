@@ -68,6 +68,12 @@ struct replica_options {
   /// Keys that protect everything the replica sends: see docs/security.md. Only replicas and clients with one of these
   /// keys can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the port can.
   std::shared_ptr<cluster_keys> keys = {};
+  /// Executors that serve the connections of clients, so that several threads answer reads. Each new connection goes to
+  /// the next executor in turn. Each entry uses one thread at a time: name a thread pool once for each of its threads.
+  /// The executors must keep running while the replica does, also when they have no work. Writes, and reads that need
+  /// more than this replica's memory, are passed on to the replica's executor. If the list is empty (default), that
+  /// executor does everything.
+  std::vector<asio::any_io_executor> clients_on = {};
 };
 
 // Implementations of `replica` and `client`.
@@ -241,6 +247,7 @@ private:
                            detail::completion<change_signature> done);
 
   friend struct detail::backup_access;
+  friend class replica_binding;
 
   std::shared_ptr<replica_binding> binding_;
 };
@@ -406,6 +413,8 @@ private:
                          const read_options& options, detail::completion<read_signature> done);
   static void start_write(const std::shared_ptr<client_binding>& self, write what, const write_options& options,
                           detail::completion<write_signature> done);
+
+  friend class client_binding;
 
   std::shared_ptr<client_binding> binding_;
 };

@@ -13,6 +13,7 @@ artillery_library(net
     handshake_gate.cpp
     host_lookup.cpp
     interfaces.cpp
+    lane.cpp
     link_scopes.cpp
     linux_durable_file.cpp
     linux_interface_watch.cpp
@@ -23,9 +24,11 @@ artillery_library(net
     linux_port_holders.cpp
     linux_socket_calls.cpp
     mailbox.cpp
+    piped_stream.cpp
     shortage.cpp
     socket_address.cpp
     stream_hub.cpp
+    stream_hub_pipes.cpp
     write_queue.cpp
   LINKS base asio::asio)
 

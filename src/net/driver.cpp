@@ -171,6 +171,10 @@ struct driver_base::state final : stream_hub::observer {
   std::unique_ptr<stream_guards> guards;  // until `streams` exists
   std::shared_ptr<stream_hub> streams;
   std::vector<std::pair<endpoint, endpoint>> detours;
+  endpoint shortcut_at;
+  std::weak_ptr<driver_base> shortcut;
+  std::vector<std::shared_ptr<lane>> lanes;
+  std::size_t next_lane = 0;
 
   /// Returns where to connect in place of this address. A detour of one port comes before that of its host.
   [[nodiscard]] endpoint detour_of(const endpoint& to) const {
@@ -350,6 +354,24 @@ void driver_base::set_detours(std::vector<std::pair<endpoint, endpoint>> detours
   });
 }
 
+void driver_base::set_shortcut(const endpoint& at, std::weak_ptr<driver_base> other) {
+  state_->shortcut_at = at;
+  state_->shortcut = std::move(other);
+}
+
+void driver_base::add_lane(std::shared_ptr<lane> added) {
+  state_->lanes.push_back(std::move(added));
+}
+
+void driver_base::move_to_lane(std::uint64_t number) {
+  auto& own = *state_;
+  if (!own.lanes.empty() && own.hub().move(number, own.lanes[own.next_lane % own.lanes.size()])) ++own.next_lane;
+}
+
+void driver_base::stop_lanes() noexcept {
+  for (const auto& each : state_->lanes) each->stop_answering();
+}
+
 endpoint driver_base::note_scope(const endpoint& at) {
   return state_->scopes.note(at);
 }
@@ -383,7 +405,9 @@ void driver_base::visit_metrics(const metric_sink& visit) const {
   datagram_counters datagrams;
   for (const auto& [number, socket] : state_->sockets) add(datagrams, socket->counters());
   visit_counters(prefix, datagrams, visit);
-  visit_counters(prefix, state_->streams == nullptr ? stream_counters{} : state_->streams->counters(), visit);
+  stream_counters streams = state_->streams == nullptr ? stream_counters{} : state_->streams->counters();
+  for (const auto& each : state_->lanes) add(streams, each->counters());
+  visit_counters(prefix, streams, visit);
   visit(detail::gauge(prefix + "streams", state_->streams == nullptr ? 0 : state_->streams->size(),
                       "Connections that are open or being opened"));
   visit(detail::counter(prefix + "datagrams_without_port", state_->unknown_ports,
@@ -520,7 +544,14 @@ void driver_base::send_held() {
 
 void driver_base::open(std::uint64_t number, const endpoint& to) {
   if (state_->current_phase != state::phase::running) return;
-  state_->hub().open(number, state_->scopes.complete(state_->detour_of(to), clock::now()));
+  auto other = to == state_->shortcut_at ? state_->shortcut.lock() : nullptr;
+  if (other == nullptr) return state_->hub().open(number, state_->scopes.complete(state_->detour_of(to), clock::now()));
+  auto shared = std::make_shared<pipe>();
+  state_->hub().open_piped(number, to, shared);
+  asio::post(other->executor(), [other, shared] {
+    if (!other->running()) return piped_stream::refuse(*shared, pipe::side::acceptor);
+    other->state_->hub().accept_piped(shared);
+  });
 }
 
 void driver_base::close(std::uint64_t number) {

@@ -34,6 +34,7 @@
 namespace artillery::net {
 
 class datagram_socket;
+class lane;
 struct received_datagram;
 
 /// Stores data durably for a driver.
@@ -133,6 +134,16 @@ public:
   /// Opens streams to other addresses than the core names: to the second address of a pair in place of the first one.
   /// Ports stay as they are. Replaces the earlier list. Any thread.
   void set_detours(std::vector<std::pair<endpoint, endpoint>> detours);
+
+  /// Opens streams to the address `at` without a socket, since `other` listens there. Both drivers must have the same
+  /// user's executor. Call this before `run`.
+  void set_shortcut(const endpoint& at, std::weak_ptr<driver_base> other);
+  /// Adds a lane for `move_to_lane`. Call this before `run`.
+  void add_lane(std::shared_ptr<lane> added);
+  /// Lets the next lane in turn serve an accepted stream. Does nothing without lanes, or if that has happened already.
+  void move_to_lane(std::uint64_t number);
+  /// After this call, no lane answers anything by itself. Any thread.
+  void stop_lanes() noexcept;
 
   /// Notes the interface of a link-local address that the user gave. Returns the address without it, as the core and
   /// other machines use it.

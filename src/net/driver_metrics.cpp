@@ -66,6 +66,10 @@ void add(datagram_counters& sum, const datagram_counters& one) {
   for (const auto& [code, count] : one.send_errors) sum.send_errors[code] += count;
 }
 
+void add(stream_counters& sum, const stream_counters& one) {
+  for (const auto& row : stream_rows) sum.*row.value += one.*row.value;
+}
+
 void visit_counters(const std::string& prefix, const datagram_counters& counters, const metric_sink& visit) {
   detail::visit_rows(datagram_rows, counters, visit, prefix);
   const std::string name = prefix + "datagram_send_errors";

@@ -17,8 +17,10 @@ bytes_buffer grown(const bytes_buffer& from, std::size_t used, std::size_t capac
 
 }  // namespace
 
-frame_decoder::frame_decoder(std::size_t frame_size_max, std::size_t chunk_size)
-    : frame_size_max_{frame_size_max}, chunk_size_{std::max(chunk_size, 2 * length_size)} {}
+frame_decoder::frame_decoder(std::size_t frame_size_max, std::size_t chunk_size, std::size_t first_chunk_size)
+    : frame_size_max_{frame_size_max},
+      chunk_size_{std::max(chunk_size, 2 * length_size)},
+      next_chunk_size_{std::min(chunk_size_, first_chunk_size)} {}
 
 std::span<std::byte> frame_decoder::prepare() {
   if (is_large_) {
@@ -41,6 +43,7 @@ frame_decoder::outcome frame_decoder::next(bytes& frame) {
   if (is_large_) {
     if (large_filled_ < large_length_) return outcome::incomplete;
     frame = std::move(large_).freeze(large_length_);
+    largest_ = std::max(largest_, large_length_);
     is_large_ = false;
     return outcome::frame;
   }
@@ -69,7 +72,7 @@ std::uint32_t frame_decoder::announced_length() const noexcept {
 
 void frame_decoder::start_large(std::size_t length) {
   const std::size_t here = end_ - begin_ - length_size;
-  large_ = bytes_buffer{std::min(length, std::max(2 * here, chunk_size_))};
+  large_ = bytes_buffer{std::min(length, std::max({2 * here, 2 * largest_, chunk_size_}))};
   std::memcpy(large_.data(), chunk_.data() + begin_ + length_size, here);
   large_length_ = length;
   large_filled_ = here;
@@ -79,12 +82,15 @@ void frame_decoder::start_large(std::size_t length) {
 
 void frame_decoder::make_room(std::size_t needed) {
   const std::size_t pending = end_ - begin_;
+  if (needed > next_chunk_size_ || (end_ != 0 && end_ == chunk_.capacity())) next_chunk_size_ = chunk_size_;
+  const bool is_small = chunk_.capacity() < next_chunk_size_;
   // Space behind `end_` was never part of a frame. It may be written even while slices before it are shared.
-  const bool fits = begin_ + needed <= chunk_.capacity() && chunk_.capacity() - end_ >= std::min(room_min, chunk_size_);
-  if (chunk_.sole_owner() && (pending == 0 || !fits)) {
+  const bool fits = !is_small && begin_ + needed <= chunk_.capacity() &&
+                    chunk_.capacity() - end_ >= std::min(room_min, next_chunk_size_);
+  if (!is_small && chunk_.sole_owner() && (pending == 0 || !fits)) {
     std::memmove(chunk_.data(), chunk_.data() + begin_, pending);
   } else if (!fits) {
-    bytes_buffer fresh{chunk_size_};
+    bytes_buffer fresh{next_chunk_size_};
     if (pending != 0) std::memcpy(fresh.data(), chunk_.data() + begin_, pending);
     chunk_ = std::move(fresh);
   } else {

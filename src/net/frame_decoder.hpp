@@ -13,12 +13,15 @@ namespace artillery::net {
 ///
 /// The stream is read directly into shared chunks. A frame is a slice of a chunk, so nothing is copied. A frame that
 /// does not fit into a chunk has memory of its own. Length fields are not trusted: memory grows only as bytes arrive,
-/// to at most twice their number.
+/// to at most twice their number, or twice the size of a frame that has arrived before.
 class frame_decoder {
 public:
   static constexpr std::size_t length_size = 4;
+  static constexpr std::size_t usual_chunk_size = std::size_t{64} << 10U;
 
-  explicit frame_decoder(std::size_t frame_size_max, std::size_t chunk_size = std::size_t{64} << 10U);
+  /// Chunks have only `first_chunk_size` bytes until a read fills one, so that idle connections take little memory.
+  explicit frame_decoder(std::size_t frame_size_max, std::size_t chunk_size = usual_chunk_size,
+                         std::size_t first_chunk_size = usual_chunk_size);
 
   /// Returns where to write the next bytes of the stream; never empty. Before this, call `next` until it returns no
   /// more frames.
@@ -45,6 +48,7 @@ private:
 
   std::size_t frame_size_max_;
   std::size_t chunk_size_;
+  std::size_t next_chunk_size_;
   bytes_buffer chunk_;
   std::size_t begin_ = 0;  // start of the unread bytes in the chunk
   std::size_t end_ = 0;
@@ -54,6 +58,7 @@ private:
   bytes_buffer large_;
   std::size_t large_length_ = 0;
   std::size_t large_filled_ = 0;
+  std::size_t largest_ = 0;  // of the frames that have arrived
 };
 
 }  // namespace artillery::net

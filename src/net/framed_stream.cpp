@@ -16,6 +16,8 @@ namespace {
 
 // Number of full writes before other handlers of the strand run.
 constexpr int writes_in_turn_max = 4;
+// Memory for reading that a connection has until it needs more.
+constexpr std::size_t idle_chunk_size = 1024;
 
 }  // namespace
 
@@ -27,7 +29,7 @@ framed_stream::framed_stream(stream_socket socket, const connection& identity, c
       limits_{limits},
       told_{&told},
       counters_{&counters},
-      decoder_{limits.frame_size_max},
+      decoder_{limits.frame_size_max, frame_decoder::usual_chunk_size, idle_chunk_size},
       guard_{std::move(guard)} {}
 
 void framed_stream::connect(const endpoint& to) {
@@ -195,14 +197,52 @@ void framed_stream::take_turn(bool has_read) {
   is_in_turn_ = false;
   if (is_flush_due_) flush();
   if (phase_ == phase::ended || is_paused_) return;
+  const bool is_idle = phase_ == phase::up && !is_failing_ && !is_waiting_writable_ && is_all_written();
+  if (leaves_to_ && is_idle) return leave();
+  read_on();
+}
+
+void framed_stream::read_on() {
   if (guard_ == nullptr)
     read();
   else
     read_encrypted();
 }
 
+bool framed_stream::leave_when_idle(std::function<void(parts)> take) {
+  if (leaves_to_) return false;
+  leaves_to_ = std::move(take);
+  return true;
+}
+
+void framed_stream::leave() {
+  std::error_code error;
+  const asio::ip::tcp protocol = socket_.local_endpoint(error).protocol();
+  owned_socket released{error ? -1 : socket_.release(error)};
+  if (error) return fail(error);
+  abort();
+  std::exchange(leaves_to_, {})({std::move(released), protocol, identity_, std::move(decoder_), std::move(guard_)});
+}
+
+void framed_stream::go_on(parts what) {
+  decoder_ = std::move(what.decoder);
+  guard_ = std::move(what.guard);
+  std::error_code error;
+  socket_.assign(what.protocol, what.socket.number(), error);
+  if (!error) what.socket.release();
+  if (!error) socket_.non_blocking(true, error);
+  if (error) return fail(error);
+  phase_ = phase::up;
+  read_on();
+}
+
+void framed_stream::hold(bool is_held) {
+  is_held_ = is_held;
+  resume_reading();
+}
+
 void framed_stream::resume_reading() {
-  if (!is_paused_ || is_resume_posted_ || is_congested_) return;
+  if (!is_paused_ || is_resume_posted_ || is_congested_ || is_held_) return;
   is_resume_posted_ = true;
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
     self->is_resume_posted_ = false;
@@ -222,9 +262,7 @@ void framed_stream::read_ended(std::error_code why) {
 void framed_stream::take_frames() {
   bytes frame;
   for (;;) {
-    // A peer that requests more than it receives is not read until the queue has drained. This applies only to accepted
-    // streams: if both ends did it, each could wait for the other.
-    is_paused_ = phase_ == phase::up && is_congested_ && !identity_.outgoing();
+    is_paused_ = phase_ == phase::up && (is_held_ || (is_congested_ && !identity_.outgoing()));
     if (is_paused_) return;
     switch (decoder_.next(frame)) {
       case frame_decoder::outcome::incomplete:
@@ -272,6 +310,7 @@ void framed_stream::close() {
   if (phase_ != phase::up) return;
   phase_ = phase::closing;
   if (is_failing_) return;
+  hold(false);  // only a read notices that the peer has closed, too
   start_timer(limits_.linger_timeout, asio::error::timed_out);
   if (!is_waiting_writable_ && !is_flush_due_) finish_sending();
 }

@@ -5,6 +5,7 @@
 #include <asio/ip/tcp.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <system_error>
@@ -13,7 +14,9 @@
 #include "artillery/bytes.hpp"
 #include "artillery/effects.hpp"
 #include "net/frame_decoder.hpp"
+#include "net/socket_calls.hpp"
 #include "net/strand.hpp"
+#include "net/stream.hpp"
 #include "net/stream_guard.hpp"
 #include "net/stream_limits.hpp"
 #include "net/write_queue.hpp"
@@ -48,57 +51,41 @@ struct stream_counters {
   std::uint64_t unproven = 0;    ///< links closed because the two ends have no key in common, or only one has keys
 };
 
-/// One connection of framed messages. A `stream_hub` creates and owns it; everything runs on the hub's strand.
-///
-/// An accepted stream that is congested reads nothing until it is writable again. So a peer cannot request more than it
-/// receives.
-class framed_stream : public std::enable_shared_from_this<framed_stream> {
+/// One TCP connection of framed messages. A `stream_hub` or a `lane` owns it; everything runs on the owner's strand.
+class framed_stream final : public stream, public std::enable_shared_from_this<framed_stream> {
 public:
-  /// Receives what happens on a stream. Never called from within `send` or `close`.
-  class listener {
-  public:
-    /// The frames that a read has delivered follow, and then `frames_end`.
-    virtual void frames_begin() {}
-    virtual void frames_end(framed_stream& /*from*/) {}
-    virtual void stream_frame(framed_stream& from, const bytes& frame) = 0;
-    virtual void stream_state(framed_stream& which, link_state state) = 0;
-    /// `arriving`: a read delivered part of a frame and completed none. `leaving`: the peer took more after the send
-    /// buffer had been full.
-    virtual void stream_progress(framed_stream& /*which*/, transfer /*what*/) {}
-    /// The two ends have no key in common, or only one has keys. `stream_ended` follows.
-    virtual void stream_refused(framed_stream& /*which*/, std::error_code /*why*/) {}
-    /// The stream ended by itself: broken, closed by the peer, or completely closed. No further calls follow.
-    virtual void stream_ended(framed_stream& which, std::error_code why) = 0;
-    /// Frames are queued. Returns whether the listener calls `flush`, soon but not from within this call.
-    virtual bool will_flush(framed_stream& /*which*/) { return false; }
-
-  protected:
-    ~listener() = default;
+  /// A connection on its way to another strand. It holds nothing that belongs to an execution context.
+  struct parts {
+    owned_socket socket;
+    asio::ip::tcp protocol;
+    connection identity;
+    frame_decoder decoder;
+    std::unique_ptr<stream_guard> guard;
   };
 
   /// `guard`: encrypts everything; null: nothing is encrypted.
   framed_stream(stream_socket socket, const connection& identity, const stream_limits& limits, listener& told,
                 stream_counters& counters, std::unique_ptr<stream_guard> guard = nullptr);
 
-  [[nodiscard]] const connection& identity() const noexcept { return identity_; }
-  [[nodiscard]] bool is_up() const noexcept { return phase_ == phase::up; }
-
   /// Connects, then reports `up`.
   void connect(const endpoint& to);
-  /// Whether a peer that was refused will connect again at once, with its next key.
-  [[nodiscard]] bool peer_has_another_key() const noexcept {
-    return guard_ != nullptr && guard_->peer_has_another_key();
-  }
   /// Reports `up` and starts reading; with a guard once the peer is proven. The socket must be connected.
   void start();
-  /// Queues one frame. Returns false if the stream cannot take it; a stream that was up then ends soon.
-  bool send(bytes_view header, std::span<const bytes> body);
-  /// Sends what is queued.
-  void flush();
-  /// Ends the stream in an orderly way after sending what is queued. Only `stream_ended` is called after this.
-  void close();
-  /// Ends the stream at once. The listener gets no further calls.
-  void abort() noexcept;
+  /// Passes the connection to `take` after a read, once nothing waits to be sent. The listener then gets no further
+  /// calls. Returns false if that was requested already.
+  bool leave_when_idle(std::function<void(parts)> take);
+  /// Continues a connection that has left another stream, in place of `start`.
+  void go_on(parts what);
+
+  [[nodiscard]] const connection& identity() const noexcept override { return identity_; }
+  [[nodiscard]] bool peer_has_another_key() const noexcept override {
+    return guard_ != nullptr && guard_->peer_has_another_key();
+  }
+  bool send(bytes_view header, std::span<const bytes> body) override;
+  void flush() override;
+  void hold(bool is_held) override;
+  void close() override;
+  void abort() noexcept override;
 
 private:
   enum class phase : std::uint8_t { connecting, proving, up, closing, ended };
@@ -117,6 +104,8 @@ private:
   void read_ended(std::error_code why);
   void take_frames();
   void take_turn(bool has_read);
+  void read_on();
+  void leave();
   void resume_reading();
   void wait_writable();
   void fail_soon(std::error_code why);
@@ -137,12 +126,15 @@ private:
   std::unique_ptr<stream_guard> guard_;
   std::vector<std::byte> encrypted_;  // that arrived
   std::size_t unproven_bytes_ = 0;    // that arrived before the peer was proven
+  std::function<void(parts)> leaves_to_;
   phase phase_ = phase::connecting;
   bool is_waiting_writable_ = false;  // the kernel's send buffer is full
   bool is_held_up_ = false;           // the send buffer was full, and nothing has been written since
   bool is_flush_due_ = false;         // `flush` is posted, or follows when the current frames have been handed out
   bool is_in_turn_ = false;           // handing out received frames
   bool is_paused_ = false;            // reads nothing until the queue has drained
+  bool is_held_ = false;
+  bool is_busy_ = false;  // a read has filled `encrypted_`
   bool is_resume_posted_ = false;
   bool is_failing_ = false;
   bool is_congested_ = false;

@@ -14,7 +14,7 @@ namespace {
 // Number of bytes that are encrypted for one write.
 constexpr std::size_t encrypted_at_once_max = std::size_t{64} << 10U;
 constexpr std::size_t read_size = std::size_t{64} << 10U;
-constexpr std::size_t read_size_unproven = std::size_t{2} << 10U;
+constexpr std::size_t read_size_idle = std::size_t{2} << 10U;
 
 }  // namespace
 
@@ -39,7 +39,7 @@ std::size_t framed_stream::write_encrypted(std::error_code& error) {
 
 /// Call this when the guard has decrypted everything that arrived.
 void framed_stream::read_encrypted() {
-  encrypted_.resize(phase_ == phase::proving ? read_size_unproven : read_size);
+  encrypted_.resize(is_busy_ ? read_size : read_size_idle);
   socket_.async_read_some(asio::mutable_buffer{encrypted_.data(), encrypted_.size()},
                           [self = shared_from_this()](std::error_code error, std::size_t count) {
                             if (self->phase_ == phase::ended) return;
@@ -47,6 +47,7 @@ void framed_stream::read_encrypted() {
                             ++self->counters_->reads;
                             self->counters_->bytes_received += count;
                             if (self->phase_ == phase::proving) return self->prove(count);
+                            self->is_busy_ |= count == self->encrypted_.size();
                             const auto refused = self->guard_->receive(bytes_view{self->encrypted_}.first(count));
                             if (refused) return self->fail(refused);
                             self->take_turn(true);

@@ -46,6 +46,11 @@ void mailbox::post(std::function<void()> what) {
   if (to_) asio::post(*to_, std::move(what));
 }
 
+strand mailbox::executor() {
+  const std::lock_guard guard{mutex_};
+  return to_.value();
+}
+
 void mailbox::close() noexcept {
   const std::lock_guard guard{mutex_};
   to_.reset();

@@ -19,6 +19,8 @@ public:
   /// Posts `what` to the strand. `what` must hold no executor, nor anything else that belongs to the execution context.
   void post(std::function<void()> what);
   void close() noexcept;
+  /// Returns the strand. Call this only in a posted function, and not after `close`.
+  [[nodiscard]] strand executor();
 
   explicit mailbox(const strand& to) : to_{to} {}  // use `open` instead
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 #include <system_error>
+#include <utility>
 
 #include "artillery/bytes.hpp"
 #include "artillery/endpoint.hpp"
@@ -21,6 +22,23 @@ namespace artillery::net {
 [[nodiscard]] int accept_socket(int listening, std::error_code& error) noexcept;
 /// Closes a socket that no object owns.
 void close_socket(int socket) noexcept;
+
+/// Owns a socket while no object of Asio does.
+class owned_socket {
+public:
+  explicit owned_socket(int number) noexcept : number_{number} {}
+  owned_socket(owned_socket&& other) noexcept : number_{std::exchange(other.number_, -1)} {}
+  owned_socket& operator=(owned_socket&&) = delete;
+  ~owned_socket() {
+    if (number_ >= 0) close_socket(number_);
+  }
+
+  [[nodiscard]] int number() const noexcept { return number_; }
+  void release() noexcept { number_ = -1; }
+
+private:
+  int number_;
+};
 
 /// Opens a socket or acceptor of Asio that child processes do not inherit, which Asio itself cannot do. A child that
 /// inherited it would keep the port in use after this process has ended. The system call itself makes the socket so:

@@ -11,6 +11,7 @@
 namespace artillery::net {
 
 /// Encrypts one TCP connection. It has no socket: the stream passes it what arrived, and sends what it produces.
+/// Once the peer is proven, the guard may move to another thread.
 class stream_guard {
 public:
   virtual ~stream_guard() = default;

@@ -101,8 +101,8 @@ void stream_hub::add_accepted(stream_socket socket, const endpoint& from) {
     ++counters_.refused;
     return observer_->stream_refused(identity, errc::would_overflow);
   }
-  auto stream = make_stream(std::move(socket), identity, 0);
-  if (stream == nullptr) {
+  auto made = make_stream(std::move(socket), identity, 0);
+  if (made == nullptr) {
     if (guards_ != nullptr) gate_.leave(from);
     ++counters_.accept_errors;
     return observer_->stream_not_accepted(no_memory);
@@ -110,8 +110,8 @@ void stream_hub::add_accepted(stream_socket socket, const endpoint& from) {
   ++counters_.accepted;
   ++accepted_now_;
   next_accepted_ += 2;
-  streams_.emplace(identity.number, entry{stream});
-  stream->start();
+  streams_.emplace(identity.number, entry{made});
+  made->start();
 }
 
 /// Returns null if there is no memory for another stream. The others go on. `keys_refused`: how many keys the peer of
@@ -140,12 +140,12 @@ void stream_hub::open(std::uint64_t number, const endpoint& to) {
     ++counters_.refused;
     return not_opened_soon(identity, errc::would_overflow);
   }
-  auto stream = make_stream(stream_socket{executor_}, identity, 0);
-  if (stream == nullptr) {
+  auto made = make_stream(stream_socket{executor_}, identity, 0);
+  if (made == nullptr) {
     ++counters_.not_opened;
     return not_opened_soon(identity, no_memory);
   }
-  if (streams_.emplace(number, entry{stream}).second) stream->connect(to);
+  if (streams_.emplace(number, entry{made}).second) made->connect(to);
 }
 
 void stream_hub::not_opened_soon(const connection& which, std::error_code why) {
@@ -156,18 +156,23 @@ void stream_hub::not_opened_soon(const connection& which, std::error_code why) {
 
 void stream_hub::send(std::uint64_t number, bytes_view header, std::span<const bytes> body) {
   const auto at = streams_.find(number);
-  if (at == streams_.end() || !at->second.stream->send(header, body)) ++counters_.frames_dropped;
+  if (at == streams_.end() || !at->second.end->send(header, body)) ++counters_.frames_dropped;
 }
 
-bool stream_hub::will_flush(framed_stream& which) {
-  if (is_holding_) held_.push_back(which.shared_from_this());
+bool stream_hub::will_flush(stream& which) {
+  if (is_holding_) held_.push_back(which.identity().number);
   return is_holding_;
 }
 
 void stream_hub::send_held() {
   is_holding_ = false;
   auto streams = std::exchange(held_, {});
-  for (const auto& one : streams) one->flush();
+  for (const std::uint64_t number : streams) {
+    const auto at = streams_.find(number);
+    if (at != streams_.end()) std::shared_ptr {
+        at->second.end
+      } -> flush();  // it may end meanwhile
+  }
   streams.clear();
   if (held_.empty()) held_ = std::move(streams);  // its memory is used again
 }
@@ -176,15 +181,16 @@ void stream_hub::close(std::uint64_t number) {
   const auto at = streams_.find(number);
   if (at == streams_.end()) return;
   at->second.is_told = false;
-  at->second.stream->close();
+  at->second.end->close();
 }
 
 void stream_hub::shut_down() noexcept {
   if (observer_ == nullptr) return;
   observer_ = nullptr;
   stop_listening();
-  for (auto& [number, one] : streams_) one.stream->abort();
+  for (auto& [number, one] : streams_) one.end->abort();
   streams_.clear();
+  if (mailbox_ != nullptr) mailbox_->close();
 }
 
 void stream_hub::frames_begin() {
@@ -193,20 +199,20 @@ void stream_hub::frames_begin() {
 }
 
 /// The driver may have shut down meanwhile, but still exists.
-void stream_hub::frames_end(framed_stream& from) {
+void stream_hub::frames_end(stream& from) {
   if (auto* const receiver = std::exchange(receives_, nullptr)) receiver->frames_end(from.identity());
 }
 
-void stream_hub::stream_frame(framed_stream& from, const bytes& frame) {
+void stream_hub::stream_frame(stream& from, const bytes& frame) {
   observer_->stream_received(from.identity(), frame);
 }
 
-void stream_hub::stream_progress(framed_stream& which, transfer what) {
+void stream_hub::stream_progress(stream& which, transfer what) {
   const auto at = streams_.find(which.identity().number);
   if (at != streams_.end() && at->second.is_told) observer_->stream_transfer(which.identity(), what);
 }
 
-void stream_hub::stream_state(framed_stream& which, link_state state) {
+void stream_hub::stream_state(stream& which, link_state state) {
   const auto at = streams_.find(which.identity().number);
   if (at == streams_.end()) return;
   if (guards_ != nullptr && !at->second.was_up && !which.identity().outgoing()) gate_.leave(which.identity().peer);
@@ -214,14 +220,14 @@ void stream_hub::stream_state(framed_stream& which, link_state state) {
   if (at->second.is_told) observer_->stream_link(which.identity(), state);
 }
 
-void stream_hub::stream_refused(framed_stream& which, std::error_code why) {
+void stream_hub::stream_refused(stream& which, std::error_code why) {
   const auto at = streams_.find(which.identity().number);
   if (at != streams_.end() && has_another_key(at->second, which.identity(), why)) return;  // `stream_ended` offers it
   ++counters_.unproven;
   if (!which.peer_has_another_key()) observer_->stream_refused(which.identity(), why);
 }
 
-void stream_hub::stream_ended(framed_stream& which, std::error_code why) {
+void stream_hub::stream_ended(stream& which, std::error_code why) {
   const auto identity = which.identity();
   const auto at = streams_.find(identity.number);
   if (at == streams_.end()) return;
@@ -229,8 +235,8 @@ void stream_hub::stream_ended(framed_stream& which, std::error_code why) {
     auto next = make_stream(stream_socket{executor_}, connection::stream(identity.number, identity.peer),
                             ++at->second.keys_refused);
     if (next != nullptr) {
-      at->second.stream = std::move(next);
-      return at->second.stream->connect(identity.peer);
+      at->second.end = next;
+      return next->connect(identity.peer);
     }
     why = no_memory;
   }

@@ -14,6 +14,8 @@
 #include "artillery/endpoint.hpp"
 #include "net/framed_stream.hpp"
 #include "net/handshake_gate.hpp"
+#include "net/lane.hpp"
+#include "net/piped_stream.hpp"
 #include "net/strand.hpp"
 #include "net/stream_limits.hpp"
 
@@ -21,7 +23,7 @@ namespace artillery::net {
 
 /// All framed streams of one object. Accepted streams have even numbers. Outgoing streams have odd numbers, which the
 /// caller chooses. Everything runs on one strand.
-class stream_hub final : public std::enable_shared_from_this<stream_hub>, private framed_stream::listener {
+class stream_hub final : public std::enable_shared_from_this<stream_hub>, private stream::listener {
 public:
   /// Receives what happens on the streams. Never called from within a function of the hub.
   class observer {
@@ -64,6 +66,12 @@ public:
   /// Connects stream `number`. If the peer does not know the key that this node uses, the other keys are offered, too.
   /// The observer receives the result later.
   void open(std::uint64_t number, const endpoint& to);
+  /// Likewise, to another hub of this process, which must get the same pipe by `accept_piped`.
+  void open_piped(std::uint64_t number, const endpoint& to, std::shared_ptr<pipe> shared);
+  /// Accepts a stream from this process, if the hub listens. The observer gets a call.
+  void accept_piped(std::shared_ptr<pipe> shared);
+  /// Lets a lane serve an accepted stream soon. Returns false if the stream has no socket here, or moves already.
+  bool move(std::uint64_t number, std::shared_ptr<lane> to);
   /// Sends one frame. It is dropped if the stream is not up.
   void send(std::uint64_t number, bytes_view header, std::span<const bytes> body);
   /// Keeps what `send` gets from now on until `send_held`. Without this, each stream sends after all handlers that are
@@ -83,7 +91,7 @@ public:
 private:
   using acceptor = asio::basic_socket_acceptor<asio::ip::tcp, strand>;
   struct entry {
-    std::shared_ptr<framed_stream> stream;
+    std::shared_ptr<stream> end;
     bool is_told = true;  // false once `close` was called for it
     bool was_up = false;
     std::size_t keys_refused = 0;  // by the peer, since `open`
@@ -93,17 +101,19 @@ private:
   void add_accepted(stream_socket socket, const endpoint& from);
   void acceptable(std::error_code error);
   void frames_begin() override;
-  void frames_end(framed_stream& from) override;
-  void stream_frame(framed_stream& from, const bytes& frame) override;
-  void stream_state(framed_stream& which, link_state state) override;
-  void stream_progress(framed_stream& which, transfer what) override;
-  void stream_refused(framed_stream& which, std::error_code why) override;
-  void stream_ended(framed_stream& which, std::error_code why) override;
+  void frames_end(stream& from) override;
+  void stream_frame(stream& from, const bytes& frame) override;
+  void stream_state(stream& which, link_state state) override;
+  void stream_progress(stream& which, transfer what) override;
+  void stream_refused(stream& which, std::error_code why) override;
+  void stream_ended(stream& which, std::error_code why) override;
   [[nodiscard]] std::shared_ptr<framed_stream> make_stream(stream_socket socket, const connection& identity,
                                                            std::size_t keys_refused) noexcept;
+  [[nodiscard]] std::shared_ptr<piped_stream> make_piped(std::shared_ptr<pipe> shared, pipe::side which,
+                                                         const connection& identity);
   [[nodiscard]] bool has_another_key(const entry& one, const connection& identity, std::error_code refused) const;
   void not_opened_soon(const connection& which, std::error_code why);
-  bool will_flush(framed_stream& which) override;
+  bool will_flush(stream& which) override;
 
   strand executor_;
   stream_limits limits_;
@@ -115,7 +125,8 @@ private:
   acceptor acceptor_;
   strand_timer accept_timer_;
   std::unordered_map<std::uint64_t, entry> streams_;
-  std::vector<std::shared_ptr<framed_stream>> held_;  // streams with frames that `send_held` sends
+  std::shared_ptr<mailbox> mailbox_;  // for pipes; null until there is one
+  std::vector<std::uint64_t> held_;   // streams with frames that `send_held` sends
   bool is_holding_ = false;
   std::size_t accepted_now_ = 0;
   std::uint64_t next_accepted_ = 2;

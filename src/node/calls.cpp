@@ -6,6 +6,8 @@
 #include <asio/error.hpp>
 #include <utility>
 
+#include "replication/client/client_binding.hpp"
+
 namespace artillery::detail {
 
 namespace {
@@ -121,6 +123,33 @@ std::shared_ptr<call> make_write(replication::write what, duration timeout,
 call_table::call_table(net::strand strand, std::size_t waiting_max)
     : strand_{std::move(strand)}, waiting_max_{waiting_max}, timer_{strand_} {}
 
+bool call_table::write_directly(replication::write& what, duration timeout,
+                                completion<replication::write_signature>& done) {
+  if (done.slot().is_connected()) return false;
+  const std::lock_guard guard{mutex_};
+  if (targets_.client == nullptr) return false;
+  replication::client_binding::of(*targets_.client)
+      ->write(std::move(what), replication::write_options{timeout}, std::move(done));
+  return true;
+}
+
+void call_table::inherit_writes_of(const replication::client& client) {
+  replication::client_binding::of(client)->leave_writes_to(
+      [weak = weak_from_this()](replication::write what, duration left, completion<replication::write_signature> done,
+                                std::error_code why) {
+        const auto table = weak.lock();
+        if (table == nullptr) return done(why, {});
+        net::submit(table, [again = make_write(std::move(what), left, std::move(done)), why](call_table& self) {
+          if (!self.start_over(self.reserve(), again)) again->fail(why);
+        });
+      });
+}
+
+void call_table::set_targets(call_targets with) {
+  const std::lock_guard guard{mutex_};
+  std::swap(targets_, with);  // the former ones end outside the lock
+}
+
 void call_table::start(std::uint64_t number, std::shared_ptr<call> what) {
   if (refusal_) return what->fail(refusal_);
   if (targets_.client != nullptr) return begin(number, what);
@@ -155,7 +184,7 @@ bool call_table::start_over(std::uint64_t number, std::shared_ptr<call> what) {
 
 void call_table::serve(call_targets with) {
   if (closed_) return;
-  targets_ = std::move(with);
+  set_targets(std::move(with));
   if (targets_.client == nullptr) return;
   refusal_.clear();
   for (auto& [number, what] : std::exchange(waiting_, {})) begin(number, what);
@@ -172,7 +201,7 @@ void call_table::close(std::error_code why) {
   if (closed_) return;
   closed_ = true;
   refusal_ = why;
-  targets_ = {};
+  set_targets({});
   fail_waiting(why);
 }
 

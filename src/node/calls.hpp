@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <system_error>
 
@@ -69,7 +70,7 @@ private:
 [[nodiscard]] std::shared_ptr<call> make_write(replication::write what, duration timeout,
                                                completion<void(std::error_code, replication::write_result)> done);
 
-/// All calls of a node. `reserve` may be called from any thread, everything else on the strand.
+/// All calls of a node. `reserve` and `write_directly` may be called from any thread, everything else on the strand.
 class call_table : public std::enable_shared_from_this<call_table> {
 public:
   call_table(net::strand strand, std::size_t waiting_max);
@@ -79,6 +80,14 @@ public:
   [[nodiscard]] const asio::any_io_executor& any_executor() const noexcept { return any_strand_; }
   /// Returns a number for a call that is about to start.
   [[nodiscard]] std::uint64_t reserve() noexcept { return next_.fetch_add(1, std::memory_order_relaxed); }
+
+  /// Passes a write straight to the client, which spares it two turns on the strand. Returns false, and takes nothing,
+  /// if there is no client, or if the write can be cancelled.
+  [[nodiscard]] bool write_directly(replication::write& what, duration timeout,
+                                    completion<replication::write_signature>& done);
+  /// Lets this table start such writes again if the client is destroyed before they happen. Call it before the client
+  /// runs.
+  void inherit_writes_of(const replication::client& client);
 
   /// Starts a call, or lets it wait for a chain.
   void start(std::uint64_t number, std::shared_ptr<call> what);
@@ -103,6 +112,7 @@ private:
 
   void begin(std::uint64_t number, const std::shared_ptr<call>& what);
   void fail_waiting(std::error_code why);
+  void set_targets(call_targets with);
   void arm();
   void expire();
 
@@ -110,6 +120,7 @@ private:
   asio::any_io_executor any_strand_{strand_};
   std::size_t waiting_max_;
   std::atomic<std::uint64_t> next_{1};
+  std::mutex mutex_;  ///< for other threads that read `targets_`, and for changing it
   call_targets targets_;
   std::error_code refusal_;
   bool closed_ = false;

@@ -6,6 +6,8 @@
 #include "node/node_impl.hpp"
 #include "node/part_configs.hpp"
 #include "node/restored_data.hpp"
+#include "replication/client/client_binding.hpp"
+#include "replication/replica_binding.hpp"
 
 // How a node gets to its chain. `chain_bootstrap` determines its founding nodes. From then on the register decides
 // which nodes form it. This file connects both to the members, the replica and the client.
@@ -256,6 +258,10 @@ void node_impl::make_client(std::vector<endpoint> replicas) {
   client_ = std::make_shared<replication::client>(user_executor_, std::move(config),
                                                   replication::client_options{config_.log, config_.keys});
   client_->set_detours(detours_);
+  if (replica_ != nullptr)
+    replication::client_binding::of(*client_)->set_shortcut(replica_reached_here(),
+                                                            replication::replica_binding::of(*replica_));
+  calls_->inherit_writes_of(*client_);
   run_part(*client_, stop_client_);
 }
 

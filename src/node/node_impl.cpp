@@ -15,6 +15,7 @@
 #include "node/start_check.hpp"
 #include "node/write_remark.hpp"
 #include "replication/epoch_layout.hpp"
+#include "replication/replica_binding.hpp"
 
 namespace artillery::detail {
 
@@ -307,6 +308,7 @@ void node_impl::write(replication::write what, call_options options, completion<
   if (const auto error = problem_of_key(what.key)) return when_over(error, {});
   if (options.timeout() <= duration{0}) return when_over(errc::invalid_argument, {});
   if (what.value.size() > config_.value_size_max) return when_over(errc::too_large, {});
+  if (calls_->write_directly(what, options.timeout(), when_over)) return;
   const auto number = calls_->reserve();
   on_cancel(when_over.slot(), calls_, [number](call_table& calls) { calls.cancel(number); });
   start_call(number, make_write(std::move(what), options.timeout(), std::move(when_over)));
@@ -381,8 +383,7 @@ std::optional<replication::view> node_impl::chain() const {
   if (client == nullptr) return std::nullopt;
   replication::view known = client->view();
   if (replica_ != nullptr) {
-    replication::view here = replica_->status().view;
-    if (here.epoch > known.epoch) known = std::move(here);
+    if (auto newer = replication::replica_binding::of(*replica_)->view_from(known.epoch + 1)) known = *std::move(newer);
   }
   return known.epoch == 0 ? std::nullopt : std::optional{std::move(known)};
 }

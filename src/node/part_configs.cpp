@@ -97,6 +97,7 @@ replication::replica_config replica_config_of(const node_config& node, std::uint
   config.value_size_max = node.value_size_max;
   config.replicas_wanted = node.expect;
   config.store_bytes_max = node.store_bytes_max;
+  config.clients_max = node.clients_max;
   return config;
 }
 
@@ -136,6 +137,7 @@ replication::replica_options replica_options_of(const node_config& node) {
   options.events_max = node.events_max;
   options.log = node.log;
   options.keys = node.keys;
+  options.clients_on = node.clients_on;
   options.directory = objects_path_of(node);
   return options;
 }

@@ -144,6 +144,7 @@ std::string node_config::validate() const {
   if (events_max < 16 || events_max > 1'000'000) return out_of_range("events_max", events_max, 16, 1'000'000);
   if (waiting_calls_max == 0 || waiting_calls_max > 1'000'000)
     return out_of_range("waiting_calls_max", waiting_calls_max, 1, 1'000'000);
+  if (clients_max == 0) return "clients_max is 0; at least 1 is needed, for this node itself";
   if (leases == replication::lease_mode::endless) return "leases is endless; timed and none are allowed";
   if (start_patience < duration{0} || start_patience > std::chrono::hours{1})
     return "start_patience must be from 0 to one hour";

@@ -129,7 +129,10 @@ void core::handle_append(const connection& from, const bytes& frame, const step_
   if (from.number != predecessor_ && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, at);
   auto records = decode_append(frame, value_size_in_log_max(), std::move(arrived_));
   if (!records) return malformed(from, at);
-  for (record& next : *records) {
+  std::size_t announced = 0;
+  for (std::size_t i = 0; i < records->size(); ++i) {
+    if (i == announced) announced += at.out.will_write(std::span{*records}.subspan(i));
+    record& next = (*records)[i];
     if (is_again_ && next.seq <= log_.last_seq()) continue;  // taken before the store failed
     if (!admissible(next)) {
       ++counters_.checksum_mismatches;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <system_error>
 
@@ -51,6 +52,9 @@ public:
   /// Only with `storage::engine`: makes everything durable that is committed now. `core::copied` follows as a later
   /// input, without objects.
   virtual void sync_engine(copy_id /*which*/) {}
+  /// The first of these records are about to be written to the store. A driver may load their objects into a cache.
+  /// Returns for how many records it needs no further call.
+  virtual std::size_t will_write(std::span<const record> next) { return next.size(); }
   /// Returns the time at this call. The last step of a strong read must not use a time sampled before the read.
   [[nodiscard]] virtual time_point sample_clock() = 0;
 };

@@ -70,11 +70,31 @@ holding holding_for(const std::optional<bytes>& value) noexcept {
   return value->size() <= memory_store::inline_value_size_max ? holding::inlined : holding::shared;
 }
 
-bytes_buffer make_record(std::string_view key, const stored& written) {
+/// Small blocks of versions that have ended. Most writes replace a value by one of the same size, and the allocator is
+/// slow if many blocks are freed in a row.
+class spare_blocks {
+public:
+  [[nodiscard]] bytes_buffer take(std::size_t size) {
+    return count_ != 0 && blocks_[count_ - 1].capacity() == size ? std::move(blocks_[--count_]) : bytes_buffer{size};
+  }
+  void put(bytes_buffer block) noexcept {
+    if (block.capacity() > size_max || !block.sole_owner()) return;
+    if (count_ == blocks_.size()) --count_;  // the newest size is the most useful
+    blocks_[count_++] = std::move(block);
+  }
+
+private:
+  static constexpr std::size_t size_max = 512;
+
+  std::array<bytes_buffer, 128> blocks_;
+  std::size_t count_ = 0;
+};
+
+bytes_buffer make_record(std::string_view key, const stored& written, spare_blocks& spare) {
   const holding what = holding_for(written.value);
   const std::size_t at = key_offset(what);
   const std::size_t inlined = what == holding::inlined ? written.value->size() : 0;
-  bytes_buffer block{at + key.size() + inlined};
+  bytes_buffer block = spare.take(at + key.size() + inlined);
   ::new (static_cast<void*>(block.data()))
       record{written.version, {}, written.checksum, static_cast<std::uint16_t>(key.size()), what};
   if (what == holding::shared) ::new (static_cast<void*>(block.data() + sizeof(record))) bytes{*written.value};
@@ -112,13 +132,14 @@ std::size_t weight_of(const bytes_buffer& block) noexcept {
 
 /// Destroys a version and all below it, and returns their weight. Memory that readers still share remains until they
 /// release it.
-std::size_t drop(bytes_buffer block) noexcept {
+std::size_t drop(bytes_buffer block, spare_blocks* spare = nullptr) noexcept {
   std::size_t weight = 0;
   while (block.capacity() != 0) {
     weight += weight_of(block);
     bytes_buffer older = std::move(head_of(block).older);
     if (head_of(block).what == holding::shared) std::destroy_at(&shared_value_of(block));
     std::destroy_at(&head_of(block));
+    if (spare != nullptr) spare->put(std::move(block));
     block = std::move(older);
   }
   return weight;
@@ -200,18 +221,21 @@ private:
 /// stripe, so that the cache line it changes stays with that processor. The writer takes all of them.
 class striped_locks {
 public:
-  [[nodiscard]] spin_lock& of_reader(std::size_t shard) noexcept { return stripes_[reader_stripe()].locks[shard]; }
+  [[nodiscard]] spin_lock& of_reader(std::size_t shard) noexcept {
+    return stripes_[reader_stripe() & (used_ - 1)].locks[shard];
+  }
   void lock_all(std::size_t shard) noexcept {
-    for (stripe& each : stripes_) each.locks[shard].lock();
+    for (stripe& each : std::span{stripes_}.first(used_)) each.locks[shard].lock();
   }
   void unlock_all(std::size_t shard) noexcept {
-    for (stripe& each : stripes_) each.locks[shard].unlock();
+    for (stripe& each : std::span{stripes_}.first(used_)) each.locks[shard].unlock();
   }
 
 private:
   struct alignas(cache_line) stripe {
     std::array<spin_lock, shards_count> locks;
   };
+  std::size_t used_ = useful_reader_stripes();
   std::array<stripe, reader_stripes> stripes_;
 };
 
@@ -247,7 +271,7 @@ struct place {
   [[nodiscard]] bytes_buffer& block() const noexcept { return in->slots[slot]; }
 };
 
-/// One part of the table. All functions but `prefetch_group` need its locks.
+/// One part of the table. All functions but `prefetch_group` need its locks, except that the writer may read without.
 class shard {
 public:
   shard() : groups_{new group[1]} {}
@@ -375,6 +399,7 @@ struct memory_store::table {
   std::atomic<std::size_t> weight{0};   // the same; bytes of all keys and values
   std::array<shard, shards_count> shards;
   striped_locks locks;
+  spare_blocks spare;  // used only on the strand
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
@@ -465,7 +490,7 @@ void memory_store::apply(std::string_view key, const stored& written) {
   const std::size_t at = table::shard_of(hash);
   shard& part = table_->shards[at];
   part.prefetch_group(hash);
-  bytes_buffer block = make_record(key, written);  // before the lock, since allocation may be slow
+  bytes_buffer block = make_record(key, written, table_->spare);  // before the lock, since allocation may be slow
   const std::size_t weight = weight_of(block);
   const writing guard{table_->locks, at};
   if (const place found = part.find(hash, key)) {
@@ -497,7 +522,7 @@ void memory_store::commit(std::string_view key, std::uint64_t seq) {
       ended = std::move(head_of(*block).older);
     }
   }
-  table_->weigh(0, drop(std::move(ended)));
+  table_->weigh(0, drop(std::move(ended), &table_->spare));
 }
 
 void memory_store::apply_committed(std::string_view key, const stored& written) {
@@ -506,7 +531,7 @@ void memory_store::apply_committed(std::string_view key, const stored& written) 
   shard& part = table_->shards[at];
   part.prefetch_group(hash);
   bytes_buffer block;
-  if (written.value) block = make_record(key, written);
+  if (written.value) block = make_record(key, written, table_->spare);
   const std::size_t weight = written.value ? weight_of(block) : 0;
   {
     const writing guard{table_->locks, at};
@@ -521,7 +546,17 @@ void memory_store::apply_committed(std::string_view key, const stored& written) 
       table_->count(table_->counted() + 1);
     }
   }
-  table_->weigh(weight, drop(std::move(block)));
+  table_->weigh(weight, drop(std::move(block), &table_->spare));
+}
+
+void memory_store::prefetch(std::span<const std::string_view> keys) const noexcept {
+  std::array<std::uint64_t, batch_max> hashes;
+  const std::size_t count = std::min(batch_max, keys.size());
+  for (std::size_t i = 0; i < count; ++i) {
+    hashes[i] = table_->hash(keys[i]);
+    table_->shards[table::shard_of(hashes[i])].prefetch_group(hashes[i]);
+  }
+  for (std::size_t i = 0; i < count; ++i) table_->shards[table::shard_of(hashes[i])].prefetch_record(hashes[i]);
 }
 
 std::size_t memory_store::size() const noexcept {

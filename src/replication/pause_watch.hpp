@@ -23,6 +23,10 @@ public:
     return has_missed;
   }
 
+  /// Returns how far the wall clock was ahead at the last call, at most. Other threads can compare that with what they
+  /// see.
+  [[nodiscard]] duration lead() const noexcept { return ahead_.value_or(duration::max()); }
+
 private:
   std::optional<duration> ahead_;  // maximum lead of the wall clock at the last call
 };

@@ -10,6 +10,7 @@
 #include "net/shortage.hpp"
 #include "replication/authority_calls.hpp"
 #include "replication/deadline.hpp"
+#include "replication/lane_reads_binding.hpp"
 #include "replication/metrics.hpp"
 
 namespace artillery::replication {
@@ -21,6 +22,8 @@ constexpr duration flush_delay_max = std::chrono::microseconds{100};
 constexpr std::size_t batch_max = 64;
 /// A disk that is busy for this many times `stopped_after`, and finishes nothing, hangs.
 constexpr int busy_disk_max = 5;
+/// Connections besides those of clients: of other replicas, and of peers that have not said yet what they are.
+constexpr std::size_t other_links_max = 124;
 
 net::driver_options driver_options_for(const replica_config& config, const replica_options& given) {
   net::driver_options options;
@@ -35,6 +38,8 @@ net::driver_options driver_options_for(const replica_config& config, const repli
   options.streams.queue_bytes_max =
       std::max({options.streams.queue_bytes_max, 2 * config.link_bytes_max, 4 * usual_frame,
                 options.streams.queue_bytes_high + queued_before + options.streams.frame_size_max});
+  const std::size_t clients = std::min(config.clients_max, ~std::size_t{0} - other_links_max);
+  options.streams.connections_max = std::max(options.streams.connections_max, clients + other_links_max);
   return options;
 }
 
@@ -64,9 +69,15 @@ replica_binding::replica_binding(asio::any_io_executor executor, replica_config 
       advertised_{options_.advertise} {
   if (own_objects_ != nullptr)
     own_objects_->limit(config_.store_bytes_max, [this](bool is_full) { memory_changed(is_full); });
+  const lane_reads::sources shared{objects_, published_, wall_lead_, local_reads_, stale_reads_};
+  for (const asio::any_io_executor& each : options_.clients_on) {
+    add_lane(std::make_shared<net::lane>(each ? each : user_executor(), driver_options_for(config_, options_).streams,
+                                         std::make_unique<lane_reads>(shared)));
+  }
 }
 
 void replica_binding::let_go() noexcept {
+  stop_lanes();
   {
     const std::lock_guard guard{mutex_};
     user_objects_ = nullptr;
@@ -96,7 +107,9 @@ void replica_binding::after_input(time_point now) {
 /// Other replicas send their frames in batches, and so does a client that is the only one to send. A later flush would
 /// collect nothing more, and cost a pass of the event loop at each replica.
 void replica_binding::after_read(const connection& from) {
-  const bool is_one_of_many = core_.is_client(from) && std::exchange(last_client_, from.number) != from.number;
+  const bool is_client = core_.is_client(from);
+  if (is_client) move_to_lane(from.number);
+  const bool is_one_of_many = is_client && std::exchange(last_client_, from.number) != from.number;
   if (is_one_of_many || std::exchange(is_flush_due_, true)) return driver_base::after_read(from);
   flush();
 }
@@ -170,9 +183,13 @@ void replica_binding::core_expire(time_point now) {
 void replica_binding::check_clock(const step_context& at) {
   const time_point before = clock::now();
   const duration wall = std::chrono::system_clock::now().time_since_epoch();
-  if (!pauses_.has_missed_time(before, wall, clock::now()) || core_.serving().lease_until <= before) return;
-  core_.doubt_lease(at);
-  published_.publish(core_.serving());
+  const bool doubts = pauses_.has_missed_time(before, wall, clock::now()) && core_.serving().lease_until > before;
+  if (doubts) {
+    core_.doubt_lease(at);
+    published_.publish(core_.serving());
+  }
+  if (!options_.clients_on.empty()) wall_lead_.store(pauses_.lead().count(), std::memory_order_release);
+  if (!doubts) return;
   asio::post(executor(), [weak = weak_from_this()] {  // not under the mutex
     if (const auto self = std::static_pointer_cast<replica_binding>(weak.lock()))
       self->log(log_level::info, "the wall clock was set forward, or this machine was paused: requests a new lease");
@@ -210,6 +227,7 @@ void replica_binding::follow_views() {
 }
 
 void replica_binding::on_stop(std::error_code why) {
+  stop_lanes();
   {
     const std::lock_guard guard{mutex_};
     is_over_ = true;
@@ -490,10 +508,16 @@ replica_status replica_binding::status() const {
   return now;
 }
 
+std::optional<view> replica_binding::view_from(std::uint64_t epoch) const {
+  const std::lock_guard guard{mutex_};
+  return core_.in_force().epoch < epoch ? std::nullopt : std::optional{core_.in_force()};
+}
+
 replica_counters replica_binding::counters() const {
   const std::lock_guard guard{mutex_};
   replica_counters all = core_.counters();
   all.local_reads += local_reads_.sum();
+  all.stale_reads += stale_reads_.sum();
   all.store_failures = store_failures_.load(std::memory_order_relaxed);
   return all;
 }

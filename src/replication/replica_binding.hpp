@@ -38,25 +38,6 @@
 
 namespace artillery::replication {
 
-/// A counter that many threads increase, mostly without contention.
-class striped_counter {
-public:
-  void add(std::uint64_t count) noexcept {
-    stripes_[reader_stripe()].count.fetch_add(count, std::memory_order_relaxed);
-  }
-  [[nodiscard]] std::uint64_t sum() const noexcept {
-    std::uint64_t all = 0;
-    for (const stripe& one : stripes_) all += one.count.load(std::memory_order_relaxed);
-    return all;
-  }
-
-private:
-  struct alignas(64) stripe {
-    std::atomic<std::uint64_t> count{0};
-  };
-  std::array<stripe, reader_stripes> stripes_;
-};
-
 /// The implementation behind a `replica`: its core on sockets, and the readers beside it.
 ///
 /// The strand owns everything. `mutex_` is held whenever the core or a member that is marked accordingly changes. So
@@ -83,10 +64,13 @@ public:
   void try_read(std::span<const std::string_view> keys, std::span<local_read> into) const;
   [[nodiscard]] endpoint local_endpoint() const;
   [[nodiscard]] replica_status status() const;
+  /// Returns the view in force, unless its epoch is below `epoch`. Cheaper than `status`.
+  [[nodiscard]] std::optional<view> view_from(std::uint64_t epoch) const;
   [[nodiscard]] replica_counters counters() const;
   void visit_metrics(const metric_sink& visit) const;
   /// Detaches the handle: the store and the authority are not used after this.
   void let_go() noexcept;
+  [[nodiscard]] static const std::shared_ptr<replica_binding>& of(const replica& one) noexcept { return one.binding_; }
 
 private:
   struct read_call {
@@ -116,6 +100,7 @@ private:
     void sync_engine(copy_id which) override { owner_.sync_engine(which); }
     void back_up(const kept_item& what) override { owner_.add_to_backup(what); }
     void backup_failed(std::error_code why) override { owner_.lose_backup(why); }
+    std::size_t will_write(std::span<const record> next) override { return owner_.prefetch(next); }
     [[nodiscard]] time_point sample_clock() override { return clock::now(); }
 
   private:
@@ -186,6 +171,7 @@ private:
 
   // replica_store_binding.cpp
   [[nodiscard]] std::error_code begin_store();
+  [[nodiscard]] std::size_t prefetch(std::span<const record> next) const noexcept;
   void settle_store(time_point now);
   void memory_changed(bool is_full) noexcept;
   void store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept;
@@ -217,6 +203,8 @@ private:
   std::atomic<std::uint64_t> store_failures_{0};
   std::atomic<duration::rep> failures_told_at_{0};  // when a failure was last logged
   mutable striped_counter local_reads_;
+  striped_counter stale_reads_;                                    // on lanes
+  std::atomic<duration::rep> wall_lead_{duration::max().count()};  // of `pauses_`, once the lease is known to hold
   std::atomic<request_id> next_request_{1};
   inbox<read_call> inbox_;
   transport_figures transport_figures_;

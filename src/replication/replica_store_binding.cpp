@@ -1,5 +1,6 @@
 // A replica and its user's store: exceptions, copies, and the exclusive right to use it.
 #include <algorithm>
+#include <array>
 #include <asio/post.hpp>
 #include <string>
 #include <utility>
@@ -71,6 +72,17 @@ void replica_binding::store_threw(std::string_view call, std::string_view key, s
     });
   } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; it is counted
   }
+}
+
+std::size_t replica_binding::prefetch(std::span<const record> next) const noexcept {
+  if (own_objects_ == nullptr || next.size() == 1) return next.size();
+  std::array<std::string_view, 16> keys;
+  const std::size_t count = std::min(keys.size(), next.size());
+  for (std::size_t i = 0; i < count; ++i) {
+    if (!next[i].effects.empty()) keys[i] = next[i].effects.front().key.text();
+  }
+  own_objects_->prefetch(std::span{keys}.first(count));
+  return count;
 }
 
 void replica_binding::settle_store(time_point now) {

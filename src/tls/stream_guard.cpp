@@ -7,6 +7,7 @@
 #include <array>
 #include <cstring>
 #include <exception>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -44,15 +45,15 @@ void require(bool is_done, const char* what) {
   throw std::system_error{std::make_error_code(std::errc::not_enough_memory), what};
 }
 
-/// What all streams of one object share.
+/// What all streams of one object share. They may be on different threads.
 struct shared_state {
   explicit shared_state(std::string_view use);
 
   std::string purpose;
   ssl_context context;
-  std::optional<stream_keys> keys;            // none: the ends have certificates
-  std::string name = random_name();           // by which an object with certificates recognises its own connections
-  std::array<std::byte, record_size> record;  // small pieces are gathered here, so that they share a record
+  std::optional<stream_keys> keys;   // none: the ends have certificates
+  std::string name = random_name();  // by which an object with certificates recognises its own connections
+  std::mutex using_keys;
 };
 
 class guard final : public net::stream_guard {
@@ -244,6 +245,7 @@ SSL_SESSION* guard::session_of(const stream_keys::shared_key& key) const {
 }
 
 int guard::offer_key(const unsigned char** name, std::size_t* name_size, SSL_SESSION** session) {
+  const std::lock_guard lock{shared_->using_keys};
   const stream_keys::shared_key& key = shared_->keys->offered(refused_);
   name_ = shared_->keys->name_of(key, refused_);
   key_ = key.number;
@@ -254,6 +256,7 @@ int guard::offer_key(const unsigned char** name, std::size_t* name_size, SSL_SES
 }
 
 int guard::find_key(std::string_view name, SSL_SESSION** session) {
+  const std::lock_guard lock{shared_->using_keys};
   const stream_keys::shared_key* const key = shared_->keys->find(name, refusal_);
   peer_has_another_key_ = stream_keys::has_another(name);
   *session = key == nullptr ? nullptr : session_of(*key);
@@ -293,8 +296,9 @@ bool guard::accepts(bool is_signed, X509_STORE_CTX& chain) {
 std::error_code guard::why_over() const {
   // The process that was forked has the same keys, and may go on, too.
   if (forks_ != fork_count()) return std::make_error_code(std::errc::connection_aborted);
-  if (is_proven_ && shared_->keys && !shared_->keys->has(key_)) return errc::retired_key;
-  return {};
+  if (!is_proven_ || !shared_->keys) return {};
+  const std::lock_guard lock{shared_->using_keys};
+  return shared_->keys->has(key_) ? std::error_code{} : errc::retired_key;
 }
 
 std::error_code guard::receive(bytes_view arrived) {
@@ -375,7 +379,8 @@ std::size_t guard::read(std::span<std::byte> into, std::error_code& error) {
 
 std::error_code guard::write(std::span<const bytes_view> pieces) {
   if (const auto why = why_over()) return why;
-  auto& record = shared_->record;
+  // Small pieces are gathered here, so that they share a record.
+  std::array<std::byte, record_size> record;  // NOLINT(*-member-init): written before it is read
   std::size_t gathered = 0;
   for (bytes_view piece : pieces) {
     while (!piece.empty()) {
@@ -413,7 +418,10 @@ public:
   std::unique_ptr<net::stream_guard> connect(std::size_t refused) override {
     return std::make_unique<guard>(shared_, false, refused);
   }
-  std::size_t offers() override { return shared_->keys ? shared_->keys->count() : 1; }
+  std::size_t offers() override {
+    const std::lock_guard lock{shared_->using_keys};
+    return shared_->keys ? shared_->keys->count() : 1;
+  }
 
 private:
   std::shared_ptr<shared_state> shared_;

@@ -13,6 +13,7 @@ artillery_test(net_tests
     locked_directory_test.cpp
     log_files_test.cpp
     mailbox_test.cpp
+    piped_stream_test.cpp
     recurring_test.cpp
     stream_test.cpp
     write_queue_test.cpp

@@ -128,6 +128,35 @@ TEST_CASE("memory for a large frame grows with the received bytes, not with the 
   CHECK(std::equal(body.begin(), body.end(), frame.view().begin()));
 }
 
+TEST_CASE("a peer that has sent a large frame gets room for twice as much at once, and no more", "[net][frame]") {
+  constexpr std::size_t size = 1 << 20;
+  const std::size_t next = GENERATE(std::size_t{size + 100}, std::size_t{30 * size});
+  frame_decoder decoder{std::size_t{1} << 30U};
+  std::vector<std::byte> stream;
+  append_frame(stream, payload(size, 3));
+  std::vector<bytes> frames;
+  feed(decoder, stream, [] { return std::size_t{50'000}; }, frames);
+  feed(decoder, announcement(static_cast<std::uint32_t>(next)), [] { return std::size_t{4}; }, frames);
+  CHECK(decoder.prepare().size() == std::min(next, 2 * size));
+}
+
+TEST_CASE("a decoder has a small chunk until more arrives at once", "[net][frame]") {
+  constexpr std::size_t small = 256;
+  const std::size_t size = GENERATE(range(std::size_t{small - 8}, std::size_t{small + 2}));
+  frame_decoder decoder{10'000, 4096, small};
+  std::vector<std::byte> stream;
+  append_frame(stream, payload(20, 1));
+  std::vector<bytes> frames;
+  for (int i = 0; i < 100; ++i) feed(decoder, stream, [] { return std::size_t{7}; }, frames);
+  CHECK(decoder.allocated() == small);
+  stream.clear();
+  for (int i = 0; i < 3; ++i) append_frame(stream, payload(size, 2));
+  feed(decoder, stream, [] { return std::size_t{1000}; }, frames);
+  CHECK(decoder.allocated() == 4096);
+  REQUIRE(frames.size() == 103);
+  CHECK(frames.back() == bytes::copy(payload(size, 2)));
+}
+
 TEST_CASE("a truncated frame is never returned", "[net][frame]") {
   std::vector<std::byte> stream;
   append_frame(stream, payload(500, 9));

@@ -60,6 +60,20 @@ TEST_CASE("child processes inherit no socket and no file of a running node", "[n
   CHECK(tests::inherited_descriptors() == before);
 }
 
+TEST_CASE("a node reaches its own replica without a connection", "[node]") {
+  world all;
+  watched& alone = all.start(all.config(1));
+  CHECK(put(all, alone, "k", std::string(500'000, 'v')).applied);
+  const auto metric = [&](std::string_view wanted) {
+    std::optional<std::uint64_t> found;
+    alone.node->metrics([&](std::string_view name, std::uint64_t value) { found = name == wanted ? value : found; });
+    return found;
+  };
+  // The figures of the transports follow with a later step.
+  while (metric("replication.client.net.streams") != 1U) REQUIRE(put(all, alone, "k", "v").applied);
+  CHECK(metric("replication.client.net.streams_connected") == 0U);
+}
+
 TEST_CASE("nodes that share only a provider of discovery form a chain", "[node]") {
   world all;
   const auto board = std::make_shared<tests::blackboard>();

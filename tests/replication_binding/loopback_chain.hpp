@@ -66,11 +66,13 @@ inline replica_config config_of(std::size_t number) {
 class loopback_chain {
 public:
   explicit loopback_chain(std::size_t length, read_mode reads = read_mode::apportioned,
-                          std::shared_ptr<cluster_keys> keys = {})
+                          std::shared_ptr<cluster_keys> keys = {},
+                          const std::vector<asio::any_io_executor>& clients_on = {})
       : keys_{std::move(keys)} {
     for (std::size_t i = 0; i < length; ++i) {
       replica_options options;
       options.keys = keys_;
+      options.clients_on = clients_on;
       replicas_.push_back(std::make_unique<replica>(io_.get_executor(), config_of(i), std::move(options)));
       replicas_.back()->async_run(asio::detached);
     }

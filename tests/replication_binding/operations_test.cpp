@@ -12,6 +12,7 @@
 
 #include "catch.hpp"
 #include "loopback_chain.hpp"
+#include "replication/client/client_binding.hpp"
 
 // How operations begin and end: completion tokens, cancellation, destruction.
 
@@ -273,6 +274,33 @@ TEST_CASE("pending handlers are discarded without being called when the io_conte
     chain.client().async_put("k", "v", put);
   }
   REQUIRE(!put.done());
+}
+
+TEST_CASE("a client that is destroyed leaves only those writes to its heir that did not happen", "[replication]") {
+  loopback_chain chain{2};
+  std::optional<client> doomed{chain.make_client()};
+  std::vector<bytes> inherited;
+  client_binding::of(*doomed)->leave_writes_to(
+      [&](write what, duration left, detail::completion<write_signature> done, std::error_code) {
+        CHECK(left > 50s);
+        inherited.push_back(what.key);
+        done({}, {});
+      });
+  doomed->async_run(asio::detached);
+  REQUIRE_FALSE(chain.wait([&](write_outcome done) { doomed->async_put("k", "v", done); }, write_outcome{}).error());
+  chain.kill(1);
+  // The last write waits for room until the first one is answered, which never happens.
+  const bytes large{std::string(client_config{}.value_size_max, 'v')};
+  std::vector<write_outcome> writes(client_config{}.write_bytes_in_flight_max / large.size() + 1);
+  for (std::size_t i = 0; i < writes.size(); ++i)
+    doomed->async_put(std::to_string(i), large, write_options{60s}, writes[i]);
+  net::run_ready(chain.io());
+  doomed.reset();
+  REQUIRE(chain.until([&] { return writes.front().done() && writes.back().done(); }));
+  CHECK(writes.front().error() == errc::outcome_unknown);
+  REQUIRE_FALSE(inherited.empty());
+  CHECK(inherited.front() != bytes{"0"});
+  CHECK(inherited.back() == bytes{std::to_string(writes.size() - 1)});
 }
 
 }  // namespace artillery::replication

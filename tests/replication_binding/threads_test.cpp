@@ -1,10 +1,15 @@
 #include <array>
 #include <asio/detached.hpp>
 #include <asio/executor_work_guard.hpp>
+#include <asio/post.hpp>
+#include <asio/thread_pool.hpp>
 #include <asio/use_future.hpp>
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <future>
+#include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -56,7 +61,113 @@ std::optional<std::uint64_t> number_in(const bytes& value) {
   return number;
 }
 
+/// A store that notes which threads read it.
+class watched_store final : public store {
+public:
+  using store::fetch;
+  stored fetch(std::string_view key) const override {
+    const std::lock_guard guard{mutex_};
+    readers_.insert(std::this_thread::get_id());
+    return objects_.fetch(key);
+  }
+  stored fetch_at(std::string_view key, std::uint64_t at) const override { return objects_.fetch_at(key, at); }
+  void apply(std::string_view key, const stored& written) override { objects_.apply(key, written); }
+  void commit(std::string_view key, std::uint64_t seq) override { objects_.commit(key, seq); }
+  std::vector<object> copy_part(std::size_t, std::uint64_t) const override { return {}; }
+  void clear() override { objects_.clear(); }
+  std::size_t size() const override { return objects_.size(); }
+
+  [[nodiscard]] std::set<std::thread::id> take_readers() {
+    const std::lock_guard guard{mutex_};
+    return std::exchange(readers_, {});
+  }
+
+private:
+  memory_store objects_;
+  mutable std::mutex mutex_;
+  mutable std::set<std::thread::id> readers_;
+};
+
 }  // namespace
+
+TEST_CASE("reads of clients on several threads are neither stale nor torn during concurrent writes",
+          "[replication][threads]") {
+  asio::thread_pool pool{2};
+  loopback_chain chain{3, read_mode::apportioned, {}, {pool.get_executor(), pool.get_executor()}};
+  REQUIRE(chain.put("k", value_of(0, 50)).result().applied);
+  std::vector<client> clients;
+  for (int i = 0; i < 4; ++i) clients.emplace_back(chain.make_client()).async_run(asio::detached);
+  std::uint64_t newest = 0;  // that was acknowledged, or that a read has returned
+  std::uint64_t reads = 0;
+  std::size_t running = clients.size();
+  bool is_over = false;
+  std::function<void(client&)> read = [&](client& by) {
+    by.async_read("k", strong, [&, least = newest](std::error_code error, const read_result& found) {
+      REQUIRE_FALSE(error);
+      const auto number = number_in(found.value.value_or(bytes{}));
+      REQUIRE(number >= least);
+      newest = std::max(newest, number.value_or(0));
+      ++reads;
+      is_over ? void(--running) : read(by);
+    });
+  };
+  for (client& each : clients) read(each);
+  for (std::uint64_t round = 1; round <= 200; ++round) {
+    REQUIRE(chain.put("k", value_of(round, round % 10 == 0 ? 3000 : 50)).result().applied);
+    newest = round;
+  }
+  is_over = true;
+  REQUIRE(chain.until([&] { return running == 0; }));
+  std::uint64_t counted = 0;
+  for (std::size_t i = 0; i < chain.size(); ++i)
+    counted += chain.at(i).counters().local_reads + chain.at(i).counters().dirty_reads;
+  CHECK(counted >= reads);
+
+  const write_result erased = chain.erase("k").result();
+  for (std::size_t i = 0; i < chain.size(); ++i) {
+    const read_result absent = chain.read_at(i, "k").result();
+    CHECK_FALSE(absent.found());
+    CHECK(absent.as_of.seq >= erased.version.seq);
+  }
+}
+
+TEST_CASE("each executor for clients reads the store, until the replica is destroyed", "[replication][threads]") {
+  asio::io_context io;
+  asio::thread_pool first{1};
+  asio::thread_pool second{1};
+  auto objects = std::make_unique<watched_store>();
+  replica_options options;
+  options.clients_on = {first.get_executor(), second.get_executor()};
+  std::optional<replica> here{std::in_place, io.get_executor(), config_of(0), options, *objects};
+  here->async_run(asio::detached);
+  REQUIRE(net::runs_until(io, [&] { return !here->local_endpoint().is_none(); }));
+  view only;
+  only.chain = 1;
+  only.epoch = 1;
+  only.replicas.push_back({name_of(0), here->local_endpoint()});
+  here->async_adopt(only, asio::detached);
+  client_config config;
+  config.cluster = "test";
+  config.replicas = {here->local_endpoint()};
+  std::array clients{client{io.get_executor(), config}, client{io.get_executor(), config}};
+  const crew runner{io, 1};
+  for (client& each : clients) {
+    each.async_run(asio::detached);
+    each.async_put("k", "v", asio::use_future).get();
+  }
+  static_cast<void>(objects->take_readers());
+  for (client& each : clients) CHECK(each.async_read("k", strong, asio::use_future).get().value == bytes{"v"});
+  const auto id_in = [](asio::thread_pool& pool) {
+    return asio::post(pool, std::packaged_task{[] { return std::this_thread::get_id(); }}).get();
+  };
+  CHECK(objects->take_readers() == std::set{id_in(first), id_in(second)});
+
+  for (std::size_t i = 0; i < 1000; ++i) clients.at(i % 2).async_read("k", strong, asio::detached);
+  clients.front().async_read("k", strong, asio::use_future).get();
+  for (std::size_t i = 0; i < 1000; ++i) clients.at(i % 2).async_read("k", strong, asio::detached);
+  here.reset();
+  objects.reset();  // a sanitizer reports any later read
+}
 
 TEST_CASE("reads from other threads are neither stale nor torn during concurrent writes", "[replication][threads]") {
   loopback_chain chain{3};

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <asio/ip/tcp.hpp>
+#include <asio/thread_pool.hpp>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -45,6 +46,26 @@ TEST_CASE("replicas and clients with the same key replicate", "[tls][replication
   REQUIRE(chain.put("k", std::string(100'000, 'v')).result().applied);
   CHECK(chain.read_at(0, "k").result().found());
   CHECK(chain.read_at(1, "k").result().found());
+}
+
+TEST_CASE("connections with a key are served on several threads, also while keys change", "[tls][replication]") {
+  asio::thread_pool pool{2};
+  const auto keys = keys_of(1);
+  replication::loopback_chain chain{
+      2, replication::read_mode::apportioned, keys, {pool.get_executor(), pool.get_executor()}};
+  const bytes large{std::string(100'000, 'v')};
+  REQUIRE(chain.put("k", large).result().applied);
+  auto other = chain.make_client();
+  other.async_run(asio::detached);
+  std::vector<replication::read_outcome> reads(200);
+  for (std::size_t i = 0; i < reads.size(); ++i)
+    (i % 2 == 0 ? other : chain.client()).async_read("k", replication::strong, reads[i]);
+  REQUIRE(chain.until([&] { return reads.front().done(); }));
+  keys->install(std::string(2 * secret_size, '2'));
+  for (const auto& each : reads) {
+    REQUIRE(chain.until([&] { return each.done(); }));
+    CHECK(each.result().value == large);
+  }
 }
 
 TEST_CASE("a client that has no key in common with a replica is refused, and both log the cause once",

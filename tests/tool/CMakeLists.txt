@@ -30,10 +30,16 @@ set_tests_properties("tool: the demo" PROPERTIES TIMEOUT 60 LABELS tool)
 # A build with sanitizers takes more memory and time than the test allows. Other tests would delay the reads that it
 # measures.
 if(NOT ARTILLERY_SANITIZE)
-  add_test(NAME "tool: clients of Redis"
-    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-clients.sh" $<TARGET_FILE:artillery>
-      "${PROJECT_SOURCE_DIR}/build/redis-clients")
-  set_tests_properties("tool: clients of Redis" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool RUN_SERIAL ON)
+  foreach(threads IN ITEMS 1 3)
+    set(of_redis "tool: clients of Redis, --threads ${threads}")
+    set(of_replica "tool: idle and faulty clients of a replica, --threads ${threads}")
+    add_test(NAME "${of_redis}"
+      COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-clients.sh" $<TARGET_FILE:artillery>
+        "${PROJECT_SOURCE_DIR}/build/redis-clients" --threads ${threads})
+    add_test(NAME "${of_replica}"
+      COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/replica-clients.sh" $<TARGET_FILE:artillery> ${threads})
+    set_tests_properties("${of_redis}" "${of_replica}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool RUN_SERIAL ON)
+  endforeach()
 endif()
 
 # The completion scripts and the manual page.

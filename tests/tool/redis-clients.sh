@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Uses an agent with redis-cli, redis-benchmark and Python's redis. Usage: redis-clients.sh <artillery> <folder with the
-# clients, as ./dev unpacks them>
+# clients, as ./dev unpacks them> [options of the agent]
 set -euo pipefail
 artillery=$1 clients=$2/usr
 [[ -x $clients/bin/redis-cli ]] || { echo "skipped: there are no clients in $2"; exit 77; }
@@ -9,7 +9,7 @@ agent= scratch=$(mktemp -d)
 trap 'kill "$agent" 2>/dev/null; wait; rm -rf "$scratch"' EXIT
 ulimit -Sn 1024 # the usual limit, which the agent raises
 export ARTILLERY_SOCKET=$scratch/socket
-"$artillery" agent --no-discovery --redis 127.0.0.1:0 -o jsonl >"$scratch/events" &
+"$artillery" agent --no-discovery --redis 127.0.0.1:0 -o jsonl "${@:3}" >"$scratch/events" &
 agent=$!
 ulimit -Sn "$(ulimit -Hn)"
 "$artillery" status --wait >/dev/null
@@ -29,4 +29,4 @@ printf 'set a 1\r\nset b 2\r\n' >"$scratch/requests"
 expect 'errors: 0, replies: 2' "${cli[@]}" --pipe <"$scratch/requests"
 expect 'requests per second' "$clients/bin/redis-benchmark" -p "$port" -t set,get -n 2000 -P 16 -r 1000 -q
 
-PYTHONPATH=$clients/lib/python3/dist-packages python3 "$(dirname "$0")/redis_clients.py" "$port" "$agent"
+PYTHONPATH=$clients/lib/python3/dist-packages python3 -B "$(dirname "$0")/redis_clients.py" "$port" "$agent"

@@ -1,41 +1,16 @@
 """Uses an agent as clients of Redis do. Arguments: its port for them, its process id."""
 
-import resource
 import socket
 import sys
-import time
 
 import redis
+from disturbances import check, disturb
 
 port, agent = int(sys.argv[1]), sys.argv[2]
 
 
-def check(holds, what):
-    if not holds:
-        sys.exit(f"failed: {what}")
-
-
 def connect():
     return socket.create_connection(("127.0.0.1", port))
-
-
-def memory():
-    """Returns the agent's memory in MiB."""
-    with open(f"/proc/{agent}/status") as status:
-        return next(int(line.split()[1]) for line in status if line.startswith("VmRSS")) / 1024
-
-
-def slowest_of_hundred(client):
-    """Returns the 99th percentile of a read's time. Of several rounds it takes the best, since other programs disturb."""
-    best = float("inf")
-    for _ in range(8):
-        times = []
-        for _ in range(500):
-            begun = time.perf_counter()
-            client.get("k")
-            times.append(time.perf_counter() - begun)
-        best = min(best, sorted(times)[495])
-    return best
 
 
 def objects(client):
@@ -83,31 +58,15 @@ def late_replies():
     check(replies_to(b"SET a 1\r\n" * 3000) == b"+OK\r\n" * 3000, "more requests than the agent handles at once")
 
 
-def disturbances(client):
-    """Clients that do nothing, never read, or send half a request, take little memory, and do not delay others."""
-    alone, before = slowest_of_hundred(client), memory()
-    # Each end of a connection is an open file, in this process and in the agent. The agent keeps some for its node.
-    idle = [connect() for _ in range(min(10_000, resource.getrlimit(resource.RLIMIT_NOFILE)[0] * 2 // 3 - 600))]
-    check(replies_to(b"PING\r\n") == b"+PONG\r\n", "another client can connect")
-    idle_takes = memory() - before
-    deaf, half = connect(), connect()
-    deaf.settimeout(0.5)
-    try:
-        while True:
-            deaf.send(b"GET large\r\n" * 1000)
-    except TimeoutError:
-        pass
-    half.sendall(b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000)
-    together = slowest_of_hundred(client)
-    all_take = memory() - before
-    print(f"slowest of a hundred reads: {alone * 1e6:.0f} us alone, {together * 1e6:.0f} us beside {len(idle) + 2} others, "
-          f"which take {all_take:.0f} MiB")
-    check(idle_takes < 60, f"idle clients take little memory, not {idle_takes:.0f} MiB")
-    check(all_take < 80, f"all these clients take little memory, not {all_take:.0f} MiB")
-    check(together < 3 * alone, "other clients are hardly slower")
+def greeted():
+    link = connect()
+    link.sendall(b"PING\r\n")
+    check(link.recv(100) == b"+PONG\r\n", "another client can connect")
+    return link
 
 
 user = redis.Redis(port=port, socket_timeout=30)
 objects(user)
 late_replies()
-disturbances(user)
+disturb(agent, greeted, lambda: user.get("k"), b"GET large\r\n",
+        b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000, idle_mebibytes=60)

@@ -88,8 +88,10 @@ artillery_program(artillery
     agent/agent.cpp
     agent/backup_request.cpp
     agent/chain_request.cpp
+    agent/client_limits.cpp
     agent/configuration.cpp
     agent/control_server.cpp
+    agent/event_loops.cpp
     agent/event_report.cpp
     agent/feed.cpp
     agent/key_request.cpp

@@ -192,6 +192,23 @@ void add_finding(CLI::App& app, agent_options& options) {
       ->excludes(relay);
 }
 
+void add_speed(CLI::App& app, agent_options& options) {
+  constexpr std::size_t threads_max = 256;
+  const auto parse_threads = [](const std::string& text) -> std::optional<std::size_t> {
+    const auto number = parse_number(text);
+    if (!number || *number == 0 || *number > threads_max) return std::nullopt;
+    return static_cast<std::size_t>(*number);
+  };
+  add_parsed_option(app, "--threads", options.threads, parse_threads, "1 to " + std::to_string(threads_max),
+                    "Number of threads that serve connections and answer reads; one of them also handles all writes")
+      ->type_name("N")
+      ->default_str("1");
+  app.add_flag_callback(
+      "--busy-poll", [&options] { options.busy_poll = std::chrono::microseconds{50}; },
+      "After each request, keep looking for the next one for 50 microseconds. This lowers latency and takes more "
+      "processor time: use it if each thread has a processor of its own");
+}
+
 void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
   add_parsed_option(
       app, "--expect", options.expect, parse_expect, "0 to " + std::to_string(artillery::node_config::expect_max),
@@ -244,6 +261,7 @@ void add_agent_command(CLI::App& app, std::optional<command>& chosen) {
   add_where(*agent, *options);
   add_finding(*agent, *options);
   add_behaviour(*agent, *options, *preset_given);
+  add_speed(*agent, *options);
   add_common_options(*agent, options->common);
   agent->callback([options, preset_given, &chosen] {
     require_interface("--bind", options->bind_interface, *options);

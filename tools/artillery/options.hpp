@@ -82,6 +82,8 @@ struct agent_options {
   bool in_memory = false;
   std::vector<artillery::endpoint> remote_links;
   std::optional<artillery::endpoint> redis;  ///< where clients of Redis connect
+  std::size_t threads = 1;
+  artillery::duration busy_poll{0};
 };
 
 /// When a command that prints events ends.

@@ -31,7 +31,8 @@ trials::trials(settings wanted, const storage::place& at)
 }
 
 std::vector<std::string> trials::groups() {
-  return {"reads", "spread", "batches", "writes", "etcd", "threads", "capacity", "contention", "large", "mixes"};
+  return {"reads",   "spread",   "batches",    "writes", "polling", "etcd",
+          "threads", "capacity", "contention", "large",  "mixes"};
 }
 
 void trials::run(const std::string& group) {
@@ -39,6 +40,7 @@ void trials::run(const std::string& group) {
   if (group == "spread") reads_at_all_replicas();
   if (group == "batches") requests_in_batches();
   if (group == "writes") writes();
+  if (group == "polling") busy_polling();
   if (group == "etcd") beside_etcd();
   if (group == "threads") threads();
   if (group == "capacity") read_capacity();

@@ -67,6 +67,7 @@ private:
   void reads_at_all_replicas();
   void requests_in_batches();
   void writes();
+  void busy_polling();
   void beside_etcd();
   void large_values();
 

@@ -50,6 +50,22 @@ void trials::writes() {
   }
 }
 
+void trials::busy_polling() {
+  const chain_servers polling{at_, "polling", replicas, {"--busy-poll"}};
+  fill_for_redis_benchmark(at_, polling.all());
+  for (const bool is_write : {false, true}) {
+    for (const std::size_t clients : {1U, 16U, 64U}) {
+      const auto at = [&](const addresses& of) {
+        return is_write ? by_own_clients(writers_at(of.ports.front(), replicas - 1), clients, of.processes)
+                        : by_redis_benchmark(of.head(), {"get", clients});
+      };
+      const std::string load =
+          (is_write ? "writes with --busy-poll, " : "reads with --busy-poll, ") + clients_text(clients);
+      compare_rates(interleave(load, {{"ours", at(polling.all())}, {"Redis", at(redis_)}}), {});
+    }
+  }
+}
+
 void trials::beside_etcd() {
   const storage::payload what;
   const storage::etcd_servers etcd{at_, replicas, what, /*is_durable=*/false};

@@ -106,17 +106,30 @@ void client_binding::on_stop(std::error_code why) {
         owner_.reads_.take(request)(why_, read_result{});
       }
       void answer(request_id request, std::error_code error, const write_result& /*result*/) override {
-        owner_.writes_.take(request)(error == errc::outcome_unknown ? error : why_, write_result{});
+        if (error == errc::outcome_unknown) owner_.writes_.take(request)(error, write_result{});
       }
 
     private:
       client_binding& owner_;
       std::error_code why_;
     } out{*this, why};
-    core_.stop(clock::now(), out);
+    auto open = core_.open_writes();
+    const time_point now = clock::now();
+    core_.stop(now, out);
+    for (client_core::open_write& each : open) {
+      const duration left = each.deadline ? std::max(*each.deadline - now, duration{1}) : duration::max();
+      give_up(std::move(each.what), left, writes_.take(each.request), why);
+    }
   }
   reads_.complete_all(why, read_result{});
   writes_.complete_all(why == errc::invariant_broken ? make_error_code(errc::outcome_unknown) : why, write_result{});
+}
+
+void client_binding::give_up(replication::write what, duration left, detail::completion<write_signature> done,
+                             std::error_code why) {
+  const bool is_inherited = done && heir_ && !done.slot().is_connected() && stopped() == asio::error::operation_aborted;
+  if (is_inherited) return heir_(std::move(what), left, std::move(done), why);
+  done(why, write_result{});
 }
 
 // --- operations ---
@@ -125,8 +138,7 @@ void client_binding::read(bytes key, consistency level, const read_options& opti
                           detail::completion<read_signature> done) {
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, read_result{});
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
-  detail::on_cancel(done.slot(), std::static_pointer_cast<client_binding>(shared_from_this()),
-                    [number](client_binding& self) { self.cancel(number); });
+  cancel_by(done.slot(), number);
   call asked{number, options.timeout(),
              read_call{std::move(key), level, options.where(), options.after(), std::move(done)}};
   put(asked);
@@ -138,10 +150,15 @@ void client_binding::write(replication::write what, const write_options& options
   if (what.value.size() > config_.value_size_max) return done(errc::too_large, write_result{});
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, write_result{});
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
-  detail::on_cancel(done.slot(), std::static_pointer_cast<client_binding>(shared_from_this()),
-                    [number](client_binding& self) { self.cancel(number); });
+  cancel_by(done.slot(), number);
   call asked{number, options.timeout(), write_call{std::move(what), std::move(done)}};
   put(asked);
+}
+
+void client_binding::cancel_by(asio::cancellation_slot slot, request_id number) {
+  if (!slot.is_connected()) return;
+  detail::on_cancel(slot, std::static_pointer_cast<client_binding>(shared_from_this()),
+                    [number](client_binding& self) { self.cancel(number); });
 }
 
 void client_binding::put(call& asked) {
@@ -165,10 +182,10 @@ void client_binding::take_calls() {
   });
   if (!begun) {
     for (call& each : taken_) {
-      if (auto* reading = std::get_if<read_call>(&each.what))
-        reading->done(errc::not_running, read_result{});
+      if (auto* writing = std::get_if<write_call>(&each.what))
+        give_up(std::move(writing->what), each.timeout, std::move(writing->done), errc::not_running);
       else
-        std::get<write_call>(each.what).done(errc::not_running, write_result{});
+        std::get<read_call>(each.what).done(errc::not_running, read_result{});
     }
   }
   taken_.clear();

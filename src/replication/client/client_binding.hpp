@@ -3,6 +3,7 @@
 #include <asio/any_io_executor.hpp>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -25,6 +26,14 @@ namespace artillery::replication {
 class client_binding final : public net::driver_base {
 public:
   client_binding(asio::any_io_executor executor, client_config config, const client_options& options);
+
+  [[nodiscard]] static const std::shared_ptr<client_binding>& of(const client& one) noexcept { return one.binding_; }
+
+  /// Takes over a write that did not happen, since this client was shut down. It gets the time that is left, and the
+  /// error that the write would end with. It is called on the client's strand.
+  using heir = std::function<void(replication::write, duration, detail::completion<write_signature>, std::error_code)>;
+  /// Sets the heir of writes that cannot be cancelled. Call this before `run`.
+  void leave_writes_to(heir next) { heir_ = std::move(next); }
 
   // --- any thread ---
   void read(bytes key, consistency level, const read_options& options, detail::completion<read_signature> done);
@@ -78,10 +87,12 @@ private:
 
   template <class Function>
   bool step(Function&& function);
+  void cancel_by(asio::cancellation_slot slot, request_id number);
   void put(call& asked);
   void take_calls();
   void begin(call& asked, time_point now);
   void cancel(request_id number);
+  void give_up(replication::write what, duration left, detail::completion<write_signature> done, std::error_code why);
 
   const client_config config_;
   const std::error_code fault_;
@@ -97,6 +108,7 @@ private:
   pending_operations<read_signature> reads_;
   pending_operations<write_signature> writes_;
   std::vector<call> taken_;
+  heir heir_;
   bool is_over_ = false;
 };
 

@@ -73,6 +73,13 @@ public:
   void expire(time_point now, client_effects& out);
   [[nodiscard]] std::optional<time_point> next_deadline() const;
 
+  struct open_write {
+    request_id request = 0;
+    replication::write what;
+    std::optional<time_point> deadline;
+  };
+  /// Returns the writes that have no answer yet, ordered by their ids.
+  [[nodiscard]] std::vector<open_write> open_writes() const;
   [[nodiscard]] client_status status() const noexcept;
   [[nodiscard]] const client_counters& counters() const noexcept;
   /// The view that operations use. Its epoch is 0 until the first view arrives.
@@ -174,7 +181,7 @@ private:
   [[nodiscard]] std::optional<time_point> answer_due_at(const operation& read) const noexcept;
 
   // client_requests.cpp: operations
-  void submit(operation op, time_point now, client_effects& out);
+  void submit(operation&& op, time_point now, client_effects& out);
   void pump(time_point now, client_effects& out);
   void pump_reads(time_point now, client_effects& out);
   void pump_writes(time_point now, client_effects& out);

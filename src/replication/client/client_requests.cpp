@@ -58,7 +58,7 @@ void client_core::write(request_id request, const replication::write& what, std:
   submit(std::move(op), now, out);
 }
 
-void client_core::submit(operation op, time_point now, client_effects& out) {
+void client_core::submit(operation&& op, time_point now, client_effects& out) {
   ARTILLERY_INVARIANT(op.key != session_request && !operations_.contains(op.key));
   op.rest = detail::backoff{{config_.retry_min, config_.retry_max}};
   op.asked_at = now;
@@ -67,6 +67,15 @@ void client_core::submit(operation op, time_point now, client_effects& out) {
   operation& kept = operations_.insert(std::move(op));
   if (kept.deadline) arm(kept, *kept.deadline);
   pump(now, out);
+}
+
+std::vector<client_core::open_write> client_core::open_writes() const {
+  std::vector<open_write> all;
+  for (const operation& op : operations_) {
+    if (!op.is_read) all.push_back({op.key, op.what, op.deadline});
+  }
+  std::sort(all.begin(), all.end(), [](const open_write& a, const open_write& b) { return a.request < b.request; });
+  return all;
 }
 
 void client_core::cancel(request_id request, time_point now, client_effects& out) {

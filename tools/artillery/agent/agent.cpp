@@ -17,8 +17,10 @@
 #include <variant>
 #include <vector>
 
+#include "agent/client_limits.hpp"
 #include "agent/configuration.hpp"
 #include "agent/control_server.hpp"
+#include "agent/event_loops.hpp"
 #include "agent/feed.hpp"
 #include "agent/line_printer.hpp"
 #include "agent/line_writer.hpp"
@@ -64,7 +66,7 @@ class agent_process {
 public:
   explicit agent_process(const agent_options& options)
       : options_{options},
-        node_{io_.get_executor(), agent::configuration_of(options, log_, keys_)},
+        node_{io_.get_executor(), node_configuration()},
         socket_path_{prepared_socket_path(options.common)},
         listener_{socket_path_, options.start_timeout},
         handler_{{node_, feed_, times_, keys_, socket_path_, options.value_size_max,
@@ -73,13 +75,13 @@ public:
         server_{io_.get_executor(), listener_.release(), handler_, feed_, options.value_size_max, *log_},
         printer_{options.common.format} {
     agent::add_seeds(options, node_);
-    if (options.redis)
-      redis_.emplace(io_.get_executor(), *options.redis, options.start_timeout, node_, options.value_size_max, *log_);
+    if (options.redis) redis_.emplace(loops_.executors(), options, node_, clients_.of_redis, *log_);
   }
 
   exit_code run();
 
 private:
+  artillery::node_config node_configuration();
   void wait_for_signal();
   void leave(std::string reason, bool force);
   void next_event();
@@ -90,7 +92,9 @@ private:
   const agent_options& options_;
   const std::shared_ptr<agent::line_writer> log_ = make_log();
   const std::shared_ptr<artillery::cluster_keys> keys_ = read_keys(options_.key_file);  ///< null: none
-  asio::io_context io_{1};
+  const agent::client_limits clients_ = agent::make_room_for_clients(options_.redis.has_value());
+  agent::event_loops loops_{options_.threads, options_.busy_poll};
+  asio::io_context& io_ = loops_.main();
   artillery::node node_;
   std::string socket_path_;
   control::listener listener_;
@@ -110,6 +114,13 @@ private:
   std::optional<failure> failure_;
 };
 
+artillery::node_config agent_process::node_configuration() {
+  artillery::node_config config = agent::configuration_of(options_, log_, keys_);
+  config.clients_max = clients_.of_replica;
+  if (options_.threads > 1) config.clients_on = loops_.executors();
+  return config;
+}
+
 exit_code agent_process::run() {
   // With `nohup`, the agent ignores SIGHUP and outlives its terminal.
   struct sigaction inherited{};
@@ -121,7 +132,7 @@ exit_code agent_process::run() {
   progress_timer_.async_wait([this](std::error_code error) {
     if (!error) serve();
   });
-  io_.run();
+  loops_.run();
   if (failure_) throw failure{*failure_};
   return result_;
 }

@@ -1,15 +1,15 @@
 #include "agent/redis_server.hpp"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <asio/buffer.hpp>
+#include <asio/dispatch.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "agent/client_limits.hpp"
 #include "artillery/asio_endpoint.hpp"
 #include "exit_code.hpp"
 
@@ -17,19 +17,6 @@ namespace tool::agent {
 namespace {
 
 using asio::ip::tcp;
-
-constexpr rlim_t clients_wanted = 16'384;
-/// Clients leave this many open files to the node, or half of all, if that is less.
-constexpr rlim_t files_of_node = 2048;
-
-/// Raises the limit on open files, as far as the system allows it. Returns for how many clients it suffices.
-std::size_t make_room_for_clients() {
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return clients_wanted;
-  const rlimit raised{std::clamp(clients_wanted + files_of_node, files.rlim_cur, files.rlim_max), files.rlim_max};
-  if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
-  return std::min(clients_wanted, files.rlim_cur - std::min(files_of_node, files.rlim_cur / 2));
-}
 
 tcp::acceptor try_listen(const asio::any_io_executor& executor, const artillery::endpoint& at, std::error_code& error) {
   const auto local = artillery::to_asio<tcp::endpoint>(at);
@@ -69,33 +56,32 @@ tcp::acceptor listen(const asio::any_io_executor& executor, const artillery::end
 
 }  // namespace
 
-redis_server::redis_server(const asio::any_io_executor& executor, const artillery::endpoint& at,
-                           artillery::duration patience, artillery::node& node, std::size_t value_size_max,
-                           line_writer& log)
-    : service_{node},
-      allowed_{.argument_size_max = std::max(value_size_max, artillery::replication::key_size_max),
-               .request_size_max = value_size_max + (std::size_t{16} << 20U)},
-      clients_max_{make_room_for_clients()},
-      acceptor_{listen(executor, at, patience), "clients of Redis", log,
-                [this](tcp::socket socket) { welcome(std::move(socket)); }} {
-  bound_ = artillery::from_asio(acceptor_.bound());
-  service_.listens_at(bound_.port());
+redis_server::redis_server(const std::vector<asio::any_io_executor>& threads, const agent_options& options,
+                           artillery::node& node, std::size_t clients_max, line_writer& log)
+    : allowed_{.argument_size_max = std::max(options.value_size_max, artillery::replication::key_size_max),
+               .request_size_max = options.value_size_max + (std::size_t{16} << 20U)},
+      clients_max_{clients_max},
+      acceptor_{listen(threads.front(), options.redis.value(), options.start_timeout), "clients of Redis", log,
+                [this](tcp::socket socket) { welcome(std::move(socket)); }},
+      bound_{artillery::from_asio(acceptor_.bound())} {
+  for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, bound_.port(), clients_);
 }
 
 redis_server::~redis_server() {
-  for (const auto& one : sessions_) {
-    if (const auto alive = one.lock()) alive->stop();
+  for (const thread& each : threads_) {
+    for (const auto& one : each.sessions) {
+      if (const auto alive = one.lock()) alive->stop();
+    }
   }
 }
 
 void redis_server::welcome(tcp::socket socket) {
-  if (sessions_.size() >= 2 * static_cast<std::size_t>(service_.clients()))
-    std::erase_if(sessions_, [](const auto& one) { return one.expired(); });
-  const bool is_full = static_cast<std::size_t>(service_.clients()) >= clients_max_;
+  const bool is_full = clients_ >= clients_max_;
   if (is_full && !is_full_)
-    acceptor_.warn(std::to_string(clients_max_) +
-                   " clients of Redis are connected; further ones are refused until some of them end" +
-                   (clients_max_ < clients_wanted ? ". For more, raise the limit on open files (ulimit -Hn)" : ""));
+    acceptor_.warn(
+        std::to_string(clients_max_) +
+        " clients of Redis are connected; further ones are refused until some of them end" +
+        (clients_max_ < client_limits::wanted ? ". For more, raise the limit on open files (ulimit -Hn)" : ""));
   is_full_ = is_full;
   if (is_full) {
     constexpr std::string_view refusal = "-ERR max number of clients reached\r\n";
@@ -104,10 +90,31 @@ void redis_server::welcome(tcp::socket socket) {
     socket.write_some(asio::buffer(refusal), ignored);
     return;
   }
-  auto made = std::make_shared<redis_session>(std::move(socket), service_, allowed_,
+  std::error_code error;
+  control::file_descriptor opened{socket.release(error)};
+  if (error) return;
+  ++clients_;
+  thread& next = threads_[last_number_ % threads_.size()];
+  asio::dispatch(next.service.executor(), [this, &next, opened = std::move(opened), number = ++last_number_]() mutable {
+    serve(next, std::move(opened), number);
+  });
+}
+
+/// Runs on that thread.
+void redis_server::serve(thread& here, control::file_descriptor opened, std::uint64_t number) {
+  tcp::socket socket{here.service.executor()};
+  std::error_code error;
+  socket.assign(bound_.is_v6() ? tcp::v6() : tcp::v4(), opened.number(), error);
+  if (error) {
+    --clients_;
+    return acceptor_.warn("cannot serve a client of Redis: " + error.message());
+  }
+  static_cast<void>(opened.release());
+  if (here.sessions.size() >= 2 * clients_) std::erase_if(here.sessions, [](const auto& one) { return one.expired(); });
+  auto made = std::make_shared<redis_session>(std::move(socket), here.service, allowed_,
                                               [this](const std::string& text) { acceptor_.warn(text); });
-  sessions_.push_back(made);
-  made->start(++last_number_);
+  here.sessions.push_back(made);
+  made->start(number);
 }
 
 }  // namespace tool::agent

@@ -1,42 +1,56 @@
 #pragma once
 
 #include <asio/ip/tcp.hpp>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <vector>
 
 #include "agent/connection_acceptor.hpp"
 #include "agent/redis_service.hpp"
 #include "agent/redis_session.hpp"
-#include "artillery/clock.hpp"
 #include "artillery/endpoint.hpp"
+#include "options.hpp"
 
 namespace tool::agent {
 
 /// Lets clients of Redis use the chain through this agent.
 class redis_server {
 public:
-  /// Listens at `at`. If another program uses the port, waits for at most `patience`, and then throws `failure`.
-  redis_server(const asio::any_io_executor& executor, const artillery::endpoint& at, artillery::duration patience,
-               artillery::node& node, std::size_t value_size_max, line_writer& log);
+  /// Listens at `options.redis`. If another program uses the port, waits for at most `options.start_timeout`, and then
+  /// throws `failure`. `threads` serve the connections in turn. The first one accepts them.
+  redis_server(const std::vector<asio::any_io_executor>& threads, const agent_options& options, artillery::node& node,
+               std::size_t clients_max, line_writer& log);
   redis_server(const redis_server&) = delete;
   redis_server& operator=(const redis_server&) = delete;
-  /// Closes all connections.
+  /// Closes all connections. The threads must have ended.
   ~redis_server();
 
   void start() { acceptor_.start(); }
   [[nodiscard]] const artillery::endpoint& bound() const noexcept { return bound_; }
 
 private:
-  void welcome(asio::ip::tcp::socket socket);
+  /// What only one thread uses.
+  struct thread {
+    thread(artillery::node& node, const asio::any_io_executor& executor, std::uint16_t port,
+           std::atomic<std::size_t>& clients)
+        : service{node, executor, port, clients} {}
 
-  redis_service service_;
+    redis_service service;
+    std::vector<std::weak_ptr<redis_session>> sessions;
+  };
+
+  void welcome(asio::ip::tcp::socket socket);
+  void serve(thread& here, control::file_descriptor opened, std::uint64_t number);
+
   redis::request_reader::limits allowed_;
   std::size_t clients_max_;
-  artillery::endpoint bound_;
+  std::atomic<std::size_t> clients_{0};
   connection_acceptor<asio::ip::tcp> acceptor_;
-  std::vector<std::weak_ptr<redis_session>> sessions_;
+  artillery::endpoint bound_;
+  std::deque<thread> threads_;
   std::uint64_t last_number_ = 0;
   bool is_full_ = false;  ///< logged once for as long as it lasts
 };

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <asio/bind_executor.hpp>
 #include <utility>
 
 #include "agent/report.hpp"
@@ -14,11 +15,11 @@ artillery::replication::local_read redis_service::try_read(std::string_view key)
 }
 
 void redis_service::read(artillery::bytes key, read_done done) {
-  node_.async_read(std::move(key), artillery::replication::strong, std::move(done));
+  node_.async_read(std::move(key), artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
 }
 
 void redis_service::write(artillery::replication::write what, write_done done) {
-  node_.async_write(std::move(what), {}, std::move(done));
+  node_.async_write(std::move(what), {}, asio::bind_executor(executor_, std::move(done)));
 }
 
 std::size_t redis_service::further_copies() const {
@@ -36,7 +37,7 @@ std::string redis_service::info() const {
   return "# Server\r\n" + line("redis_version", "7.0.0") + line("artillery_version", artillery::version_text) +
          line("redis_mode", "standalone") + line("process_id", number(::getpid())) + line("tcp_port", number(port_)) +
          line("run_id", artillery::to_string(status.id)) + "\r\n# Clients\r\n" +
-         line("connected_clients", number(clients_)) + "\r\n# Memory\r\n" +
+         line("connected_clients", number(clients_.load())) + "\r\n# Memory\r\n" +
          line("used_memory_dataset", number(status.replica.memory_bytes)) + "\r\n# Persistence\r\n" +
          line("loading", status.running ? "0" : "1") + "\r\n# Replication\r\n" + line("role", "master") +
          line("connected_slaves", number(further_copies())) + "\r\n# Artillery\r\n" +

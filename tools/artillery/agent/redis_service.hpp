@@ -1,18 +1,25 @@
 #pragma once
 
+#include <asio/any_io_executor.hpp>
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "artillery/node.hpp"
 #include "redis/service.hpp"
 
 namespace tool::agent {
 
-/// Lets clients of Redis use the chain of this node.
+/// Lets the clients of Redis that one thread serves use the chain of this node.
 class redis_service final : public redis::service {
 public:
-  explicit redis_service(artillery::node& node) noexcept : node_{node} {}
+  /// `clients`: the number of clients of all threads.
+  redis_service(artillery::node& node, asio::any_io_executor executor, std::uint16_t port,
+                std::atomic<std::size_t>& clients) noexcept
+      : node_{node}, executor_{std::move(executor)}, port_{port}, clients_{clients} {}
 
   [[nodiscard]] artillery::replication::local_read try_read(std::string_view key) const override;
   void read(artillery::bytes key, read_done done) override;
@@ -20,14 +27,14 @@ public:
   [[nodiscard]] std::size_t further_copies() const override;
   [[nodiscard]] std::string info() const override;
 
-  void note_client(std::int64_t change) noexcept { clients_ += change; }
-  [[nodiscard]] std::int64_t clients() const noexcept { return clients_; }
-  void listens_at(std::uint16_t port) noexcept { port_ = port; }
+  [[nodiscard]] const asio::any_io_executor& executor() const noexcept { return executor_; }
+  void client_ended() noexcept { --clients_; }
 
 private:
   artillery::node& node_;
-  std::int64_t clients_ = 0;
-  std::uint16_t port_ = 0;
+  asio::any_io_executor executor_;
+  std::uint16_t port_;
+  std::atomic<std::size_t>& clients_;
 };
 
 }  // namespace tool::agent

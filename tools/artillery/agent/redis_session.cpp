@@ -16,9 +16,7 @@ constexpr std::size_t read_ahead_max = std::size_t{32} << 20U;
 
 redis_session::redis_session(asio::ip::tcp::socket socket, redis_service& of,
                              const redis::request_reader::limits& allowed, warning_sink warn)
-    : socket_{std::move(socket)}, service_{of}, requests_{allowed}, warn_{std::move(warn)} {
-  service_.note_client(1);
-}
+    : socket_{std::move(socket)}, service_{of}, requests_{allowed}, warn_{std::move(warn)} {}
 
 void redis_session::start(std::uint64_t number) {
   std::error_code ignored;
@@ -33,7 +31,7 @@ void redis_session::start(std::uint64_t number) {
 
 void redis_session::stop() {
   if (!socket_.is_open()) return;
-  service_.note_client(-1);
+  service_.client_ended();
   std::error_code ignored;
   socket_.close(ignored);
   kept_.reset();

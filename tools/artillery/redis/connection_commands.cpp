@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <string>
 
@@ -105,7 +106,13 @@ void reset(conversation& in, const arguments& /*request*/) {
   in.reply([](reply_writer to) { to.simple("RESET"); });
 }
 
-void wait_for_replicas(conversation& in, const arguments& /*request*/) {
+void wait_for_replicas(conversation& in, const arguments& request) {
+  for (const std::string_view word : {request[1], request[2]}) {
+    std::int64_t value = 0;
+    const auto [end, fault] = std::from_chars(word.data(), word.data() + word.size(), value);
+    if (fault != std::errc{} || end != word.data() + word.size())
+      return reply_error(in, "ERR value is not an integer or out of range: WAIT replicas milliseconds");
+  }
   // Earlier writes of this connection count only once they are acknowledged.
   in.run(conversation::effect::both, {}, [&of = in.chain()](const auto& finish) {
     finish([&](reply_writer to) { to.number(static_cast<std::int64_t>(of.further_copies())); });

@@ -80,22 +80,6 @@ void erase_object(service& in, const bytes& key, std::function<void(std::error_c
   });
 }
 
-/// Reads the object first, and repeats itself if it changes before the write.
-void set_after_read(service& in, const bytes& key, const bytes& value, const set_rule& rule,
-                    std::function<void(std::error_code, set_outcome)> done) {
-  in.read(
-      key, [&in, key, value, rule, done = std::move(done)](std::error_code error, const read_result& found) mutable {
-        const bool is_excluded = rule.what == (found.found() ? set_rule::when::if_absent : set_rule::when::if_present);
-        if (error || is_excluded) return done(error, {false, found.value});
-        in.write(artillery::replication::write::put(key, value, condition::is(found.version)),
-                 [&in, key, value, rule, before = found.value, done = std::move(done)](
-                     std::error_code failed, const write_result& result) mutable {
-                   if (failed || result.applied) return done(failed, {!failed, std::move(before)});
-                   set_after_read(in, key, value, rule, std::move(done));
-                 });
-      });
-}
-
 }  // namespace
 
 void read_all(service& from, std::vector<bytes> keys, std::function<void(std::error_code, values)> done) {
@@ -131,15 +115,19 @@ void erase_all(service& in, std::vector<bytes> keys, std::function<void(std::err
   for_each_place(count, erase_one, [erased, done = std::move(done)](std::error_code error) { done(error, *erased); });
 }
 
-void set_object(service& in, bytes key, bytes value, const set_rule& rule,
-                std::function<void(std::error_code, set_outcome)> done) {
-  if (rule.returns_old || rule.what == set_rule::when::if_present)
-    return set_after_read(in, key, value, rule, std::move(done));
-  const condition when = rule.what == set_rule::when::if_absent ? condition::absent() : condition{};
-  in.write(artillery::replication::write::put(std::move(key), std::move(value), when),
-           [done = std::move(done)](std::error_code error, const write_result& result) {
-             done(error, {!error && result.applied, std::nullopt});
-           });
+void set_after_read(service& in, const bytes& key, const bytes& value, const set_rule& rule,
+                    std::function<void(std::error_code, set_outcome)> done) {
+  in.read(
+      key, [&in, key, value, rule, done = std::move(done)](std::error_code error, const read_result& found) mutable {
+        const bool is_excluded = rule.what == (found.found() ? set_rule::when::if_absent : set_rule::when::if_present);
+        if (error || is_excluded) return done(error, {false, found.value});
+        in.write(artillery::replication::write::put(key, value, condition::is(found.version)),
+                 [&in, key, value, rule, before = found.value, done = std::move(done)](
+                     std::error_code failed, const write_result& result) mutable {
+                   if (failed || result.applied) return done(failed, {!failed, std::move(before)});
+                   set_after_read(in, key, value, rule, std::move(done));
+                 });
+      });
 }
 
 }  // namespace tool::redis

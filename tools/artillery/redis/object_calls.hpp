@@ -40,7 +40,8 @@ struct set_outcome {
   std::optional<artillery::bytes> before;
 };
 
-void set_object(service& in, artillery::bytes key, artillery::bytes value, const set_rule& rule,
-                std::function<void(std::error_code, set_outcome)> done);
+/// Reads the object first, and repeats itself if it changes before the write.
+void set_after_read(service& in, const artillery::bytes& key, const artillery::bytes& value, const set_rule& rule,
+                    std::function<void(std::error_code, set_outcome)> done);
 
 }  // namespace tool::redis

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -70,13 +71,34 @@ bool wants_expiry(const arguments& request) {
   });
 }
 
+/// Returns the write of a request with a key and a value. Both share one block of memory.
+artillery::replication::write put_of(const arguments& request) {
+  const std::string_view key = request[1];
+  const std::string_view value = request[2];
+  artillery::bytes_buffer both{key.size() + value.size()};
+  std::memcpy(both.data(), key.data(), key.size());
+  std::memcpy(both.data() + key.size(), value.data(), value.size());
+  bytes shared_value = both.share(key.size(), value.size());
+  return artillery::replication::write::put(std::move(both).freeze(key.size()), std::move(shared_value));
+}
+
+/// `reply` makes the reply of the outcome.
 void write_object(conversation& in, const arguments& request, const set_rule& rule,
-                  void (*write)(reply_writer, const set_rule&, const set_outcome&)) {
-  const bool only_writes = !rule.returns_old && rule.what != set_rule::when::if_present;
-  in.run(only_writes ? conversation::effect::writes : conversation::effect::both, request[1],
-         [&of = in.chain(), key = bytes{request[1]}, value = bytes{request[2]}, rule, write](const auto& finish) {
-           set_object(of, key, value, rule, [finish, rule, write](std::error_code error, const set_outcome& done) {
-             finish([&](reply_writer to) { error ? explain(error, to) : write(to, rule, done); });
+                  void (*reply)(reply_writer, const set_rule&, const set_outcome&)) {
+  auto put = put_of(request);
+  if (rule.returns_old || rule.what == set_rule::when::if_present) {
+    return in.run(conversation::effect::both, {}, [&of = in.chain(), put, rule, reply](const auto& finish) {
+      set_after_read(of, put.key, put.value, rule,
+                     [finish, rule, reply](std::error_code error, const set_outcome& done) {
+                       finish([&](reply_writer to) { error ? explain(error, to) : reply(to, rule, done); });
+                     });
+    });
+  }
+  if (rule.what == set_rule::when::if_absent) put.when = artillery::replication::condition::absent();
+  in.run(conversation::effect::writes, request[1],
+         [&of = in.chain(), put = std::move(put), rule, reply](conversation::finish finish) mutable {
+           of.write(std::move(put), [finish = std::move(finish), rule, reply](std::error_code error, const auto& done) {
+             finish([&](reply_writer to) { error ? explain(error, to) : reply(to, rule, {done.applied, {}}); });
            });
          });
 }

@@ -1,0 +1,110 @@
+#include "net/lane.hpp"
+
+#include <new>
+#include <utility>
+
+namespace artillery::net {
+
+/// A socket and the pipe to its hub. Whenever one of them is congested, the other one is held.
+class lane::served_stream final : public std::enable_shared_from_this<served_stream>, private stream::listener {
+public:
+  served_stream(std::shared_ptr<lane> owner, const strand& executor) : lane_{std::move(owner)}, life_{executor} {}
+  ~served_stream() = default;
+  served_stream(const served_stream&) = delete;
+  served_stream& operator=(const served_stream&) = delete;
+
+  void start(framed_stream::parts what, std::shared_ptr<pipe> to_hub) {
+    listener& here = *this;  // `make_shared` has no access to the private base class
+    // It counts as outgoing, since only one end of a pipe may pause while it is congested.
+    hub_ = std::make_shared<piped_stream>(std::move(to_hub), pipe::side::opener, lane_->mailbox_, connection::stream(1),
+                                          lane_->limits_, here);
+    socket_ = std::make_shared<framed_stream>(stream_socket{life_.get_executor()}, what.identity, lane_->limits_, here,
+                                              lane_->counters_);
+    // The handler owns this object until `stream_ended`, or until the execution context is destroyed.
+    life_.expires_at(strand_timer::time_point::max());
+    life_.async_wait([self = shared_from_this()](std::error_code) {});
+    hub_->start();
+    socket_->go_on(std::move(what));
+  }
+
+private:
+  void frames_begin() override {
+    answering_ = std::unique_lock{lane_->answering_};
+    if (lane_->responder_ != nullptr) lane_->responder_->frames_begin();
+    is_in_read_ = true;
+  }
+
+  void stream_frame(stream& from, const bytes& frame) override {
+    try {
+      if (&from == hub_.get())
+        socket_->send({}, {&frame, 1});
+      else if (lane_->responder_ == nullptr || !lane_->responder_->answer(frame, from))
+        hub_->send({}, {&frame, 1});
+    } catch (const std::bad_alloc&) {
+      socket_->abort();  // part of a frame may be queued; the peer connects again
+      stream_ended(*socket_, {});
+    }
+  }
+
+  void frames_end(stream& /*from*/) override {
+    answering_.unlock();
+    is_in_read_ = false;
+    hub_->flush();
+    socket_->flush();
+    const std::lock_guard guard{lane_->counting_};
+    lane_->counted_ = lane_->counters_;
+  }
+
+  bool will_flush(stream& /*which*/) override { return is_in_read_; }
+
+  void stream_state(stream& which, link_state state) override {
+    stream& other = &which == hub_.get() ? static_cast<stream&>(*socket_) : *hub_;
+    other.hold(state == link_state::congested);
+  }
+
+  /// Both kinds of progress show the hub that the peer is alive.
+  void stream_progress(stream& /*which*/, transfer /*what*/) override { hub_->report_arriving(); }
+
+  void stream_ended(stream& which, std::error_code /*why*/) override {
+    if (&which == hub_.get()) return socket_->close();
+    hub_->close();
+    hub_->abort();
+    life_.cancel();
+  }
+
+  std::shared_ptr<lane> lane_;
+  strand_timer life_;
+  std::shared_ptr<piped_stream> hub_;
+  std::shared_ptr<framed_stream> socket_;
+  std::unique_lock<std::mutex> answering_;
+  bool is_in_read_ = false;
+};
+
+lane::lane(const asio::any_io_executor& executor, const stream_limits& limits, std::unique_ptr<responder> answers)
+    : mailbox_{mailbox::open(strand{executor})}, limits_{limits}, responder_{std::move(answers)} {
+  // A queue here also takes what was on its way when it became congested.
+  limits_.queue_bytes_max *= 2;
+}
+
+void lane::take(framed_stream::parts what, std::shared_ptr<pipe> to_hub) {
+  mailbox_->post([self = shared_from_this(), parts = std::make_shared<framed_stream::parts>(std::move(what)),
+                  to_hub = std::move(to_hub)] {
+    try {
+      std::make_shared<served_stream>(self, self->mailbox_->executor())->start(std::move(*parts), to_hub);
+    } catch (const std::bad_alloc&) {
+      piped_stream::refuse(*to_hub, pipe::side::opener);  // the peer connects again
+    }
+  });
+}
+
+void lane::stop_answering() noexcept {
+  const std::lock_guard guard{answering_};
+  responder_.reset();
+}
+
+stream_counters lane::counters() const {
+  const std::lock_guard guard{counting_};
+  return counted_;
+}
+
+}  // namespace artillery::net
