@@ -6,6 +6,7 @@
 #include <asio/error.hpp>
 #include <utility>
 
+#include "net/driver.hpp"
 #include "replication/client/client_binding.hpp"
 
 namespace artillery::detail {
@@ -125,11 +126,11 @@ call_table::call_table(net::strand strand, std::size_t waiting_max)
 
 bool call_table::write_directly(replication::write& what, duration timeout,
                                 completion<replication::write_signature>& done) {
-  if (done.slot().is_connected()) return false;
+  if (done.slot().is_connected() || submitted_writes_ != 0) return false;
   const std::lock_guard guard{mutex_};
-  if (targets_.client == nullptr) return false;
-  replication::client_binding::of(*targets_.client)
-      ->write(std::move(what), replication::write_options{timeout}, std::move(done));
+  if (direct_ == nullptr) return false;
+  replication::client_binding::of(*direct_)->write(std::move(what), replication::write_options{timeout},
+                                                   std::move(done));
   return true;
 }
 
@@ -145,9 +146,18 @@ void call_table::inherit_writes_of(const replication::client& client) {
       });
 }
 
-void call_table::set_targets(call_targets with) {
+void call_table::submit_write(std::uint64_t number, std::shared_ptr<call> what) {
+  ++submitted_writes_;
+  net::submit(shared_from_this(), [number, what = std::move(what)](call_table& self) mutable {
+    self.start(number, std::move(what));
+    --self.submitted_writes_;
+  });
+}
+
+void call_table::publish_client() {
+  auto client = refusal_ ? nullptr : targets_.client;
   const std::lock_guard guard{mutex_};
-  std::swap(targets_, with);  // the former ones end outside the lock
+  direct_.swap(client);  // the former one ends outside the lock
 }
 
 void call_table::start(std::uint64_t number, std::shared_ptr<call> what) {
@@ -184,24 +194,32 @@ bool call_table::start_over(std::uint64_t number, std::shared_ptr<call> what) {
 
 void call_table::serve(call_targets with) {
   if (closed_) return;
-  set_targets(std::move(with));
-  if (targets_.client == nullptr) return;
+  targets_ = std::move(with);
+  if (targets_.client == nullptr) return publish_client();
   refusal_.clear();
   for (auto& [number, what] : std::exchange(waiting_, {})) begin(number, what);
+  publish_client();
   arm();
 }
 
 void call_table::refuse(std::error_code why) {
   if (closed_) return;
   refusal_ = why;
+  publish_client();
   fail_waiting(why);
+}
+
+void call_table::wait_again() {
+  refusal_.clear();
+  publish_client();
 }
 
 void call_table::close(std::error_code why) {
   if (closed_) return;
   closed_ = true;
   refusal_ = why;
-  set_targets({});
+  targets_ = {};
+  publish_client();
   fail_waiting(why);
 }
 

@@ -70,7 +70,8 @@ private:
 [[nodiscard]] std::shared_ptr<call> make_write(replication::write what, duration timeout,
                                                completion<void(std::error_code, replication::write_result)> done);
 
-/// All calls of a node. `reserve` and `write_directly` may be called from any thread, everything else on the strand.
+/// All calls of a node. `reserve`, `write_directly` and `submit_write` may be called from any thread, everything else
+/// on the strand.
 class call_table : public std::enable_shared_from_this<call_table> {
 public:
   call_table(net::strand strand, std::size_t waiting_max);
@@ -82,9 +83,11 @@ public:
   [[nodiscard]] std::uint64_t reserve() noexcept { return next_.fetch_add(1, std::memory_order_relaxed); }
 
   /// Passes a write straight to the client, which spares it two turns on the strand. Returns false, and takes nothing,
-  /// if there is no client, or if the write can be cancelled.
+  /// if the write can be cancelled, if `start` would not begin it, or if it could overtake an earlier write.
   [[nodiscard]] bool write_directly(replication::write& what, duration timeout,
                                     completion<replication::write_signature>& done);
+  /// Calls `start` on the strand, for a write.
+  void submit_write(std::uint64_t number, std::shared_ptr<call> what);
   /// Lets this table start such writes again if the client is destroyed before they happen. Call it before the client
   /// runs.
   void inherit_writes_of(const replication::client& client);
@@ -96,7 +99,7 @@ public:
   void serve(call_targets with);
   /// Fails all waiting calls, and new ones until `serve` or `wait_again`.
   void refuse(std::error_code why);
-  void wait_again() noexcept { refusal_.clear(); }
+  void wait_again();
   /// Fails all waiting and all new calls, for good.
   void close(std::error_code why);
   /// Starts a call again whose client was destroyed before the call completed. Returns false after `close`.
@@ -112,7 +115,7 @@ private:
 
   void begin(std::uint64_t number, const std::shared_ptr<call>& what);
   void fail_waiting(std::error_code why);
-  void set_targets(call_targets with);
+  void publish_client();
   void arm();
   void expire();
 
@@ -120,7 +123,9 @@ private:
   asio::any_io_executor any_strand_{strand_};
   std::size_t waiting_max_;
   std::atomic<std::uint64_t> next_{1};
-  std::mutex mutex_;  ///< for other threads that read `targets_`, and for changing it
+  std::atomic<std::size_t> submitted_writes_{0};  ///< on their way to the strand
+  std::mutex mutex_;
+  std::shared_ptr<replication::client> direct_;  ///< takes writes now, or null; under the mutex
   call_targets targets_;
   std::error_code refusal_;
   bool closed_ = false;

@@ -277,11 +277,6 @@ std::error_code node_impl::problem_of_key(const bytes& key) const noexcept {
   return {};
 }
 
-void node_impl::start_call(std::uint64_t number, std::shared_ptr<call> what) {
-  net::submit(calls_,
-              [number, what = std::move(what)](call_table& calls) mutable { calls.start(number, std::move(what)); });
-}
-
 void node_impl::read(bytes key, replication::consistency level, call_options options,
                      completion<read_signature> when_over) {
   if (const auto error = problem_of_key(key)) return when_over(error, {});
@@ -301,7 +296,8 @@ void node_impl::read(bytes key, replication::consistency level, call_options opt
   }
   const auto number = calls_->reserve();
   on_cancel(when_over.slot(), calls_, [number](call_table& calls) { calls.cancel(number); });
-  start_call(number, make_read(std::move(key), level, options, std::move(when_over)));
+  net::submit(calls_, [number, what = make_read(std::move(key), level, options, std::move(when_over))](
+                          call_table& calls) mutable { calls.start(number, std::move(what)); });
 }
 
 void node_impl::write(replication::write what, call_options options, completion<write_signature> when_over) {
@@ -311,7 +307,7 @@ void node_impl::write(replication::write what, call_options options, completion<
   if (calls_->write_directly(what, options.timeout(), when_over)) return;
   const auto number = calls_->reserve();
   on_cancel(when_over.slot(), calls_, [number](call_table& calls) { calls.cancel(number); });
-  start_call(number, make_write(std::move(what), options.timeout(), std::move(when_over)));
+  calls_->submit_write(number, make_write(std::move(what), options.timeout(), std::move(when_over)));
 }
 
 void node_impl::change_chain(replication::view_change what, call_options options, done when_over) {

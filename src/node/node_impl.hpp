@@ -107,7 +107,6 @@ private:
   void log(log_level level, std::string_view message) const;
   [[nodiscard]] replication::replica_id own_replica() const;
   [[nodiscard]] std::error_code problem_of_key(const bytes& key) const noexcept;
-  void start_call(std::uint64_t number, std::shared_ptr<call> what);
 
   // node_leave.cpp: leaving
   void begin_leave(std::uint64_t number, std::string reason, const leave_options& how, done when_over);

@@ -321,6 +321,8 @@ TEST_CASE("a chain does not begin again by itself while a node is away that may 
     REQUIRE(town.all.until([&] { return one->last<chain_conflict>() != nullptr; }));
     CHECK(one->last<chain_conflict>()->why == chain_conflict::reason::data_lost);
   }
+  CHECK(town.put(again, "k", "refused") == errc::not_serving);
+  CHECK(town.put(user, "k", "refused") == errc::not_serving);
   user.events.clear();
   SECTION("it does once that node has restarted, too") {
     town.start("c");
