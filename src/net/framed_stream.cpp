@@ -4,6 +4,7 @@
 #include <asio/buffer.hpp>
 #include <asio/error.hpp>
 #include <asio/post.hpp>
+#include <new>
 #include <utility>
 
 #include "artillery/error.hpp"
@@ -190,7 +191,11 @@ void framed_stream::take_turn(bool has_read) {
   const std::uint64_t frames_before = counters_->frames_received;
   listener& told = *told_;  // `abort` forgets it
   told.frames_begin();
-  take_frames();
+  try {
+    take_frames();
+  } catch (const std::bad_alloc&) {  // only this connection ends, and `frames_end` follows
+    fail(std::make_error_code(std::errc::not_enough_memory));
+  }
   const bool is_partial = has_read && counters_->frames_received == frames_before && !is_paused_;
   told.frames_end(*this);
   if (is_partial && phase_ == phase::up) told_->stream_progress(*this, transfer::arriving);

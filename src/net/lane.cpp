@@ -1,5 +1,6 @@
 #include "net/lane.hpp"
 
+#include <asio/error.hpp>
 #include <new>
 #include <utility>
 
@@ -17,10 +18,10 @@ public:
     listener& here = *this;  // `make_shared` has no access to the private base class
     // It counts as outgoing, since only one end of a pipe may pause while it is congested.
     hub_ = std::make_shared<piped_stream>(std::move(to_hub), pipe::side::opener, lane_->mailbox_, connection::stream(1),
-                                          lane_->limits_, here);
+                                          lane_->limits_, here, lane_->counters_);
     socket_ = std::make_shared<framed_stream>(stream_socket{life_.get_executor()}, what.identity, lane_->limits_, here,
                                               lane_->counters_);
-    // The handler owns this object until `stream_ended`, or until the execution context is destroyed.
+    // The handler owns this object until `end`, or until the execution context is destroyed.
     life_.expires_at(strand_timer::time_point::max());
     life_.async_wait([self = shared_from_this()](std::error_code) {});
     hub_->start();
@@ -35,14 +36,14 @@ private:
   }
 
   void stream_frame(stream& from, const bytes& frame) override {
+    if (&from != hub_.get()) {
+      if (lane_->responder_ == nullptr || !lane_->responder_->answer(frame, from)) hub_->send({}, {&frame, 1});
+      return;
+    }
     try {
-      if (&from == hub_.get())
-        socket_->send({}, {&frame, 1});
-      else if (lane_->responder_ == nullptr || !lane_->responder_->answer(frame, from))
-        hub_->send({}, {&frame, 1});
+      socket_->send({}, {&frame, 1});
     } catch (const std::bad_alloc&) {
-      socket_->abort();  // part of a frame may be queued; the peer connects again
-      stream_ended(*socket_, {});
+      end(std::make_error_code(std::errc::not_enough_memory));
     }
   }
 
@@ -51,8 +52,7 @@ private:
     is_in_read_ = false;
     hub_->flush();
     socket_->flush();
-    const std::lock_guard guard{lane_->counting_};
-    lane_->counted_ = lane_->counters_;
+    lane_->publish_counters();
   }
 
   bool will_flush(stream& /*which*/) override { return is_in_read_; }
@@ -65,11 +65,20 @@ private:
   /// Both kinds of progress show the hub that the peer is alive.
   void stream_progress(stream& /*which*/, transfer /*what*/) override { hub_->report_arriving(); }
 
-  void stream_ended(stream& which, std::error_code /*why*/) override {
-    if (&which == hub_.get()) return socket_->close();
-    hub_->close();
+  void stream_refused(stream& /*which*/, std::error_code why) override { hub_->fail(why, true); }
+
+  /// If the hub has closed the stream, the socket first sends what is queued.
+  void stream_ended(stream& which, std::error_code why) override {
+    if (&which == hub_.get() && why == asio::error::eof) return socket_->close();
+    end(why);
+  }
+
+  void end(std::error_code why) {
+    socket_->abort();
+    hub_->fail(why ? why : asio::error::eof);
     hub_->abort();
     life_.cancel();
+    lane_->publish_counters();
   }
 
   std::shared_ptr<lane> lane_;
@@ -100,6 +109,11 @@ void lane::take(framed_stream::parts what, std::shared_ptr<pipe> to_hub) {
 void lane::stop_answering() noexcept {
   const std::lock_guard guard{answering_};
   responder_.reset();
+}
+
+void lane::publish_counters() {
+  const std::lock_guard guard{counting_};
+  counted_ = counters_;
 }
 
 stream_counters lane::counters() const {

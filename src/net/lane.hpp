@@ -47,6 +47,8 @@ public:
 private:
   class served_stream;
 
+  void publish_counters();
+
   const std::shared_ptr<mailbox> mailbox_;
   stream_limits limits_;
   stream_counters counters_;  // used only on the lane's strand

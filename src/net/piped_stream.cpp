@@ -5,6 +5,8 @@
 #include <exception>
 #include <utility>
 
+#include "artillery/error.hpp"
+
 namespace artillery::net {
 namespace {
 
@@ -28,13 +30,15 @@ void pipe::wake(inbox& whose) {
 }
 
 piped_stream::piped_stream(std::shared_ptr<pipe> shared, pipe::side which, std::shared_ptr<mailbox> own,
-                           const connection& identity, const stream_limits& limits, listener& told)
+                           const connection& identity, const stream_limits& limits, listener& told,
+                           stream_counters& counters)
     : pipe_{std::move(shared)},
       side_{static_cast<std::size_t>(which)},
       mailbox_{std::move(own)},
       identity_{identity},
       limits_{limits},
-      told_{&told} {}
+      told_{&told},
+      counters_{counters} {}
 
 void piped_stream::start() {
   const std::lock_guard guard{pipe_->mutex_};
@@ -46,18 +50,20 @@ void piped_stream::start() {
 void piped_stream::refuse(pipe& shared, pipe::side which) {
   const std::lock_guard guard{shared.mutex_};
   pipe::inbox& peer = shared.inboxes_[1 - static_cast<std::size_t>(which)];
-  peer.is_sender_done = true;
+  if (!peer.sender_ended) peer.sender_ended = std::make_error_code(std::errc::connection_aborted);
   shared.wake(peer);
 }
 
 // --- sending ---
 
 bool piped_stream::send(bytes_view header, std::span<const bytes> body) {
-  if (told_ == nullptr || is_closed_) return false;
+  if (told_ == nullptr || closed_) return false;
   std::size_t length = header.size();
   for (const bytes& part : body) length += part.size();
-  if (length > limits_.frame_size_max || unhandled_ + outgoing_size_ + length > limits_.queue_bytes_max) {
-    close();
+  const bool is_oversized = length > limits_.frame_size_max;
+  if (is_oversized || unhandled_ + outgoing_size_ + length > limits_.queue_bytes_max) {
+    ++(is_oversized ? counters_.oversized_sent : counters_.overflows);
+    fail(is_oversized ? errc::too_large : errc::would_overflow);
     return false;
   }
   outgoing_.push_back(joined(header, body, length));
@@ -72,7 +78,7 @@ bool piped_stream::send(bytes_view header, std::span<const bytes> body) {
 
 /// Returns a frame in one piece. Small frames share their memory.
 bytes piped_stream::joined(bytes_view header, std::span<const bytes> body, std::size_t length) {
-  if (header.empty() && body.size() == 1) return body.front();
+  if (header.empty() && body.size() == 1 && body.front().retained() <= 2 * length) return body.front();
   const auto fill = [&](std::byte* to) {
     to = std::copy(header.begin(), header.end(), to);
     for (const bytes& part : body) to = std::copy_n(part.data(), part.size(), to);
@@ -119,7 +125,9 @@ void piped_stream::report_arriving() {
 // --- receiving ---
 
 void piped_stream::hold(bool is_held) {
-  if (std::exchange(is_held_, is_held) && !is_held) run_soon();
+  if (!std::exchange(is_held_, is_held) || is_held) return;
+  was_released_ = true;
+  run_soon();
 }
 
 void piped_stream::run_soon() {
@@ -131,7 +139,8 @@ void piped_stream::run() {
   if (told_ == nullptr) return;
   flush();
   bool has_progress = false;
-  bool is_last = is_closed_;
+  bool is_refusal = false;
+  std::error_code ends = closed_;
   {
     const std::lock_guard guard{pipe_->mutex_};
     pipe::inbox& here = own();
@@ -142,25 +151,27 @@ void piped_stream::run() {
       arrived_.insert(arrived_.end(), std::move_iterator{here.frames.begin()}, std::move_iterator{here.frames.end()});
     here.frames.clear();
     has_progress = std::exchange(here.has_progress, false);
-    is_last |= here.is_sender_done;
+    if (!ends) ends = here.sender_ended;
+    is_refusal = here.is_refusal;
     unhandled_ = other().unhandled;
     if (unhandled_ < limits_.queue_bytes_low || unhandled_ == 0) is_congested_ = false;
     other().is_sender_waiting = is_congested_;
   }
-  if (!is_last) watch_queue();
-  if (has_progress && told_ != nullptr && !is_closed_) told_->stream_progress(*this, transfer::arriving);
-  take_frames(is_last);
-  if (!is_last || told_ == nullptr) return;
+  if (!ends) watch_queue();
+  if (has_progress && told_ != nullptr && !closed_) told_->stream_progress(*this, transfer::arriving);
+  take_frames(static_cast<bool>(ends));
+  was_released_ = false;
+  if (is_refusal && told_ != nullptr) told_->stream_refused(*this, ends);
+  if (!ends || told_ == nullptr) return;
   listener& told = *told_;
-  const std::error_code why = is_closed_ ? std::error_code{} : asio::error::eof;
   abort();
-  told.stream_ended(*this, why);
+  told.stream_ended(*this, ends);
 }
 
 /// The last frames of a peer are passed on even during a pause, which nothing would end any more.
 void piped_stream::take_frames(bool is_last) {
   const auto takes_more = [&] {
-    return told_ != nullptr && !is_closed_ && next_ < arrived_.size() && (is_last || !is_paused());
+    return told_ != nullptr && !closed_ && next_ < arrived_.size() && (is_last || !is_paused());
   };
   if (!takes_more()) return;
   listener& told = *told_;  // `abort` forgets it
@@ -193,9 +204,15 @@ void piped_stream::watch_queue() {
 // --- the end ---
 
 void piped_stream::close() {
-  if (told_ == nullptr || std::exchange(is_closed_, true)) return;
+  fail(asio::error::eof);
+}
+
+void piped_stream::fail(std::error_code why, bool is_refusal) {
+  if (told_ == nullptr || closed_) return;
+  closed_ = why;
   const std::lock_guard guard{pipe_->mutex_};
-  other().is_sender_done = true;
+  other().sender_ended = why;
+  other().is_refusal = is_refusal;
   hand_over();
   pipe_->wake(own());  // reports the end
 }

@@ -6,8 +6,10 @@
 #include <memory>
 #include <mutex>
 #include <span>
+#include <system_error>
 #include <vector>
 
+#include "net/framed_stream.hpp"
 #include "net/mailbox.hpp"
 #include "net/stream.hpp"
 #include "net/stream_limits.hpp"
@@ -33,7 +35,8 @@ private:
     bool is_woken = false;
     bool has_progress = false;
     bool is_sender_waiting = false;  // for room
-    bool is_sender_done = false;
+    std::error_code sender_ended;    // why; none: it has not
+    bool is_refusal = false;         // see `listener::stream_refused`
   };
 
   void wake(inbox& whose);
@@ -48,7 +51,7 @@ class piped_stream final : public stream, public std::enable_shared_from_this<pi
 public:
   /// `own`: leads to the strand of this end.
   piped_stream(std::shared_ptr<pipe> shared, pipe::side which, std::shared_ptr<mailbox> own, const connection& identity,
-               const stream_limits& limits, listener& told);
+               const stream_limits& limits, listener& told, stream_counters& counters);
   ~piped_stream() override { abort(); }
 
   /// Starts to pass on frames, also those that the other end has sent already. Does not report `up`.
@@ -60,15 +63,21 @@ public:
   bool send(bytes_view header, std::span<const bytes> body) override;
   /// Lets the other end report that part of a frame has arrived.
   void report_arriving();
+  /// Like `close`, but the other end reports this error. `is_refusal`: also by `stream_refused`.
+  void fail(std::error_code why, bool is_refusal = false);
   void flush() override;
+  /// A stream that is released passes on the waiting frames, even if it is held again before that.
   void hold(bool is_held) override;
   void close() override;
+  /// The other end reports `std::errc::connection_aborted`.
   void abort() noexcept override;
 
 private:
   [[nodiscard]] pipe::inbox& own() const noexcept { return pipe_->inboxes_[side_]; }
   [[nodiscard]] pipe::inbox& other() const noexcept { return pipe_->inboxes_[1 - side_]; }
-  [[nodiscard]] bool is_paused() const noexcept { return is_held_ || (is_congested_ && !identity_.outgoing()); }
+  [[nodiscard]] bool is_paused() const noexcept {
+    return (is_held_ && !was_released_) || (is_congested_ && !identity_.outgoing());
+  }
   [[nodiscard]] bytes joined(bytes_view header, std::span<const bytes> body, std::size_t length);
   void hand_over();
   void run_soon();
@@ -84,6 +93,7 @@ private:
   connection identity_;
   const stream_limits& limits_;
   listener* told_;  // null after the end
+  stream_counters& counters_;
   bytes_buffer chunk_;
   std::size_t chunk_used_ = 0;
   std::vector<bytes> outgoing_;
@@ -93,9 +103,10 @@ private:
   std::size_t next_ = 0;  // in `arrived_`
   bool is_flush_due_ = false;
   bool is_held_ = false;
+  bool was_released_ = false;
   bool is_congested_ = false;
   bool is_congestion_told_ = false;
-  bool is_closed_ = false;
+  std::error_code closed_;  // why this end has closed; none: it has not
 };
 
 }  // namespace artillery::net

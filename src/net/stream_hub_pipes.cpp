@@ -11,7 +11,7 @@ std::shared_ptr<piped_stream> stream_hub::make_piped(std::shared_ptr<pipe> share
                                                      const connection& identity) {
   if (mailbox_ == nullptr) mailbox_ = mailbox::open(executor_);
   listener& here = *this;  // `make_shared` has no access to the private base class
-  return std::make_shared<piped_stream>(std::move(shared), which, mailbox_, identity, limits_, here);
+  return std::make_shared<piped_stream>(std::move(shared), which, mailbox_, identity, limits_, here, counters_);
 }
 
 void stream_hub::open_piped(std::uint64_t number, const endpoint& to, std::shared_ptr<pipe> shared) {
