@@ -199,8 +199,9 @@ void add_speed(CLI::App& app, agent_options& options) {
     if (!number || *number == 0 || *number > threads_max) return std::nullopt;
     return static_cast<std::size_t>(*number);
   };
-  add_parsed_option(app, "--threads", options.threads, parse_threads, "1 to " + std::to_string(threads_max),
-                    "Number of threads that serve connections and answer reads; one of them also handles all writes")
+  add_parsed_option(
+      app, "--threads", options.threads, parse_threads, "1 to " + std::to_string(threads_max),
+      "Number of threads that serve connections and answer reads, up to 256; one of them also handles all writes")
       ->type_name("N")
       ->default_str("1");
   app.add_flag_callback(

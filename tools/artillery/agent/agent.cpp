@@ -92,7 +92,7 @@ private:
   const agent_options& options_;
   const std::shared_ptr<agent::line_writer> log_ = make_log();
   const std::shared_ptr<artillery::cluster_keys> keys_ = read_keys(options_.key_file);  ///< null: none
-  const agent::client_limits clients_ = agent::make_room_for_clients(options_.redis.has_value());
+  const agent::client_limits clients_ = agent::make_room_for_clients(options_.redis.has_value(), options_.threads);
   agent::event_loops loops_{options_.threads, options_.busy_poll};
   asio::io_context& io_ = loops_.main();
   artillery::node node_;

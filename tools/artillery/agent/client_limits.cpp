@@ -3,21 +3,30 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <string>
 
 #include "artillery/node/types.hpp"
+#include "exit_code.hpp"
 
 namespace tool::agent {
 
-client_limits make_room_for_clients(bool has_redis) {
+client_limits make_room_for_clients(bool has_redis, std::size_t threads) {
   // Clients leave this many open files to the node, or half of all, if that is less.
   constexpr rlim_t files_of_node = 2048;
   constexpr rlim_t wanted = client_limits::wanted;
+  const rlim_t of_threads = 3 * (threads - 1);  // for the event loop of each further one
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return {wanted, wanted};
-  const rlim_t needed = (has_redis ? 2 : 1) * wanted + files_of_node;
+  const rlim_t needed = (has_redis ? 2 : 1) * wanted + files_of_node + of_threads;
   const rlimit raised{std::clamp(needed, files.rlim_cur, files.rlim_max), files.rlim_max};
   if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
-  const rlim_t room = files.rlim_cur - std::min(files_of_node, files.rlim_cur / 2);
+  if (of_threads > files.rlim_cur / 2)
+    throw failure{exit_code::failed, std::to_string(threads) + " threads need a limit of at least " +
+                                         std::to_string(2 * of_threads) + " open files, but it is " +
+                                         std::to_string(files.rlim_cur) +
+                                         ". Raise it (ulimit -Hn), or lower --threads"};
+  const rlim_t left = files.rlim_cur - of_threads;
+  const rlim_t room = left - std::min(files_of_node, left / 2);
   const rlim_t of_redis = has_redis ? std::min(wanted, room) : 0;
   return {of_redis, std::clamp<rlim_t>(room - of_redis, artillery::node_config{}.clients_max, wanted)};
 }

@@ -12,7 +12,8 @@ struct client_limits {
   std::size_t of_replica = 0;
 };
 
-/// Raises the limit on open files, as far as the system allows it. Returns for how many clients it suffices.
-[[nodiscard]] client_limits make_room_for_clients(bool has_redis);
+/// Raises the limit on open files, as far as the system allows it. Returns for how many clients it suffices. Throws
+/// `failure` if it is too low for the threads.
+[[nodiscard]] client_limits make_room_for_clients(bool has_redis, std::size_t threads);
 
 }  // namespace tool::agent

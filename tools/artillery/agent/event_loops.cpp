@@ -4,6 +4,7 @@
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
+#include <asio/steady_timer.hpp>
 #include <exception>
 #include <string>
 #include <system_error>
@@ -14,7 +15,8 @@
 namespace tool::agent {
 
 event_loops::event_loops(std::size_t threads, artillery::duration polling) : polling_{polling} {
-  for (std::size_t i = 1; i < threads; ++i) others_.emplace_back(1);
+  // A loop opens its files with its first timer or socket. Later, clients may have taken all of them.
+  for (std::size_t i = 1; i < threads; ++i) const asio::steady_timer first{others_.emplace_back(1)};
 }
 
 std::vector<asio::any_io_executor> event_loops::executors() {

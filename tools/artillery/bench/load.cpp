@@ -95,7 +95,7 @@ std::error_code load::measure(figures& into) {
   };
   const auto progress = [&] {
     const artillery::duration passed = clock::now() - began_;
-    std::string text = to_age_text(passed) + " of " + to_age_text(wanted_.length);
+    std::string text = to_age_text(passed) + " of " + to_text(wanted_.length);
     if (into.parts.empty()) return text;
     const part& last = into.parts.back();
     if (passed - last.until > std::chrono::seconds{1})

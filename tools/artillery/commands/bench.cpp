@@ -50,7 +50,8 @@ std::string explain_early_end(const bench_options& options, std::error_code why)
            ": lower --value-size, or raise the agents' --value-size-max";
   if (why == errc::timed_out || why == errc::outcome_unknown)
     return "the chain did not complete an operation within " + to_text(options.common.timeout) +
-           " (--timeout): see `artillery status`";
+           " (--timeout): see `artillery status` and the agents' logs. A chain also refuses writes while it is full "
+           "(--memory-max)";
   return "an operation failed: " + why.message();
 }
 
