@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstring>
+#include <utility>
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
@@ -24,16 +25,20 @@ constexpr auto table = make_table();
 
 #if defined(__x86_64__)
 // The processor's instruction takes three cycles, but one can begin in each cycle. So long data is read in three
-// stretches of this size at once.
-constexpr std::size_t stretch = 1024;
+// stretches of this size at once. Each is a page, since the processor prefetches only one stream within a page.
+constexpr std::size_t stretch = 4096;
 
-/// For each bit of a checksum: what it becomes if a stretch of zeros follows. Checksums are linear.
+/// For each bit of a checksum: what it becomes if a stretch of zeros follows. Checksums are linear, so the shifts for
+/// twice as many zeros follow from applying the shifts to themselves.
 constexpr std::array<std::uint32_t, 32> make_shifts() {
   std::array<std::uint32_t, 32> made{};
-  for (unsigned bit = 0; bit < made.size(); ++bit) {
-    std::uint32_t crc = 1U << bit;
-    for (std::size_t i = 0; i < stretch; ++i) crc = table[crc & 0xffU] ^ (crc >> 8U);
-    made[bit] = crc;
+  for (unsigned bit = 0; bit < made.size(); ++bit) made[bit] = table[(1U << bit) & 0xffU] ^ (1U << bit >> 8U);
+  for (std::size_t zeros = 1; zeros < stretch; zeros *= 2) {
+    const auto half = made;
+    for (std::uint32_t& each : made) {
+      const std::uint32_t before = std::exchange(each, 0);
+      for (unsigned bit = 0; bit < half.size(); ++bit) each ^= ((before >> bit) & 1U) != 0 ? half[bit] : 0;
+    }
   }
   return made;
 }

@@ -90,8 +90,8 @@ TEST_CASE("the checksum is CRC-32C, and the accelerated and portable versions ag
   }
   REQUIRE(detail::crc32c(as_bytes("6789"), detail::crc32c(as_bytes("12345"))) == 0xe3069283);
   detail::random random{8};
-  while (text.size() < 20'000) {
-    for (auto more = random.below(700); more-- > 0;) text += static_cast<char>(random.next());
+  while (text.size() < 60'000) {
+    for (auto more = random.below(3000); more-- > 0;) text += static_cast<char>(random.next());
     const auto start = static_cast<std::uint32_t>(random.next());
     REQUIRE(detail::crc32c(as_bytes(text), start) == detail::crc32c_portable(as_bytes(text), start));
   }
