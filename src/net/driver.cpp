@@ -37,6 +37,8 @@ constexpr duration shortage_over_after = std::chrono::minutes{1};
 constexpr duration refusal_over_after = std::chrono::minutes{10};
 // Time for which a peer must cut off all handshakes until it is logged.
 constexpr duration cut_off_min = std::chrono::seconds{3};
+// Time after which a lane that has not taken a stream gets no more.
+constexpr duration lane_stalled_after = std::chrono::seconds{1};
 
 }  // namespace
 
@@ -175,6 +177,7 @@ struct driver_base::state final : stream_hub::observer {
   std::weak_ptr<driver_base> shortcut;
   std::vector<std::shared_ptr<lane>> lanes;
   std::size_t next_lane = 0;
+  recurring<std::size_t> stalled_lanes{shortage_over_after};
 
   /// Returns where to connect in place of this address. A detour of one port comes before that of its host.
   [[nodiscard]] endpoint detour_of(const endpoint& to) const {
@@ -365,7 +368,15 @@ void driver_base::add_lane(std::shared_ptr<lane> added) {
 
 void driver_base::move_to_lane(std::uint64_t number) {
   auto& own = *state_;
-  if (!own.lanes.empty() && own.hub().move(number, own.lanes[own.next_lane % own.lanes.size()])) ++own.next_lane;
+  if (own.lanes.empty()) return;
+  const std::size_t next = own.next_lane % own.lanes.size();
+  const time_point now = clock::now();
+  const bool is_stalled = own.lanes[next]->waits_since() < now - lane_stalled_after;
+  if (is_stalled || own.hub().move(number, own.lanes[next])) ++own.next_lane;
+  if (is_stalled && own.stalled_lanes.is_news(next, now))
+    log(log_level::warning, "executor " + std::to_string(next) +
+                                " of clients_on does not run, so its clients get no answers. New ones are served "
+                                "elsewhere. Keep it running: an io_context needs a work guard");
 }
 
 void driver_base::stop_lanes() noexcept {

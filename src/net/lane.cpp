@@ -96,8 +96,11 @@ lane::lane(const asio::any_io_executor& executor, const stream_limits& limits, s
 }
 
 void lane::take(framed_stream::parts what, std::shared_ptr<pipe> to_hub) {
+  time_point none = time_point::max();
+  waits_since_.compare_exchange_strong(none, clock::now());
   mailbox_->post([self = shared_from_this(), parts = std::make_shared<framed_stream::parts>(std::move(what)),
                   to_hub = std::move(to_hub)] {
+    self->waits_since_ = time_point::max();
     try {
       std::make_shared<served_stream>(self, self->mailbox_->executor())->start(std::move(*parts), to_hub);
     } catch (const std::bad_alloc&) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <atomic>
 #include <memory>
 #include <mutex>
 
+#include "artillery/clock.hpp"
 #include "net/framed_stream.hpp"
 #include "net/mailbox.hpp"
 #include "net/piped_stream.hpp"
@@ -39,6 +41,8 @@ public:
 
   /// Continues a stream here. The hub has the acceptor's side of `to_hub`. Any thread.
   void take(framed_stream::parts what, std::shared_ptr<pipe> to_hub);
+  /// Returns since when a stream waits for the executor to take it; `time_point::max()` if none does. Any thread.
+  [[nodiscard]] time_point waits_since() const noexcept { return waits_since_; }
   /// Destroys the responder, after waiting for a call that runs. Any thread.
   void stop_answering() noexcept;
   /// Returns the counters of all sockets that the lane ever had. Any thread.
@@ -50,6 +54,7 @@ private:
   void publish_counters();
 
   const std::shared_ptr<mailbox> mailbox_;
+  std::atomic<time_point> waits_since_{time_point::max()};
   stream_limits limits_;
   stream_counters counters_;  // used only on the lane's strand
 

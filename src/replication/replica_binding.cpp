@@ -127,7 +127,9 @@ void replica_binding::post_flush() {
 
 /// Only the caller that has set `is_flush_due_` calls this.
 void replica_binding::flush() {
-  const bool gathers = gathers_writes(clock::now());
+  const time_point now = clock::now();
+  report_client_limit(now);
+  const bool gathers = gathers_writes(now);
   send_at_once([this, gathers] {
     step([this, gathers](core& c, const step_context& at) {
       c.flush(at, gathers);
@@ -139,6 +141,14 @@ void replica_binding::flush() {
   tend_backup();
   // Only now, since the thread that writes would take the processor, and delay the successor.
   if (!gathers && disk_ != nullptr && disk_->bytes_waiting() != 0) disk_->flush();
+}
+
+void replica_binding::report_client_limit(time_point now) {
+  if (core_.client_links() < config_.clients_max || now < reports_limit_at_) return;
+  reports_limit_at_ = now + std::chrono::minutes{10};
+  log(log_level::warning, std::to_string(config_.clients_max) +
+                              " clients are connected to this replica; further ones are refused until some of them "
+                              "end. For more, raise clients_max, or the limit on open files of an agent (ulimit -Hn)");
 }
 
 /// Whether the head waits for more writes before it passes on those that it has.

@@ -120,6 +120,7 @@ private:
   void after_read(const connection& from) override;
   void post_flush();
   void flush();
+  void report_client_limit(time_point now);
   [[nodiscard]] bool gathers_writes(time_point now);
   void hand_on_events() override {}  // events are passed on at once: completions are posted, not called
   void drop_events() noexcept override {}
@@ -232,6 +233,7 @@ private:
   std::shared_ptr<chain_disk> disk_;  // shared with the thread that reads it at the start
   std::uint64_t kept_before_ = 0;     // items that this object kept itself, before the core
   disk_watch disk_watch_;
+  time_point reports_limit_at_{};  // the earliest time to log that `clients_max` is reached
   write_gathering gathering_;
   std::uint64_t passed_on_ = 0;  // newest record that was passed on, at the head
   sink sink_;

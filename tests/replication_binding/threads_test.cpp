@@ -61,6 +61,21 @@ std::optional<std::uint64_t> number_in(const bytes& value) {
   return number;
 }
 
+/// Makes a replica a chain of its own. Returns the configuration of its clients.
+client_config start_alone(asio::io_context& io, replica& here) {
+  here.async_run(asio::detached);
+  REQUIRE(net::runs_until(io, [&] { return !here.local_endpoint().is_none(); }));
+  view only;
+  only.chain = 1;
+  only.epoch = 1;
+  only.replicas.push_back({name_of(0), here.local_endpoint()});
+  here.async_adopt(only, asio::detached);
+  client_config config;
+  config.cluster = "test";
+  config.replicas = {here.local_endpoint()};
+  return config;
+}
+
 /// A store that notes which threads read it.
 class watched_store final : public store {
 public:
@@ -131,6 +146,26 @@ TEST_CASE("reads of clients on several threads are neither stale nor torn during
   }
 }
 
+TEST_CASE("clients of an executor that does not run are served elsewhere, and the log says why",
+          "[replication][threads]") {
+  asio::io_context never_run;
+  asio::io_context io;
+  std::string logged;
+  replica_options options;
+  options.clients_on = {never_run.get_executor()};
+  options.log = [&](log_level, std::string_view, std::string_view text) { logged += text; };
+  replica_config limited = config_of(0);
+  limited.clients_max = 2;  // the connection that waits for the executor counts, too
+  replica here{io.get_executor(), limited, options};
+  client user{io.get_executor(), start_alone(io, here)};
+  user.async_run(asio::detached);
+  write_outcome written;
+  user.async_put("k", "v", write_options{20s}, written);
+  REQUIRE(net::runs_until(io, [&] { return written.done(); }));
+  CHECK(written.result().applied);
+  CHECK_THAT(logged, Catch::Contains("executor 0 of clients_on does not run") && Catch::Contains("raise clients_max"));
+}
+
 TEST_CASE("each executor for clients reads the store, until the replica is destroyed", "[replication][threads]") {
   asio::io_context io;
   asio::thread_pool first{1};
@@ -139,16 +174,7 @@ TEST_CASE("each executor for clients reads the store, until the replica is destr
   replica_options options;
   options.clients_on = {first.get_executor(), second.get_executor()};
   std::optional<replica> here{std::in_place, io.get_executor(), config_of(0), options, *objects};
-  here->async_run(asio::detached);
-  REQUIRE(net::runs_until(io, [&] { return !here->local_endpoint().is_none(); }));
-  view only;
-  only.chain = 1;
-  only.epoch = 1;
-  only.replicas.push_back({name_of(0), here->local_endpoint()});
-  here->async_adopt(only, asio::detached);
-  client_config config;
-  config.cluster = "test";
-  config.replicas = {here->local_endpoint()};
+  const client_config config = start_alone(io, *here);
   std::array clients{client{io.get_executor(), config}, client{io.get_executor(), config}};
   const crew runner{io, 1};
   for (client& each : clients) {
