@@ -79,8 +79,7 @@ void start_can_stop(const std::shared_ptr<node_impl>& node, duration timeout, co
 ///
 /// Thread safety: all member functions may be called from any thread until the destructor begins. Completion handlers
 /// run on their associated executors. The default is the node's executor.
-/// Cancellation: every operation supports per-operation cancellation. The comment of each operation describes the
-/// effect.
+/// Cancellation: every operation supports per-operation cancellation. Its comment describes the effect.
 /// The destructor cancels all operations (`asio::error::operation_aborted`) and closes all sockets. The destructor may
 /// run at any time, even in a completion handler. The destructor does not leave the cluster: call `async_leave` first.
 /// A moved-from node can only be destroyed or assigned to.
@@ -89,7 +88,8 @@ public:
   using executor_type = asio::any_io_executor;
 
   /// Creates a node, which `async_run` starts. If the configuration is invalid, `async_run` reports the error.
-  node(asio::any_io_executor executor, node_config config);
+  /// `clients_on` serve the connections of other processes to this node's replica: see `replica_options::clients_on`.
+  node(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on = {});
   node(node&& other) noexcept;
   node& operator=(node&& other) noexcept;
   ~node();

@@ -30,7 +30,7 @@ bool keeps_something(const node_config& config) noexcept {
 
 }  // namespace
 
-node_impl::node_impl(asio::any_io_executor executor, node_config config)
+node_impl::node_impl(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on)
     : user_executor_{std::move(executor)},
       strand_{user_executor_},
       directory_{keeps_something(config) ? std::make_unique<node_directory>(config.directory, config.id) : nullptr},
@@ -52,16 +52,17 @@ node_impl::node_impl(asio::any_io_executor executor, node_config config)
   if (config_.discover || !config_.discovery_providers.empty())
     beacon_.emplace(user_executor_, discovery_config_of(config_));
   cluster_.emplace(user_executor_, membership_config_of(config_));
-  if (config_.expect != 0) make_replica();
+  if (config_.expect != 0) make_replica(std::move(clients_on));
   for (const endpoint& seed : config_.seeds) static_cast<void>(cluster_->add_seed(seed));  // already validated
 }
 
-void node_impl::make_replica() {
+void node_impl::make_replica(std::vector<asio::any_io_executor> clients_on) {
   const auto hosted = std::make_shared<hosted_replica>();
   hosted->objects = config_.objects;
+  replication::replica_options options = replica_options_of(config_);
+  options.clients_on = std::move(clients_on);
   const auto make = [&](auto&... parts) {
-    hosted->here.emplace(user_executor_, replica_config_of(config_, incarnation_), replica_options_of(config_),
-                         parts...);
+    hosted->here.emplace(user_executor_, replica_config_of(config_, incarnation_), std::move(options), parts...);
   };
   const bool has_store = hosted->objects != nullptr;
   if (config_.expect == 1) {

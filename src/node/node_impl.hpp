@@ -47,7 +47,7 @@ class node_impl : public std::enable_shared_from_this<node_impl> {
 public:
   using done = completion<done_signature>;
 
-  node_impl(asio::any_io_executor executor, node_config config);
+  node_impl(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on);
   node_impl(const node_impl&) = delete;
   node_impl& operator=(const node_impl&) = delete;
   ~node_impl();
@@ -98,7 +98,7 @@ private:
   void start_when_possible();
   void start_parts();
   void stop(std::error_code why);
-  void make_replica();
+  void make_replica(std::vector<asio::any_io_executor> clients_on);
   void run_replica();
   void lose_replica();
   void start_discovery();

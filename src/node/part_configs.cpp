@@ -137,7 +137,6 @@ replication::replica_options replica_options_of(const node_config& node) {
   options.events_max = node.events_max;
   options.log = node.log;
   options.keys = node.keys;
-  options.clients_on = node.clients_on;
   options.directory = objects_path_of(node);
   return options;
 }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <asio/any_io_executor.hpp>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -189,12 +188,8 @@ struct node_config {
   /// part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 
-  /// Executors on which this node's replica answers reads of other processes, so that several threads share that work:
-  /// see `replication::replica_options::clients_on`. By default, the node's executor does it. Reads of this process run
-  /// on the threads that call them anyway.
-  std::vector<asio::any_io_executor> clients_on = {};
-  /// Maximum number of clients that are connected to this node's replica, at least 1. Each node of the cluster is one.
-  /// Each takes a file descriptor: the default fits the usual limit of 1,024.
+  /// Maximum number of clients that are connected to this node's replica, at least 1. Each node of the cluster tries to
+  /// connect as one. Each takes a file descriptor: the default fits the usual limit of 1,024.
   std::size_t clients_max = 900;
 
   /// Returns the maximum size of the user's tags in bytes, counted as for `membership::tags_size_max`.

@@ -66,7 +66,8 @@ class agent_process {
 public:
   explicit agent_process(const agent_options& options)
       : options_{options},
-        node_{io_.get_executor(), node_configuration()},
+        node_{io_.get_executor(), node_configuration(),
+              options.threads > 1 ? loops_.executors() : std::vector<asio::any_io_executor>{}},
         socket_path_{prepared_socket_path(options.common)},
         listener_{socket_path_, options.start_timeout},
         handler_{{node_, feed_, times_, keys_, socket_path_, options.value_size_max,
@@ -117,7 +118,6 @@ private:
 artillery::node_config agent_process::node_configuration() {
   artillery::node_config config = agent::configuration_of(options_, log_, keys_);
   config.clients_max = clients_.of_replica;
-  if (options_.threads > 1) config.clients_on = loops_.executors();
   return config;
 }
 
