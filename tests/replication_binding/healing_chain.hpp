@@ -66,6 +66,8 @@ public:
   }
 
   void start(std::size_t number) {
+    // A replica closes its port on its strand, after its destructor has returned.
+    if (number < ended_.size()) REQUIRE(until([&] { return ended_[number].done(); }));
     replica_config config = this->config(number);
     config.self = {node(number), ++incarnations_[number] * 1000 - 999};
     replica_options options;
