@@ -85,7 +85,7 @@ TEST_CASE("frames that fit into a read buffer are slices of it, not copies", "[n
 TEST_CASE("a read buffer is reused after all its frames are released", "[net][frame]") {
   std::vector<std::byte> stream;
   append_frame(stream, payload(1000, 0));
-  frame_decoder decoder{1000, 64 * 1024};
+  frame_decoder decoder{1000, frame_decoder::usual_chunk_size};
   const std::byte* first = decoder.prepare().data();
   for (int i = 0; i < 1000; ++i) {
     std::vector<bytes> frames;

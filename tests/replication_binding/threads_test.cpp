@@ -320,7 +320,7 @@ TEST_CASE("clients and replicas can be destroyed while other threads run their h
       replica doomed{chain.io().get_executor(), config_of(0), {}, *objects};
       doomed.async_run(asio::detached);
       auto adopted = doomed.async_adopt(only, asio::use_future);
-      auto read = doomed.async_read("k", strong, asio::use_future);
+      [[maybe_unused]] const auto read = doomed.async_read("k", strong, asio::use_future);
       if (round % 2 == 0) adopted.wait();
       static_cast<void>(doomed.try_read("k"));
     }
