@@ -56,3 +56,11 @@ target_compile_definitions(cluster_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE
 
 # Without the label tsan, since everything here runs on one thread.
 artillery_test(crowd_tests SOURCES many_clusters_test.cpp LINKS membership)
+
+# Under the thread sanitizer, this test touches gigabytes of memory. Tests beside it would miss their deadlines.
+if(ARTILLERY_SANITIZE STREQUAL "thread")
+  set(alone "${CMAKE_CURRENT_BINARY_DIR}/alone.cmake")
+  file(WRITE "${alone}" "set_tests_properties(\"cluster_tests: the largest message and the largest event that a "
+    "configuration allows are delivered\" PROPERTIES RUN_SERIAL ON)\n")
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${alone}")
+endif()
