@@ -146,6 +146,21 @@ TEST_CASE("reads of clients on several threads are neither stale nor torn during
   }
 }
 
+TEST_CASE("a read on another thread does not return a write that is not committed", "[replication][threads]") {
+  asio::thread_pool pool{1};
+  loopback_chain chain{2, read_mode::apportioned, {}, {pool.get_executor()}};
+  REQUIRE(chain.put("clean", "old").result().applied);
+  REQUIRE(chain.put("dirty", "old").result().applied);
+  chain.kill(1);
+  chain.client().async_put("dirty", "new", asio::detached);
+  REQUIRE(chain.until([&] { return chain.at(0).status().dirty_objects == 1; }));
+  CHECK(chain.read_at(0, "clean").result().value == bytes{"old"});
+  const auto at_head = read_options{routing::to(name_of(0).node)}.timeout(200ms);
+  const read_outcome waiting =
+      chain.wait([&](read_outcome done) { chain.client().async_read("dirty", strong, at_head, done); }, read_outcome{});
+  CHECK(waiting.error() == errc::timed_out);
+}
+
 TEST_CASE("clients of an executor that does not run are served elsewhere, and the log says why",
           "[replication][threads]") {
   asio::io_context never_run;
