@@ -1,6 +1,6 @@
 # Each example is at most 60 lines, uses public headers only, and is run by ctest.
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"
-    "own_loop membership" "laptop membership" "two_machines node")
+    "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node")
   separate_arguments(pair UNIX_COMMAND "${name_and_room}")
   list(GET pair 0 name)
   list(GET pair 1 room)

@@ -133,6 +133,32 @@ enum class errc {
   wrong_certificate,
   /// The certificate of one end is on the revocation list of its authority. The connection was closed.
   certificate_revoked,
+
+  // --- transactions, scans, watches, sessions, commands and large values: the call changed nothing ---
+  /// The end of a range of keys lies before its beginning.
+  invalid_range,
+  /// The cursor of a scan is damaged, or belongs to another range, order or chain.
+  invalid_cursor,
+  /// One list of a transaction names a key twice.
+  duplicate_key,
+  /// The value to which a number is to be added is not a signed 64-bit number in decimal digits.
+  not_a_number,
+  /// The sum does not fit into a signed 64-bit number.
+  number_overflow,
+  /// The changes that a watch needs next are no longer kept. Read the objects again, and watch from that read on.
+  compacted,
+  /// A watch was to begin after a position that the chain has not reached.
+  future_version,
+  /// The client session has ended, and its objects are erased. Open a new session.
+  session_ended,
+  /// The head of the chain has no command of this name. Register the command at all replicas.
+  unknown_command,
+  /// The command threw an exception.
+  command_failed,
+  /// The command needed more steps than `replica_config::command_steps_max`.
+  budget_exceeded,
+  /// The large value was overwritten or erased while it was being read. Begin again to get the new value.
+  value_replaced,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

@@ -13,6 +13,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/detail/async.hpp"
+#include "artillery/detail/node_calls.hpp"
 #include "artillery/metrics.hpp"
 #include "artillery/node/forward_hints.hpp"
 #include "artillery/node/forward_seeds.hpp"
@@ -24,49 +25,6 @@ namespace artillery {
 /// Service type and protocol under which nodes announce themselves through discovery.
 inline constexpr std::string_view node_service_type = "artillery-node";
 inline constexpr std::string_view node_service_protocol = "artillery";
-
-namespace detail {
-
-/// Implementation of `node`, in src/node.
-class node_impl;
-struct node_access;
-[[nodiscard]] const asio::any_io_executor& executor_of(const node_impl& node) noexcept;
-using done_signature = void(std::error_code);
-using event_signature = void(std::error_code, node_event);
-using query_signature = void(std::error_code, std::uint64_t);
-using progress_signature = void(std::error_code, membership::query_progress);
-using read_signature = void(std::error_code, replication::read_result);
-using write_signature = void(std::error_code, replication::write_result);
-using force_signature = void(std::error_code, forced_chain);
-using can_stop_signature = void(std::error_code, std::string);
-
-void start_run(const std::shared_ptr<node_impl>& node, completion<done_signature> done);
-void start_next_event(const std::shared_ptr<node_impl>& node, completion<event_signature> done);
-void start_leave(const std::shared_ptr<node_impl>& node, std::string reason, const leave_options& how,
-                 completion<done_signature> done);
-void start_broadcast(const std::shared_ptr<node_impl>& node, std::string topic, bytes payload,
-                     completion<done_signature> done);
-void start_send(const std::shared_ptr<node_impl>& node, const node_id& to, std::string topic, bytes payload,
-                const membership::send_options& how, completion<done_signature> done);
-void start_query(const std::shared_ptr<node_impl>& node, std::string topic, bytes payload,
-                 membership::query_options options, completion<query_signature> done);
-void start_next_answer(const std::shared_ptr<node_impl>& node, std::uint64_t query,
-                       completion<progress_signature> done);
-void start_answer(const std::shared_ptr<node_impl>& node, const membership::lent_query& asked, bytes payload,
-                  completion<done_signature> done);
-void start_forget(const std::shared_ptr<node_impl>& node, const node_id& member, completion<done_signature> done);
-void start_read(const std::shared_ptr<node_impl>& node, bytes key, replication::consistency level, call_options options,
-                completion<read_signature> done);
-void start_write(const std::shared_ptr<node_impl>& node, replication::write what, call_options options,
-                 completion<write_signature> done);
-void start_change_chain(const std::shared_ptr<node_impl>& node, replication::view_change what, call_options options,
-                        completion<done_signature> done);
-void start_replace_node(const std::shared_ptr<node_impl>& node, const node_id& gone, const node_id& by,
-                        call_options options, completion<done_signature> done);
-void start_force_chain(const std::shared_ptr<node_impl>& node, completion<force_signature> done);
-void start_can_stop(const std::shared_ptr<node_impl>& node, duration timeout, completion<can_stop_signature> done);
-
-}  // namespace detail
 
 /// A complete cluster node. It finds other nodes (discovery), tracks which of them are alive (membership), and shares
 /// data with them (replication).
@@ -83,9 +41,11 @@ void start_can_stop(const std::shared_ptr<node_impl>& node, duration timeout, co
 /// The destructor cancels all operations (`asio::error::operation_aborted`) and closes all sockets. The destructor may
 /// run at any time, even in a completion handler. The destructor does not leave the cluster: call `async_leave` first.
 /// A moved-from node can only be destroyed or assigned to.
-class node {
+class node : public replication::object_operations {
 public:
   using executor_type = asio::any_io_executor;
+  using object_operations::async_put;
+  using object_operations::async_read;
 
   /// Creates a node, which `async_run` starts. If the configuration is invalid, `async_run` reports the error.
   /// `clients_on` serve the connections of other processes to this node's replica: see `replica_options::clients_on`.
@@ -258,6 +218,8 @@ public:
   // Additional errors of reads: errc::token_void. Additional errors of writes: errc::too_large (nothing has changed),
   // errc::outcome_unknown (the write may or may not have taken effect).
   // Cancellation: all types. A cancelled write may still take effect if it was already sent.
+  // `replication::object_operations` has the calls for transactions, scans, watches, sessions, commands and large
+  // values.
 
   /// Reads an object. An absent object is a valid result, not an error.
   /// Signature: void(std::error_code, replication::read_result).

@@ -5,8 +5,10 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -21,6 +23,8 @@
 #include "artillery/replication/authority.hpp"
 #include "artillery/replication/lent_view.hpp"
 #include "artillery/replication/memory_store.hpp"
+#include "artillery/replication/object_operations.hpp"
+#include "artillery/replication/options.hpp"
 #include "artillery/replication/session_token.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
@@ -32,9 +36,6 @@ struct backup_access;
 /// Chain replication with apportioned queries (CRAQ: Terrace & Freedman, USENIX ATC 2009). Every replica of a chain
 /// holds all objects and answers strong (linearizable) reads, usually from its own memory.
 namespace artillery::replication {
-
-/// Default timeout of a read, a write or a change of the chain.
-inline constexpr duration default_timeout = std::chrono::seconds{5};
 
 /// Options of a replica that do not belong to the protocol.
 struct replica_options {
@@ -225,6 +226,9 @@ public:
   /// the earlier list. Existing connections continue.
   void set_detours(std::vector<std::pair<endpoint, endpoint>> detours);
 
+  /// Replaces `replica_config::tags`.
+  void set_tags(std::map<std::string, std::string> tags);
+
   /// Returns the endpoint on which the replica listens, including a port that the system chose. Before
   /// `event::kind::listening`, the endpoint is not set (`is_none()`).
   [[nodiscard]] endpoint local_endpoint() const;
@@ -250,58 +254,6 @@ private:
   friend class replica_binding;
 
   std::shared_ptr<replica_binding> binding_;
-};
-
-/// Options of a client's read.
-class read_options {
-public:
-  read_options() noexcept {}
-  explicit read_options(duration timeout) noexcept : timeout_{timeout} {}
-  explicit read_options(const routing& where) noexcept : where_{where} {}
-
-  /// Sets the time limit of the read, including retries (default: 5 s). The limit must be above 0.
-  read_options& timeout(duration value) noexcept {
-    timeout_ = value;
-    return *this;
-  }
-  /// Selects the replica that answers the read.
-  read_options& where(const routing& value) noexcept {
-    where_ = value;
-    return *this;
-  }
-  /// Sets a session token. The result then reflects everything that the token has seen. If a replica does not hold all
-  /// of that yet, the read waits until the replica has caught up. If only the head can determine whether a write in the
-  /// token was lost, the client sends the read to the head. If the read selects another replica (`routing::to`), it
-  /// then fails with `errc::not_head`.
-  read_options& after(const session_token& value) noexcept {
-    after_ = value;
-    return *this;
-  }
-  [[nodiscard]] duration timeout() const noexcept { return timeout_; }
-  [[nodiscard]] const routing& where() const noexcept { return where_; }
-  [[nodiscard]] const session_token& after() const noexcept { return after_; }
-
-private:
-  duration timeout_ = default_timeout;
-  routing where_;
-  session_token after_;
-};
-
-/// Options of a client's write.
-class write_options {
-public:
-  write_options() noexcept {}
-  explicit write_options(duration timeout) noexcept : timeout_{timeout} {}
-
-  /// Sets the time limit of the write, including retries (default: 5 s). The limit must be above 0.
-  write_options& timeout(duration value) noexcept {
-    timeout_ = value;
-    return *this;
-  }
-  [[nodiscard]] duration timeout() const noexcept { return timeout_; }
-
-private:
-  duration timeout_ = default_timeout;
 };
 
 struct client_options {
@@ -332,10 +284,14 @@ struct client_options {
 /// Cancellation of reads and writes: all types. A cancelled read has no side effects. A cancelled write has no side
 /// effects if it was not sent yet. If the write was already sent, it may still take effect.
 ///
+/// `object_operations` has the calls for transactions, scans, watches, sessions, commands and large values.
+///
 /// Thread safety, lifetime and the destructor are as described for `replica`.
-class client {
+class client : public object_operations {
 public:
   using executor_type = asio::any_io_executor;
+  using object_operations::async_put;
+  using object_operations::async_read;
 
   client(asio::any_io_executor executor, client_config config, client_options options = {});
   client(client&& other) noexcept;

@@ -8,6 +8,7 @@
 
 #include "net/driver.hpp"
 #include "replication/client/client_binding.hpp"
+#include "replication/replica_binding.hpp"
 
 namespace artillery::detail {
 
@@ -54,54 +55,113 @@ private:
   done done_;
 };
 
-class read_call final : public call_of<replication::read_result> {
+/// A read or a query. It goes to this node's replica first, unless the caller selects another one.
+template <class Result>
+class reading_call : public call_of<Result> {
 public:
-  read_call(bytes key, replication::consistency level, const call_options& options, done when_over)
-      : call_of{options.timeout(), std::move(when_over)},
-        key_{std::move(key)},
-        level_{level},
-        after_{options.after()} {}
+  reading_call(const replication::read_options& options, typename call_of<Result>::done when_over)
+      : call_of<Result>{options.timeout(), std::move(when_over)}, options_{options} {}
 
-  void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
-    if (with.own == nullptr) return ask_others(with, table, number);
+  void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) final {
+    if (with.own == nullptr || is_routed()) return ask_others(with, table, number);
     is_at_own_replica_ = true;
-    with.own->async_read(key_, level_, after_, time_left(), handler(table, number));
+    ask(*with.own, options_.timeout(this->time_left()), {this->handler(table, number), table->any_executor()});
   }
 
 private:
-  bool try_again(const std::shared_ptr<call_table>& table, std::uint64_t number, std::error_code error) override {
+  virtual void ask(const replication::replica& own, const replication::read_options& options,
+                   typename call_of<Result>::done then) = 0;
+  virtual void ask(const replication::client& others, const replication::read_options& options,
+                   typename call_of<Result>::done then) = 0;
+
+  [[nodiscard]] bool is_routed() const noexcept { return options_.where().what() != replication::routing::kind::any; }
+
+  bool try_again(const std::shared_ptr<call_table>& table, std::uint64_t number, std::error_code error) final {
     const bool elsewhere =
         error == errc::not_serving || error == errc::busy || error == errc::not_head || error == errc::not_running;
     if (!is_at_own_replica_ || !elsewhere || table->targets().client == nullptr)
-      return call_of::try_again(table, number, error);
+      return call_of<Result>::try_again(table, number, error);
+    if (this->is_cancelled()) {
+      this->fail(asio::error::operation_aborted);
+      return false;
+    }
     ask_others(table->targets(), table, number);
     return true;
   }
 
   void ask_others(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) {
-    auto options = replication::read_options{time_left()};
-    options.where(with.reads).after(after_);
+    replication::read_options options = options_.timeout(this->time_left());
+    if (!is_routed()) options.where(with.reads);
     is_at_own_replica_ = false;
-    with.client->async_read(key_, level_, options, handler(table, number));
+    ask(*with.client, options, {this->handler(table, number), table->any_executor()});
+  }
+
+  replication::read_options options_;
+  bool is_at_own_replica_ = false;
+};
+
+class read_call final : public reading_call<replication::read_result> {
+public:
+  read_call(bytes key, replication::consistency level, const call_options& options, done when_over)
+      : reading_call{options, std::move(when_over)}, key_{std::move(key)}, level_{level} {}
+
+private:
+  void ask(const replication::replica& own, const replication::read_options& options, done then) override {
+    replication::replica_binding::of(own)->read(key_, level_, options.after(), options.timeout(), std::move(then));
+  }
+  void ask(const replication::client& others, const replication::read_options& options, done then) override {
+    replication::client_binding::of(others)->read(key_, level_, options, std::move(then));
   }
 
   bytes key_;
   replication::consistency level_;
-  replication::session_token after_;
-  bool is_at_own_replica_ = false;
+};
+
+class query_call final : public reading_call<replication::query_result> {
+public:
+  query_call(std::shared_ptr<const replication::query> asked, replication::consistency level,
+             const replication::read_options& options, done when_over)
+      : reading_call{options, std::move(when_over)}, asked_{std::move(asked)}, level_{level} {}
+
+private:
+  void ask(const replication::replica& own, const replication::read_options& options, done then) override {
+    replication::replica_binding::of(own)->run_query(asked_, level_, options, std::move(then));
+  }
+  void ask(const replication::client& others, const replication::read_options& options, done then) override {
+    replication::client_binding::of(others)->run_query(asked_, level_, options, std::move(then));
+  }
+
+  std::shared_ptr<const replication::query> asked_;
+  replication::consistency level_;
 };
 
 class write_call final : public call_of<replication::write_result> {
 public:
-  write_call(replication::write what, duration timeout, done when_over)
-      : call_of{timeout, std::move(when_over)}, what_{std::move(what)} {}
+  write_call(replication::write what, const replication::write_options& options, done when_over)
+      : call_of{options.timeout(), std::move(when_over)}, what_{std::move(what)}, options_{options} {}
 
   void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
-    with.client->async_write(what_, replication::write_options{time_left()}, handler(table, number));
+    with.client->async_write(what_, options_.timeout(time_left()), handler(table, number));
   }
 
 private:
   replication::write what_;
+  replication::write_options options_;
+};
+
+class plan_call final : public call_of<replication::plan_result> {
+public:
+  plan_call(bytes plan, const replication::write_options& options, done when_over)
+      : call_of{options.timeout(), std::move(when_over)}, plan_{std::move(plan)}, options_{options} {}
+
+  void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
+    replication::client_binding::of(*with.client)
+        ->run_plan(plan_, options_.timeout(time_left()), {handler(table, number), table->any_executor()});
+  }
+
+private:
+  bytes plan_;
+  replication::write_options options_;
 };
 
 }  // namespace
@@ -116,21 +176,36 @@ std::shared_ptr<call> make_read(bytes key, replication::consistency level, const
   return std::make_shared<read_call>(std::move(key), level, options, std::move(done));
 }
 
-std::shared_ptr<call> make_write(replication::write what, duration timeout,
+std::shared_ptr<call> make_write(replication::write what, const replication::write_options& options,
                                  completion<void(std::error_code, replication::write_result)> done) {
-  return std::make_shared<write_call>(std::move(what), timeout, std::move(done));
+  return std::make_shared<write_call>(std::move(what), options, std::move(done));
 }
 
-call_table::call_table(net::strand strand, std::size_t waiting_max)
-    : strand_{std::move(strand)}, waiting_max_{waiting_max}, timer_{strand_} {}
+call_table::call_table(net::strand strand, std::size_t waiting_max, std::size_t value_size_max)
+    : strand_{std::move(strand)}, waiting_max_{waiting_max}, value_size_max_{value_size_max}, timer_{strand_} {}
 
-bool call_table::write_directly(replication::write& what, duration timeout,
+void call_table::run_query(std::shared_ptr<const replication::query> asked, replication::consistency level,
+                           const replication::read_options& options, completion<replication::query_signature> done) {
+  const auto number = reserve();
+  on_cancel(done.slot(), shared_from_this(), [number](call_table& self) { self.cancel(number); });
+  net::submit(shared_from_this(),
+              [number, what = std::make_shared<query_call>(std::move(asked), level, options, std::move(done))](
+                  call_table& self) mutable { self.start(number, std::move(what)); });
+}
+
+void call_table::run_plan(bytes plan, const replication::write_options& options,
+                          completion<replication::plan_signature> done) {
+  const auto number = reserve();
+  on_cancel(done.slot(), shared_from_this(), [number](call_table& self) { self.cancel(number); });
+  submit_write(number, std::make_shared<plan_call>(std::move(plan), options, std::move(done)));
+}
+
+bool call_table::write_directly(replication::write& what, const replication::write_options& options,
                                 completion<replication::write_signature>& done) {
   if (done.slot().is_connected() || submitted_writes_ != 0) return false;
   const std::lock_guard guard{mutex_};
   if (direct_ == nullptr) return false;
-  replication::client_binding::of(*direct_)->write(std::move(what), replication::write_options{timeout},
-                                                   std::move(done));
+  replication::client_binding::of(*direct_)->write(std::move(what), options, std::move(done));
   return true;
 }
 
@@ -140,7 +215,8 @@ void call_table::inherit_writes_of(const replication::client& client) {
                                 std::error_code why) {
         const auto table = weak.lock();
         if (table == nullptr) return done(why, {});
-        net::submit(table, [again = make_write(std::move(what), left, std::move(done)), why](call_table& self) {
+        net::submit(table, [again = make_write(std::move(what), replication::write_options{left}, std::move(done)),
+                            why](call_table& self) {
           if (!self.start_over(self.reserve(), again)) again->fail(why);
         });
       });

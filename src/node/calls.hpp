@@ -15,6 +15,7 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication.hpp"
 #include "net/strand.hpp"
+#include "replication/operations/chain_access_binding.hpp"
 
 // Reads and writes that wait for a chain or are in progress.
 
@@ -67,14 +68,21 @@ private:
 
 [[nodiscard]] std::shared_ptr<call> make_read(bytes key, replication::consistency level, const call_options& options,
                                               completion<void(std::error_code, replication::read_result)> done);
-[[nodiscard]] std::shared_ptr<call> make_write(replication::write what, duration timeout,
+[[nodiscard]] std::shared_ptr<call> make_write(replication::write what, const replication::write_options& options,
                                                completion<void(std::error_code, replication::write_result)> done);
 
-/// All calls of a node. `reserve`, `write_directly` and `submit_write` may be called from any thread, everything else
-/// on the strand.
-class call_table : public std::enable_shared_from_this<call_table> {
+/// All calls of a node. `reserve`, `write_directly`, `submit_write` and the functions of `chain_access` may be called
+/// from any thread, everything else on the strand.
+class call_table final : public std::enable_shared_from_this<call_table>, public replication::chain_access {
 public:
-  call_table(net::strand strand, std::size_t waiting_max);
+  call_table(net::strand strand, std::size_t waiting_max, std::size_t value_size_max);
+
+  [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept override { return user_executor_; }
+  [[nodiscard]] std::size_t value_size_max() const noexcept override { return value_size_max_; }
+  void run_query(std::shared_ptr<const replication::query> asked, replication::consistency level,
+                 const replication::read_options& options, completion<replication::query_signature> done) override;
+  void run_plan(bytes plan, const replication::write_options& options,
+                completion<replication::plan_signature> done) override;
 
   [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
   /// The same strand. Converting it for each call would allocate.
@@ -84,7 +92,7 @@ public:
 
   /// Passes a write straight to the client, which spares it two turns on the strand. Returns false, and takes nothing,
   /// if the write can be cancelled, if `start` would not begin it, or if it could overtake an earlier write.
-  [[nodiscard]] bool write_directly(replication::write& what, duration timeout,
+  [[nodiscard]] bool write_directly(replication::write& what, const replication::write_options& options,
                                     completion<replication::write_signature>& done);
   /// Calls `start` on the strand, for a write.
   void submit_write(std::uint64_t number, std::shared_ptr<call> what);
@@ -121,7 +129,9 @@ private:
 
   net::strand strand_;
   asio::any_io_executor any_strand_{strand_};
+  asio::any_io_executor user_executor_{strand_.get_inner_executor()};
   std::size_t waiting_max_;
+  std::size_t value_size_max_;
   std::atomic<std::uint64_t> next_{1};
   std::atomic<std::size_t> submitted_writes_{0};  ///< on their way to the strand
   std::mutex mutex_;

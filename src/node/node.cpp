@@ -86,7 +86,9 @@ void start_can_stop(const std::shared_ptr<node_impl>& node, duration timeout, co
 }  // namespace detail
 
 node::node(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on)
-    : impl_{std::make_shared<detail::node_impl>(std::move(executor), std::move(config), std::move(clients_on))} {}
+    : impl_{std::make_shared<detail::node_impl>(std::move(executor), std::move(config), std::move(clients_on))} {
+  access_ = impl_->calls();
+}
 
 node::node(node&& other) noexcept = default;
 node& node::operator=(node&& other) noexcept = default;

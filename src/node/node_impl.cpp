@@ -37,7 +37,7 @@ node_impl::node_impl(asio::any_io_executor executor, node_config config, std::ve
       config_{completed(std::move(config), directory_ ? directory_->id() : node_id{})},
       problem_{directory_ && !directory_->problem().empty() ? directory_->problem() : config_.validate()},
       incarnation_{draw_incarnation()},
-      calls_{std::make_shared<call_table>(strand_, config_.waiting_calls_max)},
+      calls_{std::make_shared<call_table>(strand_, config_.waiting_calls_max, config_.value_size_max)},
       events_{config_.events_max, [](std::uint64_t lost) { return node_event{node_overflow{lost}}; }},
       timer_{strand_},
       leaving_timer_{strand_},
@@ -282,7 +282,9 @@ void node_impl::read(bytes key, replication::consistency level, call_options opt
                      completion<read_signature> when_over) {
   if (const auto error = problem_of_key(key)) return when_over(error, {});
   if (options.timeout() <= duration{0}) return when_over(errc::invalid_argument, {});
-  if (config_.reads == read_routing::own_replica && level == replication::strong && options.after().is_none()) {
+  const bool is_here =
+      config_.reads == read_routing::own_replica && options.where().what() == replication::routing::kind::any;
+  if (is_here && level == replication::strong && options.after().is_none()) {
     // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
     // there, `as_of` is sure to include the erase.
     const replication::local_read here = try_read(key.text());
@@ -305,10 +307,10 @@ void node_impl::write(replication::write what, call_options options, completion<
   if (const auto error = problem_of_key(what.key)) return when_over(error, {});
   if (options.timeout() <= duration{0}) return when_over(errc::invalid_argument, {});
   if (what.value.size() > config_.value_size_max) return when_over(errc::too_large, {});
-  if (calls_->write_directly(what, options.timeout(), when_over)) return;
+  if (calls_->write_directly(what, options, when_over)) return;
   const auto number = calls_->reserve();
   on_cancel(when_over.slot(), calls_, [number](call_table& calls) { calls.cancel(number); });
-  calls_->submit_write(number, make_write(std::move(what), options.timeout(), std::move(when_over)));
+  calls_->submit_write(number, make_write(std::move(what), options, std::move(when_over)));
 }
 
 void node_impl::change_chain(replication::view_change what, call_options options, done when_over) {
@@ -354,6 +356,7 @@ std::error_code node_impl::set_tags(membership::tag_map tags) {
     return errc::too_large;
   net::submit(shared_from_this(), [tags = std::move(tags)](node_impl& self) mutable {
     self.own_tags_ = std::move(tags);
+    if (self.replica_ != nullptr) self.replica_->set_tags(self.own_tags_);
     if (self.bootstrap_) {
       self.publish_tags();
     } else {

@@ -55,6 +55,7 @@ public:
   // --- any thread ---
   [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
   [[nodiscard]] const asio::any_io_executor& user_executor() const noexcept { return user_executor_; }
+  [[nodiscard]] const std::shared_ptr<call_table>& calls() const noexcept { return calls_; }
 
   void run(done when_over);
   void next_event(completion<event_signature> waiting);

@@ -19,7 +19,14 @@ artillery_library(replication
     storage/chain_disk_binding.cpp storage/disk_problem.cpp storage/interrupted_copy_binding.cpp
     storage/kept_codec.cpp storage/log_queue_binding.cpp
     storage/log_reader_binding.cpp storage/log_writer_binding.cpp storage/replay.cpp storage/segment.cpp
-    watermark_queries.cpp
+    watermark_queries.cpp client_message.cpp core_plans.cpp core_queries.cpp core_time.cpp core_watches.cpp
+    client/client_queries.cpp client/client_routing.cpp replica_reads_binding.cpp sorted_records.cpp
+    model/change_history.cpp model/command_run.cpp model/draft.cpp model/evaluation.cpp model/key_range.cpp
+    model/lifetimes.cpp model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp
+    model/reserved.cpp model/waiting_watches.cpp
+    operations/composed_binding.cpp operations/download_binding.cpp operations/lock_binding.cpp
+    operations/object_operations_binding.cpp operations/session_binding.cpp operations/upload_binding.cpp
+    operations/watch_binding.cpp
   LINKS base net)
 # The store's private class has members whose types are in an anonymous namespace. g++ accepts that only in a main
 # source file, so this file compiles alone even in a unity build.

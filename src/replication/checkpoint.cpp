@@ -5,6 +5,9 @@
 namespace artillery::replication {
 namespace {
 
+constexpr std::uint8_t result_is_applied = 1;
+constexpr std::uint8_t result_has_outcome = 2;
+
 void put_object(frame& out, const object& item) {
   writer header{out.header};
   header.put_sized(item.key.view());
@@ -54,8 +57,10 @@ void put_session(writer& out, const session_row& row) {
   out.put(row.key).put_varint(row.used).put_varint(row.lowest).put_varint(row.kept.size());
   for (const answered& each : row.kept) {
     out.put_varint(each.number).put_varint(each.seq);
-    out.put(each.result.applied);
-    put_version(out, each.result.version);
+    const unsigned flags =
+        (each.result.applied ? result_is_applied : 0U) | (each.outcome.empty() ? 0U : result_has_outcome);
+    put_version(out.put(static_cast<std::uint8_t>(flags)), each.result.version);
+    if (!each.outcome.empty()) out.put_sized(each.outcome.view());
   }
 }
 
@@ -71,8 +76,10 @@ session_row take_session(reader& body) {
     answered each;
     each.number = body.take_varint();
     each.seq = body.take_varint();
-    each.result.applied = body.take<bool>();
-    each.result.version = take_version(body);
+    const auto flags = body.take<std::uint8_t>();
+    if (flags > (result_is_applied | result_has_outcome)) body.fail();
+    each.result = {(flags & result_is_applied) != 0, take_version(body)};
+    if ((flags & result_has_outcome) != 0) each.outcome = bytes::copy(body.take_sized(outcome_size_limit));
     if (!row.kept.empty() && row.kept.back().number >= each.number) body.fail();
     row.kept.push_back(each);
   }
@@ -87,7 +94,9 @@ std::size_t weight_of(const object& item) noexcept {
 std::size_t weight_of(const session_row& item) noexcept {
   constexpr std::size_t row = 32;
   constexpr std::size_t result = 24;
-  return row + item.kept.size() * result;
+  std::size_t sum = row;
+  for (const answered& each : item.kept) sum += result + each.outcome.size();
+  return sum;
 }
 
 void encode(frame& out, std::uint64_t epoch, const checkpoint_part& message) {

@@ -26,7 +26,8 @@ std::error_code core::check(const replica_config& config) noexcept {
       config.client_silence_max > duration{0} && config.reconnect_min > duration{0} &&
       config.reconnect_max >= config.reconnect_min && config.stopped_after > duration{0} &&
       config.failed_after > duration{0} && config.authority_timeout > duration{0} && config.freeze_max > duration{0} &&
-      config.readmit_min > duration{0} && config.readmit_max >= config.readmit_min && config.backlog_bytes_max > 0;
+      config.readmit_min > duration{0} && config.readmit_max >= config.readmit_min && config.backlog_bytes_max > 0 &&
+      config.watches_max > 0 && config.command_steps_max > 0;
   return sound ? std::error_code{} : make_error_code(errc::invalid_configuration);
 }
 
@@ -42,7 +43,7 @@ core::core(const replica_config& config, detail::random random, storage where)
       disk_{where},
       accepted_{random_.next()} {
   config_.silence_max = silence_allowed(config_.silence_max, config_.value_size_max);
-  spread_ = {takes(), disks_from_here()};
+  spread_ = {takes(), disks_from_here(), effects_taken()};
 }
 
 // --- positions ---
@@ -104,6 +105,10 @@ replica_status core::status() const {
   for (const candidate& each : candidates_) now.candidates.push_back(each.who);
   if (!is_whole_) now.objects_received = objects_received_;
   now.without_storage = without_storage_;
+  now.watches = watches_.size();
+  now.history_bytes = history_.weight();
+  now.expiring_objects = lifetimes_.objects();
+  now.client_sessions = lifetimes_.sessions();
   return now;
 }
 
@@ -128,7 +133,8 @@ void core::receive(const connection& from, const bytes& frame, const step_contex
 
 void core::dispatch(const frame_header& header, const connection& from, const bytes& frame, const step_context& at) {
   switch (header.kind) {
-    case frame_kind::read: return handle_read(from, header, frame, at);
+    case frame_kind::read:
+    case frame_kind::query: return handle_read(from, header, frame, at);
     case frame_kind::write: return handle_write(from, header, frame, at);
     case frame_kind::view_request: encode_view(scratch_, view_.epoch, view_); return send(from.number, at);
     case frame_kind::ping: encode_bare(scratch_, frame_kind::pong, epoch()); return send(from.number, at);
@@ -279,6 +285,7 @@ void core::greet(const connection& from, const bytes& frame, const step_context&
       if (feed.stream != 0) drop(connection::stream(feed.stream), at);
       feed.stream = from.number;
       feed.since = at.now;
+      feed.version = peer->speaks;
       break;
     }
     case link_role::restarted: break;
@@ -366,6 +373,7 @@ void core::forget_accepted(std::uint64_t number, const step_context& at) {
   queries_.forget(number);
   held_back_.forget(number);
   stills_.forget(number);
+  watches_.forget(number);
   forwarded_.forget(number);
   if (is_head()) log_.forget(number);
 }
@@ -375,6 +383,7 @@ void core::link(const connection& which, link_state state, const step_context& a
   if (link == nullptr) {
     if (state == link_state::up && !which.outgoing()) ungreeted_.push_back({which.number, at.now});
     if (state == link_state::down) forget_accepted(which.number, at);
+    if (accepted_link* const peer = accepted_.find(which.number)) peer->is_congested = state == link_state::congested;
     for (learner_feed& feed : feeds_) {
       if (feed.stream != which.number || feed.stream == 0) continue;
       if (state == link_state::congested) feed.congested = true;
@@ -461,105 +470,6 @@ void core::ask_silent_clients(const step_context& at) {
     link.asked = silent;
   }
   for (const std::uint64_t number : gone) drop(connection::stream(number), at);
-}
-
-// --- time ---
-
-void core::expire(const step_context& at) {
-  if (!untaken_.frames.empty() && untaken_.again_at <= at.now) store_ready(at);
-  tend_view(at);
-  if (has_successor()) tend(successor_, at);
-  if (has_tail_link()) tend(to_tail_, at);
-  reach_learners(at);
-  ask_predecessor(at);
-  // The predecessor probes this replica when it receives nothing, and it was pinged. If it is still silent, its machine
-  // has failed.
-  if (predecessor_ != 0 && predecessor_silent_at() <= at.now) drop(connection::stream(predecessor_), at);
-  while (!ungreeted_.empty() && ungreeted_.front().since + config_.silence_max <= at.now) {
-    drop(connection::stream(ungreeted_.front().number), at);
-  }
-  ask_silent_clients(at);
-  note_progress(at);
-  static_cast<void>(disk_copy_.is_early(at.now));  // the deadline has passed; `flush` continues the copy
-  for (const waiting_read& late : queries_.expire(at.now)) at.out.answer(late.who.request, errc::timed_out, {});
-  for (const waiting_read& late : held_back_.expire(at.now)) at.out.answer(late.who.request, errc::timed_out, {});
-}
-
-void core::flush(const step_context& at, bool keeps_writes) {
-  tend_promotion(at);
-  tend_repair(at);
-  serve_held_back(at);
-  if (stills_.due()) ask_still(at);
-  if (is_learner()) report_position(at);
-  tend_disk_copy(at);
-  tend_backup(at);
-  trim_log(at);
-  if (position_ == nowhere) return;
-  spread_report(at);
-  feed_learners(at);
-  if (has_successor()) {
-    if (!keeps_writes) send_records(at);
-    tell_durable(at);
-    if (queries_.due() && to_tail_.can_send()) {
-      ++counters_.watermark_queries;
-      encode(scratch_, epoch(), watermark_query{queries_.ask()});
-      send(to_tail_.number(), at);
-    }
-  }
-  if (is_tail()) tell_head(at);
-  if (predecessor_ != 0 && (acked_ < commit_ || (managed_ && told_opened_ != tail_opened_))) {
-    ++counters_.acks;
-    acked_ = commit_;
-    told_opened_ = tail_opened_;
-    encode(scratch_, epoch(), watermark_ack{.watermark = commit_, .tail_opened = tail_opened_});
-    send(predecessor_, at);
-  }
-  note_progress(at);
-}
-
-std::optional<time_point> core::stops_at() const {
-  std::optional<time_point> since = predecessor_gone_since_;
-  const auto consider = [&since](time_point other) { since = since ? std::min(*since, other) : other; };
-  if (has_successor() && successor_.down_since()) consider(*successor_.down_since());
-  if (!log_.empty()) consider(std::max(log_.front().arrived, progress_at_));
-  if (!since) return std::nullopt;
-  return *since + config_.stopped_after;
-}
-
-void core::note_progress(const step_context& at) {
-  if (position_ == nowhere) return;
-  const auto stops = stops_at();
-  const bool stopped = fenced_ || (stops && *stops <= at.now);
-  if (stopped == stopped_) return;
-  stopped_ = stopped;
-  const bool above = predecessor_gone_since_ && (is_tail() || (successor_.open() && log_.empty()));
-  // A replica that is the whole chain waits only for itself: for its gate.
-  const bool is_alone = view_.replicas.size() == 1;
-  const std::size_t other = is_alone ? position_ : above || is_tail() ? position_ - 1 : position_ + 1;
-  at.out.deliver(
-      {stopped ? event::kind::chain_stopped : event::kind::chain_resumed, epoch(), view_.replicas[other].id});
-}
-
-std::optional<time_point> core::next_deadline() const {
-  std::optional<time_point> next = queries_.next_deadline();
-  const auto consider = [&next](std::optional<time_point> when) {
-    if (when) next = next ? std::min(*next, *when) : *when;
-  };
-  consider(held_back_.next_deadline());
-  if (!untaken_.frames.empty()) consider(untaken_.again_at);
-  consider(next_view_deadline());
-  consider(disk_copy_.waits_until());
-  if (has_successor()) consider(successor_.next_deadline(true));
-  if (has_tail_link()) consider(to_tail_.next_deadline(true));
-  for (const learner_feed& feed : feeds_) {
-    if (!feed.is_reached && feed.stream != 0) consider(feed.path.next_deadline(true));
-  }
-  if (predecessor_ != 0) consider(predecessor_silent_at());
-  consider(asks_predecessor_at());
-  if (clients_ > 0) consider(clients_asked_at_);
-  if (!ungreeted_.empty()) consider(ungreeted_.front().since + config_.silence_max);
-  if (position_ != nowhere && !stopped_) consider(stops_at());
-  return next;
 }
 
 const replica_counters& core::counters() const noexcept {

@@ -2,37 +2,13 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <memory>
 #include <optional>
+#include <string>
 #include <system_error>
 
-#include "artillery/bytes.hpp"
-#include "artillery/clock.hpp"
-#include "artillery/replication/store.hpp"
-#include "artillery/replication/types.hpp"
-#include "base/random.hpp"
-#include "base/state_hash.hpp"
-#include "replication/backlog.hpp"
-#include "replication/core_effects.hpp"
-#include "replication/disk_copy.hpp"
-#include "replication/durability.hpp"
-#include "replication/forwarded_writes.hpp"
-#include "replication/held_back_reads.hpp"
-#include "replication/learner_feed.hpp"
-#include "replication/lease.hpp"
-#include "replication/links.hpp"
-#include "replication/local_read.hpp"
-#include "replication/log.hpp"
-#include "replication/message.hpp"
-#include "replication/opening.hpp"
-#include "replication/peer_settings.hpp"
-#include "replication/repair.hpp"
-#include "replication/sessions.hpp"
-#include "replication/still_questions.hpp"
-#include "replication/store_failure.hpp"
-#include "replication/store_trouble.hpp"
-#include "replication/versions.hpp"
-#include "replication/view_authority.hpp"
-#include "replication/watermark_queries.hpp"
+#include "replication/core_parts.hpp"
 
 namespace artillery::replication {
 
@@ -120,7 +96,10 @@ public:
   /// head can judge the token), `timed_out` (at `deadline`).
   void read(request_id request, const bytes& key, const consistency& level, const session_token& after,
             std::optional<time_point> deadline, const step_context& at);
-  /// Cancels a read: no answer follows.
+  /// Likewise for a query that has passed `check_query`. Its result comes by `answer_query`.
+  void query(request_id request, std::shared_ptr<const replication::query> asked, const consistency& level,
+             const session_token& after, std::optional<time_point> deadline, const step_context& at);
+  /// Cancels a read or a query: no answer follows.
   void cancel(request_id request);
 
   /// Changes the chain. `changed(request, …)` follows, now or later. There is no error once a view that shows the
@@ -138,6 +117,7 @@ public:
 
   /// Passes on what others know of a node. Hints are advisory: a wrong one costs at most a reconfiguration.
   void hint(const node_id& about, peer_hint what, const step_context& at);
+  void set_tags(std::map<std::string, std::string> tags, const step_context& at);
 
   /// The state for readers on other threads. Publish it after every flush.
   [[nodiscard]] serving_state serving() const noexcept;
@@ -175,7 +155,7 @@ public:
 private:
   static constexpr std::size_t nowhere = static_cast<std::size_t>(-1);
 
-  // core.cpp: positions, links, time
+  // core.cpp and core_time.cpp: positions, links, time
   /// The epoch that this replica puts into its frames.
   [[nodiscard]] std::uint64_t epoch() const noexcept { return position_ != nowhere || wants_feed() ? view_.epoch : 0; }
   [[nodiscard]] bool is_head() const noexcept { return position_ == 0; }
@@ -253,7 +233,6 @@ private:
   [[nodiscard]] bool has_lost_copy(bool is_first_view) const noexcept;
   [[nodiscard]] bool is_new_chain() const noexcept;
   [[nodiscard]] bool may_end_first_epoch(time_point now) const noexcept;
-  struct asked_change;
   [[nodiscard]] const asked_change* asked_restart() const noexcept;
   [[nodiscard]] const member* still_to_ask() const noexcept;
   void note_unanswered(const outgoing_link& link, const step_context& at);
@@ -266,10 +245,6 @@ private:
   void tend_chain_restart(const step_context& at);
 
   // core_health.cpp: reasons for another view
-  struct node_since {
-    node_id who;
-    time_point since;
-  };
   void heed(outgoing_link& link, peer_hint what, const step_context& at);
   [[nodiscard]] std::optional<time_point> lapse_told_at() const;
   void tend_lapse(const step_context& at);
@@ -399,7 +374,9 @@ private:
   // core_writes.cpp: at the head
   void handle_write(const connection& from, const frame_header& header, const bytes& frame, const step_context& at);
   void write_object(const asker& who, write_request request, const step_context& at);
-  void write_new(const asker& who, record next, const step_context& at);
+  void write_new(const asker& who, bool is_acked_by_head, record next, const step_context& at);
+  void take_write(const asker& who, bool is_acked_by_head, record next, const step_context& at);
+  void refuse_busy(const asker& who, const step_context& at);
   void open_session(const asker& who, const step_context& at);
   void close_session(const asker& who, std::uint64_t session, const step_context& at);
   [[nodiscard]] bool is_short_of_replicas() const noexcept {
@@ -410,6 +387,14 @@ private:
   void answer_write(const asker& who, reply_status status, const write_result& result, const step_context& at);
   void answer_record(const asker& who, const record& done, const step_context& at);
   [[nodiscard]] std::uint64_t draw_session();
+
+  // core_plans.cpp: transactions, commands, sessions, uploads and expiry, at the head
+  [[nodiscard]] std::size_t effects_taken() const noexcept;
+  [[nodiscard]] head_state newest_state(const step_context& at) const;
+  void write_plan_of(const asker& who, const write_request& request, const step_context& at);
+  void drop_terms(record& next, const step_context& at) const;
+  [[nodiscard]] std::optional<time_point> expiry_due_at() const noexcept;
+  void tend_expiry(const step_context& at);
 
   // core_forwarding.cpp: writes of clients that cannot reach the head
   [[nodiscard]] bool is_successor(const connection& peer) const noexcept {
@@ -428,6 +413,8 @@ private:
   void serve_read(waiting_read read, const consistency& level, const session_token& after, const step_context& at);
   void answer_here(const waiting_read& read, const read_note& noted, const stored& found, const session_token& after,
                    const step_context& at);
+  void ask_tail(waiting_read read, const consistency& level, const step_context& at);
+  void refuse_busy_read(const asker& who, const step_context& at);
   void serve_dirty_at_tail(const waiting_read& read, const step_context& at);
   void settle_read(const asker& who, const stored& found, const version& counted, bool local, const step_context& at);
   void ask_still(const step_context& at);
@@ -442,15 +429,22 @@ private:
   [[nodiscard]] bool is_cut_off(time_point now) const noexcept;
   void refuse_reads_if_cut_off(const step_context& at);
 
+  // core_queries.cpp and core_watches.cpp
+  [[nodiscard]] looked_up look_up_at(const replication::query& asked, std::uint64_t seq, const step_context& at) const;
+  void serve_query(waiting_read read, const consistency& level, const session_token& after, const step_context& at);
+  void serve_query_at(const waiting_read& read, std::uint64_t watermark, const step_context& at);
+  void settle_query(const asker& who, query_result result, const step_context& at);
+  [[nodiscard]] bool takes_answers(std::uint64_t stream) const noexcept;
+  void count_answer(std::uint64_t stream, std::size_t weight) noexcept;
+  void answer_query(const asker& who, query_result result, const step_context& at);
+  void note_former(record& next, const step_context& at);
+  void restart_history(std::uint64_t seq);
+  void note_committed(const record& next, const step_context& at);
+  [[nodiscard]] std::error_code objection_to_watch(const version& position, std::uint64_t seq) const;
+  void serve_watch(waiting_read read, std::uint64_t seq, bool may_wait, const step_context& at);
+  void tend_watches(const step_context& at);
+
   // core_tokens.cpp: session tokens
-  /// Whether this replica holds what a token has seen. If several states apply, the last one in this list counts.
-  enum class token_state : std::uint8_t {
-    covered,
-    coming,           ///< on its way, or not committed here yet
-    behind,           ///< of a later epoch, and not known here
-    only_head_knows,  ///< of an earlier epoch: only the head can tell whether it was lost
-    lost
-  };
   [[nodiscard]] token_state weigh(const session_token& after, const consistency& level) const;
   [[nodiscard]] token_state weigh(const version& place, bool settled, bool must_be_committed) const;
   [[nodiscard]] bool is_covered(const waiting_read& read, const consistency& level, const session_token& after,
@@ -473,23 +467,14 @@ private:
   std::uint64_t looked_at_commit_ = 0;  // when `held_back_` was last checked
   std::uint64_t looked_at_last_ = 0;
   still_questions stills_;
+  lifetimes lifetimes_;
+  time_point expiry_pause_until_{};
+  change_history history_;
+  waiting_watches watches_;
+  std::uint64_t joined_at_ = 0;  // newest record held when this node became a replica
+  std::uint64_t flushes_ = 0;
 
   // views that change
-  struct inquiry {
-    question_id id = 0;
-    time_point asked_at;
-  };
-  struct asked_change {
-    request_id request = 0;
-    view_change what;
-    std::optional<time_point> deadline;
-    time_point asked_at;
-    std::uint64_t asked_in = 0;  // the epoch to which a restart applies
-  };
-  struct proposal {
-    inquiry cas;
-    bool unresolved = false;  // the outcome is unknown: the view may still be chosen
-  };
   bool managed_ = false;      // an authority decides on the view
   bool removed_ = false;      // removed or displaced: it takes no part
   bool has_served_ = false;   // as a replica, under this incarnation
@@ -509,7 +494,7 @@ private:
   std::uint64_t heard_epoch_ = 0;  // the latest epoch that a peer mentioned
   std::optional<inquiry> asking_quiet_;
   time_point quiet_at_{};
-  std::optional<proposal> proposal_;
+  std::optional<view_proposal> proposal_;
   time_point propose_at_{};
   detail::backoff propose_pause_;
   replication::repair repair_;
@@ -566,6 +551,7 @@ private:
   outgoing_link to_tail_;    // valid if has_tail_link(); separate, so that queries do not wait behind records
   std::uint64_t sent_ = 0;   // newest record sent to the successor
   std::size_t sent_weight_ = 0;
+  std::uint8_t successor_speaks_ = stream_version;
   std::uint64_t predecessor_ = 0;  // its stream; 0: none
   time_point predecessor_heard_{};
   time_point predecessor_since_{};

@@ -74,7 +74,7 @@ std::optional<errc> core::objection_to_restart(time_point now) const {
   return is_answered ? std::optional{errc::chain_in_use} : std::nullopt;
 }
 
-const core::asked_change* core::asked_restart() const noexcept {
+const asked_change* core::asked_restart() const noexcept {
   const auto asked = std::find_if(changes_.begin(), changes_.end(), [](const asked_change& each) {
     return each.what.what == view_change::kind::restart;
   });

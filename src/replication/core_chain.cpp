@@ -90,7 +90,8 @@ void core::reconcile(const welcome& peer, const step_context& at) {
   }
   fenced_ = false;
   successor_.welcomed();
-  if (peer.speaks < stream_version_with_settings) behind_ = {};
+  if (peer.speaks < stream_version_with_settings) behind_ = {.takes = {}, .effects_max = effects_of_older_max};
+  successor_speaks_ = peer.speaks;
   begin_settings(successor_.number(), link_role::predecessor, peer.speaks, at);
   note_refusal(peer, at);
   told_durable_ = 0;
@@ -104,7 +105,7 @@ void core::reconcile(const welcome& peer, const step_context& at) {
 
 void core::send_records(const step_context& at) {
   while (successor_.can_send() && sent_ < log_.last_seq() && sent_weight_ < config_.link_bytes_max) {
-    append_encoder records{scratch_, epoch(), sent_ + 1};
+    append_encoder records{scratch_, epoch(), sent_ + 1, successor_speaks_};
     while (sent_ < log_.last_seq() && records.count() < records_at_once()) {
       const record& next = log_.at(sent_ + 1).record;
       if (records.count() > 0 && records.size() + next.weight() > config_.append_bytes_max) break;
@@ -155,7 +156,9 @@ void core::take(record next, detail::short_list<asker> waiting, const step_conte
   const bool commits = is_committing_tail || (mutant(mutation::commit_in_the_middle) && has_predecessor());
   const std::uint64_t seq = next.seq;
   ARTILLERY_INVARIANT(seq == log_.last_seq() + 1);
-  const bool passes = commits && log_.empty();
+  // Readers on other threads must not see one effect committed while another one is missing.
+  const bool passes = commits && log_.empty() && next.effects.size() <= 1;
+  note_former(next, at);
   // The store comes first: a write that it does not take must change nothing.
   apply(next, passes, at);
   if (!mutant(mutation::sessions_at_head_only) || is_head()) sessions_.apply(next);
@@ -171,7 +174,7 @@ void core::take(record next, detail::short_list<asker> waiting, const step_conte
   if (passes) {
     log_.pass(next);
     commit_ = seq;
-    if (backup_) back_up_committed(next, at);
+    note_committed(next, at);
     for (const asker& who : waiting) answer_record(who, next, at);
     return;
   }
@@ -185,19 +188,21 @@ void core::take(record next, detail::short_list<asker> waiting, const step_conte
 }
 
 void core::apply(const record& next, bool commits, const step_context& at) {
-  // A new write of the head is in no log yet, so the store may refuse it.
-  store& objects = is_head() && at.for_new_writes != nullptr ? *at.for_new_writes : at.objects;
   for (const object_effect& effect : next.effects) {
+    // A new write of the head is in no log yet, so the store may refuse it, but only before any of it has happened.
+    const bool may_refuse = is_head() && at.for_new_writes != nullptr && &effect == next.effects.begin();
+    store& objects = may_refuse ? *at.for_new_writes : at.objects;
     const stored written = version_made_by(effect, next);
     // A checkpoint may have brought the object with the effect of a later record.
     if ((wants_feed() || passive_) && at.objects.fetch(effect.key.text()).version.seq >= next.seq) continue;
     if (commits) {
       objects.apply_committed(effect.key.text(), written);
-      trouble_.is_over();
-      continue;
+    } else {
+      objects.apply(effect.key.text(), written);
     }
-    objects.apply(effect.key.text(), written);
     trouble_.is_over();
+    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, written, at.now);
+    if (commits) continue;
     // A learner cannot tell when a record was written. It may have been at any time before.
     constexpr time_point long_ago = time_point{} - consistency::staleness_max / 2;
     dirty_.add(effect.key, next.seq, wants_feed() || passive_ ? long_ago : at.now);
@@ -242,7 +247,7 @@ void core::advance_commit(std::uint64_t watermark, const step_context& at) {
       if (!is_newest) dirty_.commit(effect.key, commit_);
     }
     for (const asker& who : waiting) answer_record(who, next, at);
-    if (backup_) back_up_committed(next, at);
+    note_committed(next, at);
   }
 }
 

@@ -132,6 +132,7 @@ void core::restore(restored found, const step_context& at) {
   log_.continue_after(std::move(found.recent));
   commit_ = found.base.seq;
   for (session_row& row : found.sessions) sessions_.restore(std::move(row));
+  lifetimes_.load(at.objects, at.now);
   restore_records(std::move(found.records), at);
 }
 

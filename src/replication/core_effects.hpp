@@ -11,6 +11,7 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
 #include "replication/durability.hpp"
+#include "replication/model/query.hpp"
 #include "replication/view_authority.hpp"
 
 // What a replica's core needs from its driver in each step, and what it passes back.
@@ -36,6 +37,8 @@ class core_effects : public effects<event> {
 public:
   /// Reports the outcome of `core::read`. On an error, ignore the result.
   virtual void answer(request_id request, std::error_code error, const read_result& result) = 0;
+  /// Reports the result of `core::query`. Errors come by `answer`.
+  virtual void answer_query(request_id /*request*/, query_result&& /*result*/) {}
   /// Reports the outcome of `core::change`.
   virtual void changed(request_id request, std::error_code error) = 0;
   /// Sends a request to the authority over the views. `answered` may follow. Only a core that was started calls this.

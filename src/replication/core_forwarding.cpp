@@ -27,18 +27,18 @@ bool core::knows_forwarding(const connection& peer) const noexcept {
 
 void core::forward_write(const connection& from, const asker& who, write_request request, const step_context& at) {
   const accepted_link* const above = predecessor_ == 0 ? nullptr : accepted_.find(predecessor_);
-  const bool has_way = above != nullptr && above->version >= stream_version_with_forwarding;
+  const bool is_plan = request.what == write_request::kind::plan;
+  const bool has_way =
+      above != nullptr && above->version >= (is_plan ? stream_version_with_plans : stream_version_with_forwarding);
   if (!has_way || !knows_forwarding(from)) return answer_write(who, reply_status::not_head, {}, at);
   // The head would close the link on which it receives a damaged value.
-  if (request.what == write_request::kind::put && detail::crc32c(request.value) != request.checksum) {
+  if ((is_plan || request.what == write_request::kind::put) && detail::crc32c(request.value) != request.checksum) {
     ++counters_.checksum_mismatches;
     return drop(from, at);
   }
   const std::size_t weight = forwarding_overhead + request.key.size() + request.value.size();
-  if (!forwarded_.has_room(weight, config_.link_bytes_max)) {
-    ++counters_.refused_busy;
-    return answer_write(who, reply_status::busy, {}, at);
-  }
+  if (!forwarded_.has_room(weight, config_.link_bytes_max)) return refuse_busy(who, at);
+  if (above->version < stream_version_with_plans) request.is_acked_by_head = false;
   ++counters_.forwarded_writes;
   request.request = forwarded_.add(who, weight);
   encode(scratch_, epoch(), request);

@@ -21,6 +21,7 @@ void core::heed(outgoing_link& link, peer_hint what, const step_context& at) {
 void core::hint(const node_id& about, peer_hint what, const step_context& at) {
   if (what == peer_hint::left) repair_.leaves(about, at.now);
   if (what == peer_hint::present) repair_.returned(about);
+  if (what != peer_hint::doubted) lifetimes_.note_member(about, what != peer_hint::present);
   if (position_ == nowhere) return;
   std::erase(reported_failed_, about);
   std::erase_if(missed_, [&](const node_since& of) { return of.who == about; });

@@ -71,6 +71,7 @@ void core::begin_feeding(time_point now) {
                       .frames = {}});
     if (known == before.end()) continue;
     feeds_.back().position = known->position;
+    feeds_.back().version = known->version;
     if (known->path.to() != each.at) continue;
     feeds_.back().path = known->path;
     feeds_.back().is_reached = known->is_reached;
@@ -129,6 +130,10 @@ void core::begin_checkpoint(learner_feed& feed, const step_context& at) {
   ++counters_.checkpoints;
   feed.state = learner_feed::phase::checkpoint;
   if (!mutant(mutation::checkpoint_without_sessions)) feed.sessions = sessions_.rows();
+  for (session_row& row : feed.sessions) {
+    if (feed.version >= stream_version_with_plans) break;
+    for (replication::answered& each : row.kept) each.outcome = {};
+  }
   feed.next_part = 0;
   feed.next_from.clear();
   feed.parts = at.objects.parts();
@@ -217,7 +222,7 @@ void core::send_backlog(learner_feed& feed, const step_context& at) {
     const bool are_committed = first <= log_.committed().seq;
     const auto committed = are_committed ? log_.committed_after(feed.sent) : std::vector<record>{};
     const std::uint64_t end = are_committed ? first + committed.size() : log_.last_seq() + 1;
-    append_encoder records{scratch_, epoch(), first};
+    append_encoder records{scratch_, epoch(), first, feed.version};
     for (std::uint64_t seq = first; seq < end && records.count() < append_records_max; ++seq) {
       const record& next = are_committed ? committed[static_cast<std::size_t>(seq - first)] : log_.at(seq).record;
       if (records.count() > 0 && records.size() + next.weight() > config_.append_bytes_max) break;
@@ -334,6 +339,7 @@ void core::forget_all(const step_context& at) {
   log_.restart({});
   sessions_.clear();
   dirty_.clear();
+  lifetimes_.clear();
   at.objects.clear();
   commit_ = 0;
   read_back_ = 0;
@@ -368,6 +374,7 @@ void core::handle_checkpoint(const connection& from, const bytes& frame, const s
       return drop(from, at);
     }
     at.objects.apply_committed(each.key.text(), each.newest);
+    if (is_reserved(each.key.text())) lifetimes_.note(each.key, each.newest, at.now);
     // The object may include the effect of a record after the checkpoint. So there is no version here for an earlier
     // watermark.
     if (!mutant(mutation::serves_before_checkpoint)) read_back_ = std::max(read_back_, each.newest.version.seq);

@@ -19,6 +19,7 @@ void core::cancel(request_id request) {
   queries_.cancel({0, request});
   held_back_.cancel({0, request});
   stills_.cancel({0, request});
+  watches_.cancel({0, request});
 }
 
 void core::handle_read(const connection& from, const frame_header& header, const bytes& frame, const step_context& at) {
@@ -31,6 +32,13 @@ void core::handle_read(const connection& from, const frame_header& header, const
   }
   heard_of(header.epoch, at);
   if (position_ == nowhere || header.epoch > epoch()) return refuse_read(who, reply_status::not_serving, at);
+  if (request->is_query) {
+    auto asked = decode_query(request->key);
+    if (!asked) return malformed(from, at);
+    return serve_read(
+        {.who = who, .key = {}, .deadline = {}, .asked = std::make_shared<replication::query>(*std::move(asked))},
+        request->level, request->after, at);
+  }
   const auto key_at = static_cast<std::size_t>(request->key.data() - frame.data());
   serve_read({.who = who, .key = frame.slice(key_at, request->key.size()), .deadline = {}}, request->level,
              request->after, at);
@@ -39,7 +47,10 @@ void core::handle_read(const connection& from, const frame_header& header, const
 void core::serve_read(waiting_read read, const consistency& level, const session_token& after,
                       const step_context& at) try {
   if (!may_answer()) return refuse_read(read.who, reply_status::not_serving, at);
+  if (read.asked && read.asked->what == replication::query::kind::changes)
+    return serve_watch(std::move(read), 0, true, at);
   if (!after.is_none() && !is_covered(read, level, after, at)) return;
+  if (read.asked) return serve_query(std::move(read), level, after, at);
   const read_note noted = note(serving());
   const stored found = fetch(at.objects, read.key.text());
   const time_point now = mutant(mutation::clock_before_read) ? at.now : at.out.sample_clock();
@@ -59,6 +70,12 @@ void core::serve_read(waiting_read read, const consistency& level, const session
     return settle_read(read.who, found, as_of(noted, found), true, at);
   }
   if (is_tail()) return serve_dirty_at_tail(read, at);
+  ask_tail(std::move(read), level, at);
+} catch (const store_failure&) {
+  fail_read(read.who, at);
+}
+
+void core::ask_tail(waiting_read read, const consistency& level, const step_context& at) {
   // Where only the tail answers strong reads, no other replica queries it on behalf of a client.
   if (level == strong && !serving().strong_here) {
     return refuse_read(read.who, reply_status::not_serving, at);
@@ -67,12 +84,12 @@ void core::serve_read(waiting_read read, const consistency& level, const session
   if (level == strong) ++counters_.dirty_reads;
   const asker who = read.who;
   read.key = read.key.compact();  // it may wait for long, and should not keep the whole frame in memory
-  if (!queries_.join(std::move(read), held_back_.size())) {
-    ++counters_.refused_busy;
-    refuse_read(who, reply_status::busy, at);
-  }
-} catch (const store_failure&) {
-  fail_read(read.who, at);
+  if (!queries_.join(std::move(read), held_back_.size())) refuse_busy_read(who, at);
+}
+
+void core::refuse_busy_read(const asker& who, const step_context& at) {
+  ++counters_.refused_busy;
+  refuse_read(who, reply_status::busy, at);
 }
 
 /// Answers from this replica's memory. The answer reflects everything that the token has seen, since all of that is
@@ -100,10 +117,7 @@ void core::serve_dirty_at_tail(const waiting_read& read, const step_context& at)
 void core::settle_read(const asker& who, const stored& found, const version& counted, bool local,
                        const step_context& at) {
   if (view_.leases != lease_mode::none) return answer_read(who, reply_status::ok, found, {counted}, local, at);
-  if (stills_.size() >= config_.waiting_reads_max) {
-    ++counters_.refused_busy;
-    return refuse_read(who, reply_status::busy, at);
-  }
+  if (stills_.size() >= config_.waiting_reads_max) return refuse_busy_read(who, at);
   stills_.join({.who = who, .found = found, .counted = counted, .local = local});
 }
 
@@ -116,7 +130,11 @@ void core::ask_still(const step_context& at) {
 void core::still_told(const authority_renewed& told, const step_context& at) {
   for (const found_read& read : stills_.answered(told.id)) {
     const reply_status status = told.yes ? reply_status::ok : reply_status::not_serving;
-    answer_read(read.who, status, read.found, {read.counted}, read.local, at);
+    if (told.yes && read.page) {
+      answer_query(read.who, *read.page, at);
+    } else {
+      answer_read(read.who, status, read.found, {read.counted}, read.local, at);
+    }
   }
   if (!told.yes && !reading_) ask_newest(at);
 }
@@ -169,6 +187,10 @@ void core::handle_watermark_reply(const connection& from, const bytes& frame, co
     // If this replica's commit has passed the tail's answer, versions from before the commit may be gone. The newest
     // committed version is newer than this query requires, and was committed while the read waited.
     const std::uint64_t watermark = std::max(reply->watermark, commit_);
+    if (read.asked) {
+      serve_query_at(read, watermark, at);
+      continue;
+    }
     stored found;
     try {
       found = mutant(mutation::answers_newest_after_query) ? at.objects.fetch(read.key.text())
@@ -180,8 +202,7 @@ void core::handle_watermark_reply(const connection& from, const bytes& frame, co
     const std::size_t size = found.value ? found.value->size() : 0;
     std::size_t& answered = answered_bytes[read.who.stream];
     if (read.who.stream != 0 && answered > 0 && answered + size > config_.answer_bytes_max) {
-      ++counters_.refused_busy;
-      refuse_read(read.who, reply_status::busy, at);
+      refuse_busy_read(read.who, at);
       continue;
     }
     answered += size;
@@ -204,7 +225,8 @@ bool core::is_cut_off(time_point now) const noexcept {
 
 /// Refuses the waiting reads of a replica that is cut off: another replica can answer them.
 void core::refuse_reads_if_cut_off(const step_context& at) {
-  if (waiting_reads() == 0 || !is_cut_off(at.now)) return;
+  if (!is_cut_off(at.now)) return;
+  watches_.wake_all(commit_);
   for (const waiting_read& read : queries_.take_all()) refuse_read(read.who, reply_status::not_serving, at);
   for (const held_back_read& held : held_back_.take_all()) refuse_read(held.read.who, reply_status::not_serving, at);
 }

@@ -39,13 +39,19 @@ std::size_t core::value_size_in_log_max() const noexcept {
 }
 
 void core::tell_settings(std::uint64_t stream, const step_context& at) {
+  std::vector<std::uint64_t> tags;
+  for (const auto& [name, value] : config_.tags) {
+    if (tags.size() < settings_tags_max) tags.push_back(routing::tagged(name, value).tag());
+  }
   encode(scratch_, epoch(),
          peer_settings{.value_size_max = config_.value_size_max,
                        .takes = takes(),
                        .results_per_session_max = config_.results_per_session_max,
                        .replicas_wanted = config_.replicas_wanted,
                        .replicas_min = config_.replicas_min,
-                       .disks = disks_from_here()});
+                       .disks = disks_from_here(),
+                       .effects_max = effects_taken(),
+                       .tags = std::move(tags)});
   send(stream, at);
 }
 
@@ -57,12 +63,20 @@ void core::begin_settings(std::uint64_t stream, link_role role, std::uint8_t ver
 
 /// If what this replica reports has changed, sends it to the predecessor and the clients.
 void core::spread_report(const step_context& at) {
-  const rear_report now{takes(), disks_from_here()};
+  const rear_report now{takes(), disks_from_here(), effects_taken()};
   if (now == spread_) return;
+  const bool concerns_clients = now.takes != spread_.takes || now.disks != spread_.disks;
   spread_ = now;
   for (const accepted_link& link : accepted_) {
-    const bool has_use = link.key == predecessor_ || link.role == link_role::client;
+    const bool has_use = link.key == predecessor_ || (link.role == link_role::client && concerns_clients);
     if (has_use && link.version >= stream_version_with_settings) tell_settings(link.key, at);
+  }
+}
+
+void core::set_tags(std::map<std::string, std::string> tags, const step_context& at) {
+  config_.tags = std::move(tags);
+  for (const accepted_link& link : accepted_) {
+    if (link.role == link_role::client && link.version >= stream_version_with_plans) tell_settings(link.key, at);
   }
 }
 
@@ -73,7 +87,7 @@ void core::handle_settings(const connection& from, const bytes& frame, const ste
   if (!told) return malformed(from, at);
   if (from.outgoing()) {
     const bool is_successor = has_successor() && from.number == successor_.number();
-    if (is_successor) behind_ = {told->takes, told->disks};
+    if (is_successor) behind_ = {told->takes, told->disks, told->effects_max};
     return compare(*told, is_successor ? view_.replicas[position_ + 1].id : view_.replicas.back().id, at);
   }
   const accepted_link* const peer = accepted_.find(from.number);

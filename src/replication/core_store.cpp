@@ -10,8 +10,7 @@ namespace artillery::replication {
 void core::refuse_write(const asker& who, const bytes& key, const store_failure& why, const step_context& at) {
   const bool is_sound = why.why() == store_failure::kind::copying || why.why() == store_failure::kind::full;
   if (!is_sound) trouble_.refused(key, at.now);
-  ++counters_.refused_busy;
-  answer_write(who, reply_status::busy, {}, at);
+  refuse_busy(who, at);
 }
 
 /// Refuses the read. A client then asks another replica.

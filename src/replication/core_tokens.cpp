@@ -7,7 +7,7 @@
 
 namespace artillery::replication {
 
-core::token_state core::weigh(const session_token& after, const consistency& level) const {
+token_state core::weigh(const session_token& after, const consistency& level) const {
   const bool must_be_committed = level != eventual;
   const token_state settled = weigh(after.committed(), true, must_be_committed);
   const token_state seen = weigh(after.seen(), false, must_be_committed);
@@ -18,7 +18,7 @@ core::token_state core::weigh(const session_token& after, const consistency& lev
 /// committed is certain only for the log of this epoch. The log of an earlier epoch holds those of its records that
 /// were made by then. The reasons: all logs of one epoch are prefixes of one another (R4), and each epoch begins with a
 /// prefix of the log before it.
-core::token_state core::weigh(const version& place, bool settled, bool must_be_committed) const {
+token_state core::weigh(const version& place, bool settled, bool must_be_committed) const {
   if (place.is_none() || mutant(mutation::token_ignored)) return token_state::covered;
   // Where the view never changes, another epoch is that of an earlier life of the chain.
   if (!follows_views() && place.epoch != epoch()) return token_state::lost;
@@ -43,11 +43,11 @@ bool core::is_covered(const waiting_read& read, const consistency& level, const 
       if (is_cut_off(at.now)) {
         refuse_read(read.who, reply_status::not_serving, at);
       } else if (waiting_reads() >= config_.waiting_reads_max) {
-        ++counters_.refused_busy;
-        refuse_read(read.who, reply_status::busy, at);
+        refuse_busy_read(read.who, at);
       } else {
         ++counters_.held_back_reads;
-        held_back_.hold({.read = {read.who, read.key.compact(), read.deadline}, .level = level, .after = after});
+        held_back_.hold(
+            {.read = {read.who, read.key.compact(), read.deadline, read.asked}, .level = level, .after = after});
       }
       return false;
     case token_state::behind:

@@ -63,6 +63,7 @@ void core::begin_anew(std::uint64_t incarnation, const step_context& at) {
 // --- R2 ---
 
 void core::put_in_force(const chosen_view& chosen, const step_context& at) {
+  const bool was_replica = position_ != nowhere;
   const bool was_tail = is_tail();
   const bool was_learner = is_learner();
   // A replica that missed an epoch may have been in its view. Its name must then not be used again.
@@ -79,6 +80,7 @@ void core::put_in_force(const chosen_view& chosen, const step_context& at) {
   last_at_adoption_ = log_.last_seq();
   told_durable_ = 0;
   behind_.disks = disks_in_chain::unknown;
+  behind_.effects_max = 0;
   const bool has_lost = has_lost_copy(before.epoch == 0);
   // In the first epoch, nothing was written that this replica might have forgotten.
   if (has_lost || (is_new_chain() && log_.last_seq() == 0)) passive_ = false;
@@ -112,6 +114,10 @@ void core::put_in_force(const chosen_view& chosen, const step_context& at) {
   tell_lapse_at_ = at.now;
   predecessor_gone_since_.reset();
   if (has_predecessor()) predecessor_gone_since_ = at.now;
+  lifetimes_.clock.follow(is_head(), view_.epoch, view_.drift_ppm, at.now);
+  // A checkpoint does not tell which versions the records after it replace. So the history begins only now.
+  if (!was_replica) history_.restart(joined_at_ = log_.last_seq());
+  watches_.wake_all(commit_);
   if (position_ == nowhere) {
     become_outsider(was_listed || has_nothing, before.epoch == 0, at);
   } else {
@@ -294,7 +300,7 @@ void core::ask_quiet(const step_context& at) {
 }
 
 void core::propose(view next, const step_context& at) {
-  proposal_ = proposal{.cas = {next_question_++, at.now}};
+  proposal_ = view_proposal{.cas = {next_question_++, at.now}};
   ++counters_.proposals;
   if (mutant(mutation::early_before_adoption)) {
     asking_quiet_ = inquiry{next_question_++, at.now};
@@ -418,7 +424,7 @@ std::optional<time_point> core::next_view_deadline() const {
   if (is_replica && view_.leases == lease_mode::timed) consider(lease_.next_question());
   if (proposal_ && !proposal_->unresolved) consider(proposal_->cas.asked_at + config_.authority_timeout);
   if (const auto asked = stills_.asked_at()) consider(*asked + config_.authority_timeout);
-  if (waiting_reads() > 0) consider(cut_off_at());
+  if (waiting_reads() > 0 || !watches_.empty()) consider(cut_off_at());
   if (is_tail() && !opening_.is_open()) {
     if (!awaited_.empty()) consider(quiet_at_);
     if (!opening_.is_frozen() && may_open()) consider(opening_.opens_at());

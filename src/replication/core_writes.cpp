@@ -38,6 +38,7 @@ void core::handle_write(const connection& from, const frame_header& header, cons
     case write_request::kind::open_session: return open_session(who, at);
     case write_request::kind::close_session: return close_session(who, request->session, at);
     case write_request::kind::put:
+    case write_request::kind::plan:
       if (detail::crc32c(request->value) != request->checksum) {
         ++counters_.checksum_mismatches;
         return drop(from, at);
@@ -54,6 +55,9 @@ void core::write_object(const asker& who, write_request request, const step_cont
       (mutant(mutation::dedup_off) || (mutant(mutation::dedup_committed_only) && earlier.found.seq > commit_))) {
     earlier.what = sessions::finding::fresh;
   }
+  if (mutant(mutation::plan_applied_again) && earlier.what == sessions::finding::known &&
+      request.what == write_request::kind::plan)
+    earlier.what = sessions::finding::fresh;
   // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.
   const auto release = [&](const asker& each) {
     if (is_successor(connection::stream(each.stream))) answer_write(each, reply_status::unsettled, {}, at);
@@ -64,7 +68,9 @@ void core::write_object(const asker& who, write_request request, const step_cont
     case sessions::finding::no_room: return answer_write(who, reply_status::busy, {}, at);
     case sessions::finding::known:
       ++counters_.duplicate_writes;
-      if (earlier.found.seq <= commit_) return answer_write(who, reply_status::ok, earlier.found.result, at);
+      if (earlier.found.seq <= commit_ || request.is_acked_by_head)
+        return answer_record(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome},
+                             at);
       if (const auto& waiting = log_.at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
         release(waiting.front());  // it is replaced
       return log_.attach(earlier.found.seq, who);
@@ -72,31 +78,48 @@ void core::write_object(const asker& who, write_request request, const step_cont
   }
   const bytes key = request.key;
   // Check this only now: an earlier attempt may have been accepted under another limit.
-  if (request.value.size() > takes().size) return answer_write(who, reply_status::too_large, {}, at);
+  const bool is_plan = request.what == write_request::kind::plan;
+  if (!is_plan && request.value.size() > takes().size) return answer_write(who, reply_status::too_large, {}, at);
+  if (is_reserved(key.text())) return answer_write(who, reply_status::invalid, {}, at);
   try {
+    if (is_plan) return write_plan_of(who, request, at);
     if (request.what == write_request::kind::put) {
       // The answer must be the same for each attempt, since one of them may have been accepted.
       const std::error_code objection = at.objects.admits(key.text(), request.value);
       const auto status = objection == errc::too_large ? reply_status::too_large : reply_status::invalid;
       if (objection) return answer_write(who, status, {}, at);
     }
-    write_new(who, evaluate(std::move(request), at), at);
+    const bool is_acked_by_head = request.is_acked_by_head;
+    write_new(who, is_acked_by_head, evaluate(std::move(request), at), at);
   } catch (const store_failure& why) {
     refuse_write(who, key, why, at);
   }
 }
 
-void core::write_new(const asker& who, record next, const step_context& at) {
+void core::write_new(const asker& who, bool is_acked_by_head, record next, const step_context& at) {
   if (!next.result.applied) ++counters_.failed_conditions;
   if (mutant(mutation::failed_condition_not_recorded) && !next.result.applied) {
     return answer_write(who, reply_status::ok, next.result, at);
   }
-  if (!window_takes(next)) {
-    ++counters_.refused_busy;
-    return answer_write(who, reply_status::busy, {}, at);
+  drop_terms(next, at);
+  if (!window_takes(next)) return refuse_busy(who, at);
+  take_write(who, is_acked_by_head, std::move(next), at);
+}
+
+void core::take_write(const asker& who, bool is_acked_by_head, record next, const step_context& at) {
+  if (is_acked_by_head) {
+    const record answer{.result = next.result, .effects = {}, .outcome = next.outcome};
+    take(std::move(next), {}, at);
+    answer_record(who, answer, at);
+  } else {
+    take(std::move(next), {who}, at);
   }
-  take(std::move(next), {who}, at);
   ++counters_.writes;
+}
+
+void core::refuse_busy(const asker& who, const step_context& at) {
+  ++counters_.refused_busy;
+  answer_write(who, reply_status::busy, {}, at);
 }
 
 record core::evaluate(write_request request, const step_context& at) const {
@@ -177,7 +200,8 @@ void core::answer_record(const asker& who, const record& done, const step_contex
          write_reply{.request = who.request,
                      .status = reply_status::ok,
                      .result = done.result,
-                     .session = done.what == record::kind::open_session ? done.session : 0});
+                     .session = done.what == record::kind::open_session ? done.session : 0,
+                     .outcome = done.outcome});
   send(who.stream, at);
 }
 

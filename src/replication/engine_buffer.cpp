@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "replication/key_list.hpp"
+
 namespace artillery::replication {
 namespace {
 
@@ -83,6 +85,28 @@ copied_range engine_buffer::copy_range(std::string_view from) const {
     if (each->second.value) result.objects.push_back({bytes{each->first}, std::move(each->second)});
   }
   return result;
+}
+
+std::vector<object> engine_buffer::scan(const key_range& range, key_order order, std::size_t count_max) const {
+  std::vector<object> here;
+  for (const stripe& in : stripes_) {
+    const std::lock_guard guard{in.mutex};
+    for (const auto& [key, held] : in.rows) {
+      if (range.contains(key)) here.push_back({bytes{key}, held.versions.back()});
+    }
+  }
+  const auto first = here.begin() + static_cast<std::ptrdiff_t>(std::min(count_max, here.size()));
+  std::partial_sort(here.begin(), first, here.end(), [order](const object& a, const object& b) {
+    return order == key_order::ascending ? a.key < b.key : b.key < a.key;
+  });
+  here.erase(first, here.end());
+  if (hides_engine()) return here;
+  constexpr std::size_t usual_object_size = 128;
+  const std::size_t bytes_max = count_max * usual_object_size;
+  auto behind = order == key_order::ascending ? engine_->read_range(range.from().text(), bytes_max)
+                                              : engine_->read_backwards(range, bytes_max);
+  std::erase_if(behind, [&](const object& each) { return !range.contains(each.key.text()); });
+  return merge_scans(std::move(here), std::move(behind), order, count_max);
 }
 
 // --- changes ---

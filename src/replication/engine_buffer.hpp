@@ -44,6 +44,7 @@ public:
   [[nodiscard]] stored fetch_at(std::string_view key, std::uint64_t watermark) const;
   /// Returns committed objects. They may be newer than the call.
   [[nodiscard]] copied_range copy_range(std::string_view from) const;
+  [[nodiscard]] std::vector<object> scan(const key_range& range, key_order order, std::size_t count_max) const;
   [[nodiscard]] std::size_t size() const;
   void apply(std::string_view key, const stored& written);
   void commit(std::string_view key, std::uint64_t seq);

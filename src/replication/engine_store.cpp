@@ -2,6 +2,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <deque>
+#include <iterator>
+#include <string>
 #include <system_error>
 #include <utility>
 
@@ -39,6 +42,25 @@ stored from_row(const bytes& row) {
   found.checksum = static_cast<std::uint32_t>(take(4));
   found.value = row.slice(0, row.size() - end_size);
   return found;
+}
+
+std::vector<object> engine::read_backwards(const key_range& range, std::size_t bytes_max) const {
+  constexpr std::size_t bytes_at_once = std::size_t{1} << 20U;
+  const auto size_of = [](const object& each) { return each.key.size() + each.newest.value->size(); };
+  std::deque<object> last;
+  std::size_t size = 0;
+  std::string from{range.from().text()};
+  for (bool goes_on = true; goes_on;) {
+    std::vector<object> some = read_range(from, bytes_at_once);
+    goes_on = !some.empty() && range.contains(some.back().key.text());
+    if (goes_on) from = std::string{some.back().key.text()} + '\0';
+    for (object& each : some) {
+      if (!range.contains(each.key.text())) break;
+      size += size_of(last.emplace_front(std::move(each)));
+      for (; size > bytes_max && last.size() > 1; last.pop_back()) size -= size_of(last.back());
+    }
+  }
+  return {std::make_move_iterator(last.begin()), std::make_move_iterator(last.end())};
 }
 
 // --- the store ---
@@ -83,6 +105,10 @@ std::vector<object> engine_store::copy_part(std::size_t part, std::uint64_t wate
 
 copied_range engine_store::copy_range(std::size_t /*part*/, std::string_view from, std::uint64_t /*watermark*/) const {
   return buffer_->copy_range(from);
+}
+
+std::vector<object> engine_store::scan(const key_range& range, key_order order, std::size_t count_max) const {
+  return buffer_->scan(range, order, count_max);
 }
 
 void engine_store::clear() {

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <algorithm>
+#include <utility>
+
 #include "base/cursor.hpp"
 #include "replication/message.hpp"
 
@@ -47,6 +50,18 @@ inline reply_status take_status(reader& in) noexcept {
   const auto raw = in.take<std::uint8_t>();
   if (raw > reply_status_max) in.fail();
   return static_cast<reply_status>(raw);
+}
+
+inline constexpr std::size_t varint_size_max = 10;
+/// Maximum size of the outcome of a plan, with room for later releases.
+inline constexpr std::size_t outcome_size_limit = std::size_t{32} << 10U;
+
+/// Copies a key and a small value into one block of memory.
+inline void copy_both(bytes_view key, bytes_view value, bytes& key_out, bytes& value_out) {
+  bytes_buffer both{key.size() + value.size()};
+  std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), both.data()));
+  value_out = both.share(key.size(), value.size());
+  key_out = std::move(both).freeze(key.size());
 }
 
 /// Returns `part`, which was read from the frame `whole`, as a slice of that frame.

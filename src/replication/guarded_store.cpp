@@ -103,6 +103,19 @@ stored guarded_store::fetch_at(std::string_view key, std::uint64_t watermark) co
   return told("fetch_at", key, [&] { return store_.fetch_at(key, watermark); });
 }
 
+std::vector<object> guarded_store::scan(const key_range& range, key_order order, std::size_t count_max) const {
+  if (keys_) return keys_->scan(*this, range, order, count_max);
+  std::vector<object> kept;
+  visit_range(rows_, range, order, [&](const auto& each) {
+    kept.push_back({each.first, fetch(each.first)});
+    return kept.size() < count_max;
+  });
+  if (hides_store_) return kept;
+  auto behind = told("scan", range.from().text(), [&] { return store_.scan(range, order, count_max); });
+  if (kept.empty()) return behind;
+  return merge_scans(std::move(kept), std::move(behind), order, count_max);
+}
+
 std::size_t guarded_store::size() const {
   // While the store is being copied, no other function of it is called.
   if (hides_store_.load(std::memory_order_acquire)) return 0;
@@ -127,6 +140,10 @@ void guarded_store::apply_committed(std::string_view key, const stored& written)
 void guarded_store::write(std::string_view key, const stored& written, bool commits, bool is_in_log) {
   take(key, written, commits, is_in_log);
   newest_ = std::max(newest_, written.version.seq);
+  latest_ = written.version.seq;
+  if (!keys_) return;
+  keys_->apply(key, written);
+  if (commits) keys_->commit(key, written.version.seq);
 }
 
 void guarded_store::take(std::string_view key, const stored& written, bool commits, bool is_in_log) {
@@ -153,6 +170,7 @@ void guarded_store::take(std::string_view key, const stored& written, bool commi
 }
 
 void guarded_store::commit(std::string_view key, std::uint64_t seq) {
+  if (keys_) keys_->commit(key, seq);
   if (is_locked_ || hides_store_ || rows_.contains(key)) return note_commit(key, row_of(key), seq);
   auto fault = fault_of("commit", key, [&] { store_.commit(key, seq); });
   if (!fault) return;
@@ -170,6 +188,8 @@ void guarded_store::clear() {
   }
   kept_bytes_ = 0;
   newest_ = 0;
+  latest_ = 0;
+  if (keys_) keys_->clear();
   next_key_.clear();
   has_unoffered_ = false;
   next_try_ = {};
@@ -180,6 +200,18 @@ void guarded_store::begin() {
   clear();
   if (hides_store_) throw store_failure{store_failure::kind::refused, "it cannot be cleared"};
   has_small_parts_ = told("has_small_parts", {}, [&] { return store_.has_small_parts(); });
+  if (!told("is_ordered", {}, [&] { return store_.is_ordered(); })) keys_.emplace();
+}
+
+void guarded_store::list_keys() {
+  if (!keys_) return;
+  for (std::size_t part = 1; part < parts(); ++part) {
+    for (std::optional<std::string> from = std::string{}; from;) {
+      copied_range some = copy_range(part, *from, static_cast<std::uint64_t>(-1));
+      for (const object& each : some.objects) keys_->apply(each.key.text(), each.newest);
+      from = std::move(some.rest);
+    }
+  }
 }
 
 // --- what is kept ---
@@ -207,6 +239,7 @@ guarded_store::row& guarded_store::row_of(std::string_view key) {
 }
 
 void guarded_store::expect_room(std::string_view key, const stored& written) const {
+  if (written.version.seq == latest_) return;  // a record is taken as a whole
   const auto found = rows_.find(key);
   const bool is_given_again = found != rows_.end() && written.version.seq <= found->second.given_again_to;
   if (engine_ != nullptr && engine_->bytes_waiting() > kept_bytes_max_) {

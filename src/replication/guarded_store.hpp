@@ -15,6 +15,7 @@
 #include "artillery/clock.hpp"
 #include "artillery/replication/store.hpp"
 #include "replication/engine_buffer.hpp"
+#include "replication/key_list.hpp"
 #include "replication/store_failure.hpp"
 
 namespace artillery::replication {
@@ -25,10 +26,10 @@ namespace artillery::replication {
 /// If the user's store cannot take a write, because it throws or is being copied, the write is kept here. Readers find
 /// it here, and `settle` offers it to the store again. An exception leaves this class only where there is no other way,
 /// as a `store_failure`:
-/// - `apply`, `apply_committed`: too much is kept already. Nothing changed.
+/// - `apply`, `apply_committed`: too much is kept already. Nothing changed. Only the first write of a record fails so.
 /// - `commit`: the store lost the version, and perhaps newer ones of the object. Call `apply_committed` with that very
 ///   version to restore it, then `apply` with the newer ones. Neither call fails.
-/// - `fetch`, `fetch_at`, `parts`, `copy`: the store cannot answer.
+/// - `fetch`, `fetch_at`, `scan`, `parts`, `copy`: the store cannot answer.
 ///
 /// Thread safety: as for `store`. Call the driver's part on the strand.
 class guarded_store final : public store {
@@ -54,6 +55,8 @@ public:
   [[nodiscard]] copied_range copy_range(std::size_t part, std::string_view from,
                                         std::uint64_t watermark) const override;
   [[nodiscard]] bool has_small_parts() const override { return has_small_parts_; }
+  [[nodiscard]] bool is_ordered() const override { return true; }
+  [[nodiscard]] std::vector<object> scan(const key_range& range, key_order order, std::size_t count_max) const override;
   /// Takes effect at once. If the store cannot be cleared yet, it is no longer read.
   void clear() override;
   [[nodiscard]] std::size_t size() const override;
@@ -65,6 +68,8 @@ public:
   // --- the driver's part ---
   /// Call this first. It clears the store, whose content is from an earlier life, and throws if that fails.
   void begin();
+  /// Call this after the store was filled directly, from a disk. Throws if the store cannot be read.
+  void list_keys();
   /// Offers the store some of the writes that it lacks. Call this at `next_settling()`.
   void settle(time_point now);
   [[nodiscard]] std::optional<time_point> next_settling() const noexcept;
@@ -155,7 +160,9 @@ private:
   std::atomic<bool> hides_store_{false};  // the store is still to be cleared
 
   std::size_t kept_bytes_ = 0;
-  std::uint64_t newest_ = 0;  // newest place in the log of all writes so far
+  std::uint64_t newest_ = 0;      // newest place in the log of all writes so far
+  std::uint64_t latest_ = 0;      // place of the write before this one
+  std::optional<key_list> keys_;  // only if the store has no order
   bool is_copying_ = false;
   bool is_locked_ = false;  // by a copy
   bool has_small_parts_ = false;

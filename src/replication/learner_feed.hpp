@@ -37,10 +37,11 @@ struct learner_feed {
   phase state = phase::away;
   time_point since{};  // when it got or lost its stream
   bool congested = false;
-  bool lags = false;           // too far behind: it is no longer synchronised
-  value_limit takes{};         // its limit, as reported on this stream
-  std::uint32_t refusals = 0;  // streams in a row that it ended while it was receiving, without progress
-  std::uint64_t stood = 0;     // its position when the last of them ended
+  std::uint8_t version = stream_version;  // of its latest stream
+  bool lags = false;                      // too far behind: it is no longer synchronised
+  value_limit takes{};                    // its limit, as reported on this stream
+  std::uint32_t refusals = 0;             // streams in a row that it ended while it was receiving, without progress
+  std::uint64_t stood = 0;                // its position when the last of them ended
 
   // the way from the tail to the learner, which opened the stream above
   outgoing_link path{};     // until the learner has answered

@@ -103,6 +103,9 @@ struct accepted_link {
   std::uint8_t version = 1;   // that both ends speak
   time_point reassured_at{};  // see `reassurance_due`
   std::uint64_t told = 0;     // for the head at the tail: the watermark that it was told
+  bool is_congested = false;
+  std::size_t answered = 0;  // for clients: weight of the answers to queries since the flush `answered_in`
+  std::uint64_t answered_in = 0;
 };
 
 /// A stream that a peer opened, before its hello.

@@ -6,63 +6,33 @@
 #include <bit>
 #include <cstring>
 #include <new>
-#include <thread>
 #include <utility>
 
 #include "base/entropy.hpp"
 #include "base/text_hash.hpp"
-#include "replication/reader_stripe_binding.hpp"
+#include "replication/shard_locks_binding.hpp"
+#include "replication/sorted_records.hpp"
 #include "replication/store_failure.hpp"
 
 // The store consists of shards. Each shard is a hash table of groups, under spin locks. A group is one cache line:
 // seven pointers to records, and a one-byte tag for each. A record is one block of memory with the object's newest
 // version, its key and, if it is small, its value. So a fetch touches the shard, one group and one record. It returns
-// the value as a share of the record.
+// the value as a share of the record. For scans, the writer also keeps the records sorted: see sorted_records.hpp.
 
 namespace artillery::replication {
 namespace {
 
-constexpr std::size_t cache_line = 64;
-constexpr std::size_t shards_bits = 8;
-constexpr std::size_t shards_count = std::size_t{1} << shards_bits;
+using namespace memory;
+
 constexpr std::size_t batch_max = 16;  // roughly the number of cache misses that a processor core handles at once
 
 // ---- record --------------------------------------------------------------------------------------------------------
 
-enum class holding : std::uint8_t {
-  nothing,  // the version is an erase
-  inlined,  // the value follows the key
-  shared    // a `bytes` lies between head and key
-};
-
-/// The head of one version, at the start of a block's payload.
-struct record {
-  replication::version version;
-  bytes_buffer older;  // the version below this one, if it may still be read
-  std::uint32_t checksum = 0;
-  std::uint16_t key_size = 0;
-  holding what = holding::nothing;
-};
-static_assert(sizeof(record) == 32 && alignof(record) <= 16 && key_size_max <= 0xffff);
-
-record& head_of(bytes_buffer& block) noexcept {
-  return *std::launder(reinterpret_cast<record*>(block.data()));
-}
-const record& head_of(const bytes_buffer& block) noexcept {
-  return *std::launder(reinterpret_cast<const record*>(block.data()));
-}
 bytes& shared_value_of(bytes_buffer& block) noexcept {
   return *std::launder(reinterpret_cast<bytes*>(block.data() + sizeof(record)));
 }
 const bytes& shared_value_of(const bytes_buffer& block) noexcept {
   return *std::launder(reinterpret_cast<const bytes*>(block.data() + sizeof(record)));
-}
-std::size_t key_offset(holding what) noexcept {
-  return sizeof(record) + (what == holding::shared ? sizeof(bytes) : 0);
-}
-std::string_view key_of(const bytes_buffer& block) noexcept {
-  const record& head = head_of(block);
-  return {reinterpret_cast<const char*>(block.data()) + key_offset(head.what), head.key_size};
 }
 
 holding holding_for(const std::optional<bytes>& value) noexcept {
@@ -96,7 +66,7 @@ bytes_buffer make_record(std::string_view key, const stored& written, spare_bloc
   const std::size_t inlined = what == holding::inlined ? written.value->size() : 0;
   bytes_buffer block = spare.take(at + key.size() + inlined);
   ::new (static_cast<void*>(block.data()))
-      record{written.version, {}, written.checksum, static_cast<std::uint16_t>(key.size()), what};
+      record{written.version, {}, nullptr, written.checksum, static_cast<std::uint16_t>(key.size()), what};
   if (what == holding::shared) ::new (static_cast<void*>(block.data() + sizeof(record))) bytes{*written.value};
   std::memcpy(block.data() + at, key.data(), key.size());
   if (inlined != 0) std::memcpy(block.data() + at + key.size(), written.value->data(), inlined);
@@ -195,72 +165,6 @@ struct alignas(cache_line) group {
 static_assert(sizeof(group) == cache_line);
 
 // ---- shard ---------------------------------------------------------------------------------------------------------
-
-class spin_lock {
-public:
-  void lock() noexcept {
-    while (held_.exchange(true, std::memory_order_acquire)) wait();
-  }
-  void unlock() noexcept { held_.store(false, std::memory_order_release); }
-
-private:
-  /// The lock is held for tens of nanoseconds. If it takes longer, the thread that holds it is not running.
-  void wait() const noexcept {
-    for (int spins = 0; held_.load(std::memory_order_relaxed); ++spins) {
-      if (spins >= 100) std::this_thread::yield();
-#if defined(__x86_64__)
-      __builtin_ia32_pause();
-#endif
-    }
-  }
-
-  std::atomic<bool> held_{false};
-};
-
-/// The locks of all shards. Each shard has one lock per stripe of readers. A reader takes the lock of its processor's
-/// stripe, so that the cache line it changes stays with that processor. The writer takes all of them.
-class striped_locks {
-public:
-  [[nodiscard]] spin_lock& of_reader(std::size_t shard) noexcept {
-    return stripes_[reader_stripe() & (used_ - 1)].locks[shard];
-  }
-  void lock_all(std::size_t shard) noexcept {
-    for (stripe& each : std::span{stripes_}.first(used_)) each.locks[shard].lock();
-  }
-  void unlock_all(std::size_t shard) noexcept {
-    for (stripe& each : std::span{stripes_}.first(used_)) each.locks[shard].unlock();
-  }
-
-private:
-  struct alignas(cache_line) stripe {
-    std::array<spin_lock, shards_count> locks;
-  };
-  std::size_t used_ = useful_reader_stripes();
-  std::array<stripe, reader_stripes> stripes_;
-};
-
-class reading {
-public:
-  reading(striped_locks& locks, std::size_t shard) noexcept : lock_{locks.of_reader(shard)} { lock_.lock(); }
-  reading(const reading&) = delete;
-  reading& operator=(const reading&) = delete;
-  ~reading() { lock_.unlock(); }
-
-private:
-  spin_lock& lock_;
-};
-
-class writing {
-public:
-  writing(striped_locks& locks, std::size_t shard) noexcept : locks_{locks}, shard_{shard} { locks_.lock_all(shard_); }
-  writing(const writing&) = delete;
-  writing& operator=(const writing&) = delete;
-  ~writing() { locks_.unlock_all(shard_); }
-
-private:
-  striped_locks& locks_;
-  std::size_t shard_;
-};
 
 /// Where an object is in the table, if it is there.
 struct place {
@@ -399,7 +303,8 @@ struct memory_store::table {
   std::atomic<std::size_t> weight{0};   // the same; bytes of all keys and values
   std::array<shard, shards_count> shards;
   striped_locks locks;
-  spare_blocks spare;  // used only on the strand
+  spare_blocks spare;     // used only on the strand
+  sorted_records sorted;  // likewise
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
@@ -415,6 +320,24 @@ struct memory_store::table {
     if (is_full.exchange(now) != now && full_changed) full_changed(now);
   }
   [[nodiscard]] std::size_t counted() const noexcept { return objects.load(std::memory_order_relaxed); }
+
+  /// Adds an object whose key is new.
+  void insert(std::uint64_t hashed, bytes_buffer block) {
+    record& added = head_of(block);
+    const sorted_records::place in_order = sorted.place_for(key_of(added));
+    {
+      const writing guard{locks, shard_of(hashed)};
+      shards[shard_of(hashed)].insert(hashed, std::move(block), hash);
+    }
+    sorted_records::insert(in_order, added);
+    count(counted() + 1);
+  }
+  [[nodiscard]] bytes_buffer erase(std::uint64_t hashed, const place& from) noexcept {
+    sorted.erase(head_of(from.block()));
+    count(counted() - 1);
+    const writing guard{locks, shard_of(hashed)};
+    return shards[shard_of(hashed)].erase(hashed, from);
+  }
 };
 
 memory_store::memory_store() : memory_store{detail::entropy()} {}
@@ -473,7 +396,26 @@ std::vector<object> memory_store::copy_part(std::size_t part, std::uint64_t wate
   return copied;
 }
 
+std::vector<object> memory_store::scan(const key_range& range, key_order order, std::size_t count_max) const {
+  const std::vector<const record*> heads = table_->sorted.first(range, order, count_max);
+  std::vector<object> found;
+  found.reserve(heads.size());
+  std::vector<std::uint64_t> hashes;
+  hashes.reserve(heads.size());
+  for (const record* const each : heads) {
+    hashes.push_back(table_->hash(key_of(*each)));
+    table_->shards[table::shard_of(hashes.back())].prefetch_group(hashes.back());
+  }
+  for (std::size_t i = 0; i < heads.size(); ++i) {
+    const std::string_view key = key_of(*heads[i]);
+    const bytes_buffer& block = table_->shards[table::shard_of(hashes[i])].find(hashes[i], key).block();
+    found.push_back({block.share(key_offset(heads[i]->what), key.size()), read_record(block)});
+  }
+  return found;
+}
+
 void memory_store::clear() {
+  table_->sorted.clear();
   for (std::size_t i = 0; i < shards_count; ++i) {
     std::vector<bytes_buffer> ended;
     {
@@ -492,13 +434,13 @@ void memory_store::apply(std::string_view key, const stored& written) {
   part.prefetch_group(hash);
   bytes_buffer block = make_record(key, written, table_->spare);  // before the lock, since allocation may be slow
   const std::size_t weight = weight_of(block);
-  const writing guard{table_->locks, at};
   if (const place found = part.find(hash, key)) {
+    sorted_records::replace(head_of(found.block()), head_of(block));
+    const writing guard{table_->locks, at};
     head_of(block).older = std::move(found.block());
     found.block() = std::move(block);
   } else {
-    part.insert(hash, std::move(block), table_->hash);
-    table_->count(table_->counted() + 1);
+    table_->insert(hash, std::move(block));
   }
   table_->weigh(weight, 0);
 }
@@ -507,20 +449,17 @@ void memory_store::commit(std::string_view key, std::uint64_t seq) {
   const std::uint64_t hash = table_->hash(key);
   const std::size_t at = table::shard_of(hash);
   shard& part = table_->shards[at];
+  const place found = part.find(hash, key);
+  if (!found) return;
+  bytes_buffer* block = &found.block();
+  while (block->capacity() != 0 && head_of(*block).version.seq != seq) block = &head_of(*block).older;
+  if (block->capacity() == 0) return;
   bytes_buffer ended;
-  {
+  if (block == &found.block() && head_of(*block).what == holding::nothing) {
+    ended = table_->erase(hash, found);
+  } else {
     const writing guard{table_->locks, at};
-    const place found = part.find(hash, key);
-    if (!found) return;
-    bytes_buffer* block = &found.block();
-    while (block->capacity() != 0 && head_of(*block).version.seq != seq) block = &head_of(*block).older;
-    if (block->capacity() == 0) return;
-    if (block == &found.block() && head_of(*block).what == holding::nothing) {
-      ended = part.erase(hash, found);
-      table_->count(table_->counted() - 1);
-    } else {
-      ended = std::move(head_of(*block).older);
-    }
+    ended = std::move(head_of(*block).older);
   }
   table_->weigh(0, drop(std::move(ended), &table_->spare));
 }
@@ -533,18 +472,15 @@ void memory_store::apply_committed(std::string_view key, const stored& written) 
   bytes_buffer block;
   if (written.value) block = make_record(key, written, table_->spare);
   const std::size_t weight = written.value ? weight_of(block) : 0;
-  {
+  const place found = part.find(hash, key);
+  if (found && written.value) {
+    sorted_records::replace(head_of(found.block()), head_of(block));
     const writing guard{table_->locks, at};
-    const place found = part.find(hash, key);
-    if (found && written.value) {
-      std::swap(found.block(), block);
-    } else if (found) {
-      block = part.erase(hash, found);
-      table_->count(table_->counted() - 1);
-    } else if (written.value) {
-      part.insert(hash, std::exchange(block, bytes_buffer{}), table_->hash);
-      table_->count(table_->counted() + 1);
-    }
+    std::swap(found.block(), block);
+  } else if (found) {
+    block = table_->erase(hash, found);
+  } else if (written.value) {
+    table_->insert(hash, std::exchange(block, bytes_buffer{}));
   }
   table_->weigh(weight, drop(std::move(block), &table_->spare));
 }

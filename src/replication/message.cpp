@@ -76,15 +76,8 @@ struct view_body {
   }
 };
 
-constexpr std::size_t varint_size_max = 10;
-constexpr std::uint8_t flag_found = 1;
-constexpr std::uint8_t flag_local = 2;
-constexpr std::uint8_t flag_uncommitted = 4;
-constexpr std::uint8_t level_mask = 3;
-constexpr std::uint8_t after_committed = 4;
-constexpr std::uint8_t after_seen = 8;
-constexpr std::uint8_t flag_applied = 1;
-constexpr std::uint8_t flag_session = 2;
+constexpr std::uint8_t record_is_applied = 1;
+constexpr std::uint8_t record_has_outcome = 2;
 
 void put_handshake_start(writer& out, frame_kind kind, std::uint32_t cluster, std::uint8_t newest) {
   detail::put_handshake(out, {detail::module::replication, static_cast<std::uint8_t>(kind), 0}, cluster, newest);
@@ -197,21 +190,26 @@ std::optional<frame_header> decode_header(bytes_view in) noexcept {
 
 // --- down and up the chain ---
 
-void encode_record(frame& out, std::uint64_t epoch, const record& next) {
-  constexpr std::size_t fields_size_max = 2 + 7 * varint_size_max;
+void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uint8_t speaks) {
+  const bool knows_plans = speaks >= stream_version_with_plans;
+  const bool has_outcome = knows_plans && !next.outcome.empty();
+  constexpr std::size_t fields_size_max = 2 + 8 * varint_size_max;
   constexpr std::size_t effect_fields_size_max = 1 + sizeof(std::uint32_t) + 2 * varint_size_max;
-  std::size_t size_max = fields_size_max;
+  std::size_t size_max = fields_size_max + next.outcome.size();
   for (const object_effect& effect : next.effects) {
     size_max += effect_fields_size_max + effect.key.size() + std::min(effect.value.size(), inline_value_max);
   }
   detail::direct_writer fields{out.header, size_max};
-  fields.put(static_cast<std::uint8_t>(next.what)).put(next.result.applied ? flag_applied : std::uint8_t{0});
+  const unsigned flags = (next.result.applied ? record_is_applied : 0U) | (has_outcome ? record_has_outcome : 0U);
+  fields.put(static_cast<std::uint8_t>(next.what)).put(static_cast<std::uint8_t>(flags));
   fields.put_varint(epoch - next.epoch);
   fields.put_varint(next.session).put_varint(next.number).put_varint(next.number - next.lowest);
   if (!next.result.applied) fields.put_varint(next.result.version.epoch).put_varint(next.result.version.seq);
+  if (has_outcome) fields.put_varint(next.outcome.size()).put_raw(next.outcome);
   fields.put_varint(next.effects.size());
   for (const object_effect& effect : next.effects) {
-    fields.put(static_cast<std::uint8_t>(effect.what)).put_varint(effect.key.size()).put_raw(effect.key);
+    fields.put(knows_plans ? effect.tag() : static_cast<std::uint8_t>(effect.what));
+    fields.put_varint(effect.key.size()).put_raw(effect.key);
     if (effect.what == object_effect::kind::erase) continue;
     fields.put_u32(effect.checksum).put_varint(effect.value.size());
     if (effect.value.size() <= inline_value_max) {
@@ -223,13 +221,14 @@ void encode_record(frame& out, std::uint64_t epoch, const record& next) {
   fields.finish();
 }
 
-append_encoder::append_encoder(frame& out, std::uint64_t epoch, std::uint64_t first_seq) : out_{out}, epoch_{epoch} {
+append_encoder::append_encoder(frame& out, std::uint64_t epoch, std::uint64_t first_seq, std::uint8_t speaks)
+    : out_{out}, epoch_{epoch}, speaks_{speaks} {
   writer header = begin(out, frame_kind::append, epoch);
   header.put(first_seq).put(std::uint32_t{0});
 }
 
 void append_encoder::add(const record& next) {
-  encode_record(out_, epoch_, next);
+  encode_record(out_, epoch_, next, speaks_);
   size_ += next.weight();
   ++count_;
 }
@@ -247,19 +246,9 @@ struct trailing_value {
   std::size_t size;
 };
 
-/// Copies a key and a small value into one block of memory.
-void copy_both(bytes_view key, bytes_view value, bytes& key_out, bytes& value_out) {
-  bytes_buffer both{key.size() + value.size()};
-  std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), both.data()));
-  value_out = both.share(key.size(), value.size());
-  key_out = std::move(both).freeze(key.size());
-}
-
 object_effect take_effect(reader& body, std::size_t value_size_max, std::size_t& trails) {
   object_effect effect;
-  const auto kind = body.take<std::uint8_t>();
-  if (kind > static_cast<std::uint8_t>(object_effect::kind::erase)) body.fail();
-  effect.what = static_cast<object_effect::kind>(kind);
+  if (!effect.set_tag(body.take<std::uint8_t>())) body.fail();
   const bytes_view key = body.take_sized(key_size_max);
   if (key.empty()) body.fail();
   bytes_view value;
@@ -279,7 +268,7 @@ object_effect take_effect(reader& body, std::size_t value_size_max, std::size_t&
   return effect;
 }
 
-record take_record(reader& body, std::uint64_t frame_epoch, std::uint64_t seq) noexcept {
+record take_record(reader& body, std::uint64_t frame_epoch, std::uint64_t seq) {
   record next;
   next.seq = seq;
   const auto kind = body.take<std::uint8_t>();
@@ -287,15 +276,17 @@ record take_record(reader& body, std::uint64_t frame_epoch, std::uint64_t seq) n
   next.what = static_cast<record::kind>(kind);
   const auto flags = body.take<std::uint8_t>();
   const std::uint64_t epochs_ago = body.take_varint();
-  if (epochs_ago >= frame_epoch || flags > flag_applied) body.fail();  // epochs count from 1
+  if (epochs_ago >= frame_epoch || flags > (record_is_applied | record_has_outcome))
+    body.fail();  // epochs count from 1
   next.epoch = frame_epoch - epochs_ago;
   next.session = body.take_varint();
   next.number = body.take_varint();
   const std::uint64_t below = body.take_varint();
   if (below > next.number) body.fail();
   next.lowest = next.number - below;
-  next.result.applied = (flags & flag_applied) != 0;
+  next.result.applied = (flags & record_is_applied) != 0;
   next.result.version = next.result.applied ? next.version() : take_version(body);
+  if ((flags & record_has_outcome) != 0) next.outcome = bytes::copy(body.take_sized(outcome_size_limit));
   return next;
 }
 
@@ -388,172 +379,6 @@ std::optional<watermark_reply> decode_watermark_reply(bytes_view in) noexcept {
   result.question = body.take<std::uint64_t>();
   result.status = take_status(body);
   result.watermark = body.take<std::uint64_t>();
-  if (!body.complete()) return std::nullopt;
-  return result;
-}
-
-// --- requests of clients, and replies ---
-
-void encode(frame& out, std::uint64_t epoch, const read_request& message) {
-  writer header = begin(out, frame_kind::read, epoch);
-  const version& committed = message.after.committed();
-  const version& seen = message.after.seen();
-  const unsigned after = (committed.is_none() ? 0U : after_committed) | (seen.is_none() ? 0U : after_seen);
-  header.put_varint(message.request)
-      .put(static_cast<std::uint8_t>(static_cast<unsigned>(message.level.what()) | after));
-  if (!committed.is_none()) put_version(header, committed);
-  if (!seen.is_none()) put_version(header, seen);
-  if (message.level.what() == consistency::kind::bounded_time) {
-    header.put_varint(static_cast<std::uint64_t>(message.level.staleness().count()));
-  } else if (message.level.what() == consistency::kind::bounded_records) {
-    header.put_varint(message.level.records());
-  }
-  header.put_raw(message.key);
-}
-
-std::optional<read_request> decode_read_request(bytes_view in) noexcept {
-  reader body = body_of(in);
-  read_request result;
-  result.request = body.take_varint();
-  const auto level = body.take<std::uint8_t>();
-  const version committed = (level & after_committed) != 0 ? take_version(body) : version{};
-  const version seen = (level & after_seen) != 0 ? take_version(body) : version{};
-  result.after = {committed, seen};
-  if (level > (level_mask | after_committed | after_seen)) body.fail();
-  switch (level & level_mask) {
-    case static_cast<std::uint8_t>(consistency::kind::strong): break;
-    case static_cast<std::uint8_t>(consistency::kind::bounded_time): {
-      const std::uint64_t staleness = body.take_varint();
-      if (staleness > static_cast<std::uint64_t>(consistency::staleness_max.count())) {
-        body.fail();
-        break;
-      }
-      result.level = consistency::bounded_time(duration{static_cast<duration::rep>(staleness)});
-      break;
-    }
-    case static_cast<std::uint8_t>(consistency::kind::bounded_records):
-      result.level = consistency::bounded_records(body.take_varint());
-      break;
-    default: result.level = eventual;
-  }
-  result.key = body.rest();
-  if (body.failed() || result.key.empty() || result.key.size() > key_size_max) return std::nullopt;
-  return result;
-}
-
-void encode(frame& out, std::uint64_t epoch, const read_reply& message) {
-  constexpr std::size_t size_max = 2 + 5 * varint_size_max + sizeof(std::uint32_t);
-  detail::direct_writer header = begin_directly(out, frame_kind::read_reply, epoch, size_max);
-  const unsigned flags = (message.result.found() ? flag_found : 0U) | (message.result.local ? flag_local : 0U) |
-                         (message.result.committed ? 0U : flag_uncommitted);
-  header.put_varint(message.request).put(static_cast<std::uint8_t>(message.status));
-  header.put(static_cast<std::uint8_t>(flags));
-  put_version(header, message.result.as_of);
-  if (message.result.found()) {
-    put_version(header, message.result.version);
-    header.put_u32(message.checksum);
-    out.body.push_back(*message.result.value);
-  }
-  header.finish();
-}
-
-std::optional<read_reply> decode_read_reply(const bytes& in) {
-  reader body = body_of(in);
-  read_reply result;
-  result.request = body.take_varint();
-  result.status = take_status(body);
-  const auto flags = body.take<std::uint8_t>();
-  if (flags > (flag_found | flag_local | flag_uncommitted)) body.fail();
-  result.result.local = (flags & flag_local) != 0;
-  result.result.committed = (flags & flag_uncommitted) == 0;
-  result.result.as_of = take_version(body);
-  if ((flags & flag_found) != 0) {
-    result.result.version = take_version(body);
-    result.checksum = body.take<std::uint32_t>();
-    if (!body.failed()) result.result.value = slice_of(in, body.take_raw(body.left())).compact();
-  }
-  if (!body.complete()) return std::nullopt;
-  return result;
-}
-
-void encode(frame& out, std::uint64_t epoch, const write_request& message) {
-  constexpr std::size_t size_max = 2 + 7 * varint_size_max + sizeof(std::uint32_t);
-  detail::direct_writer header = begin_directly(out, frame_kind::write, epoch, size_max + message.key.size());
-  header.put_varint(message.request).put(static_cast<std::uint8_t>(message.what)).put_varint(message.session);
-  if (message.what == write_request::kind::open_session || message.what == write_request::kind::close_session)
-    return header.finish();
-  header.put_varint(message.number).put_varint(message.number - message.lowest);
-  header.put(static_cast<std::uint8_t>(message.when.what()));
-  if (message.when.what() == condition::kind::if_version) put_version(header, message.when.expected());
-  header.put_varint(message.key.size()).put_raw(message.key);
-  if (message.what == write_request::kind::erase) return header.finish();
-  header.put_u32(message.checksum).finish();
-  out.body.push_back(message.value);
-}
-
-std::optional<write_request> decode_write_request(const bytes& in) {
-  reader body = body_of(in);
-  write_request result;
-  result.request = body.take_varint();
-  const auto kind = body.take<std::uint8_t>();
-  if (kind > static_cast<std::uint8_t>(write_request::kind::close_session)) body.fail();
-  result.what = static_cast<write_request::kind>(kind);
-  result.session = body.take_varint();
-  if (result.what == write_request::kind::open_session || result.what == write_request::kind::close_session) {
-    if (!body.complete()) return std::nullopt;
-    return result;
-  }
-  result.number = body.take_varint();
-  const std::uint64_t below = body.take_varint();
-  if (below > result.number) body.fail();
-  result.lowest = result.number - below;
-  switch (body.take<std::uint8_t>()) {
-    case static_cast<std::uint8_t>(condition::kind::always): break;
-    case static_cast<std::uint8_t>(condition::kind::if_absent): result.when = condition::absent(); break;
-    case static_cast<std::uint8_t>(condition::kind::if_version): result.when = condition::is(take_version(body)); break;
-    default: body.fail();
-  }
-  const bytes_view key = body.take_sized(key_size_max);
-  if (key.empty()) return std::nullopt;
-  bytes_view value;
-  if (result.what == write_request::kind::put) {
-    result.checksum = body.take<std::uint32_t>();
-    value = body.take_raw(body.left());
-  }
-  if (!body.complete()) return std::nullopt;
-  if (value.size() > inline_value_max) {
-    result.key = bytes::copy(key);
-    result.value = slice_of(in, value).compact();
-  } else {
-    copy_both(key, value, result.key, result.value);
-  }
-  return result;
-}
-
-void encode(frame& out, std::uint64_t epoch, const write_reply& message) {
-  constexpr std::size_t size_max = 2 + 3 * varint_size_max + sizeof(std::uint64_t);
-  detail::direct_writer header = begin_directly(out, frame_kind::write_reply, epoch, size_max);
-  header.put_varint(message.request).put(static_cast<std::uint8_t>(message.status));
-  const unsigned flags = (message.result.applied ? flag_applied : 0U) | (message.session != 0 ? flag_session : 0U);
-  header.put(static_cast<std::uint8_t>(flags));
-  put_version(header, message.result.version);
-  if (message.session != 0) header.put_u64(message.session);
-  header.finish();
-}
-
-std::optional<write_reply> decode_write_reply(bytes_view in) noexcept {
-  reader body = body_of(in);
-  write_reply result;
-  result.request = body.take_varint();
-  result.status = take_status(body);
-  const auto flags = body.take<std::uint8_t>();
-  if (flags > (flag_applied | flag_session)) body.fail();
-  result.result.applied = (flags & flag_applied) != 0;
-  result.result.version = take_version(body);
-  if ((flags & flag_session) != 0) {
-    result.session = body.take<std::uint64_t>();
-    if (result.session == 0) body.fail();
-  }
   if (!body.complete()) return std::nullopt;
   return result;
 }

@@ -40,18 +40,22 @@ enum class frame_kind : std::uint8_t {
   lapsed = 18,      // to a neighbour: the authority does not renew this replica's lease
   durable = 19,     // down the chain: how far the records are on all disks above
   settings = 20,    // both ways, to peers that speak version 2: see peer_settings.hpp
+  query = 21,       // from clients, to replicas that speak version 5: see model/query.hpp
+  query_reply = 22,
 };
-inline constexpr std::uint8_t frame_kind_max = 20;
+inline constexpr std::uint8_t frame_kind_max = 22;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
-inline constexpr std::uint8_t stream_version = 4;
+inline constexpr std::uint8_t stream_version = 5;
 /// The oldest version with frames of kind `settings`.
 inline constexpr std::uint8_t stream_version_with_settings = 2;
 /// The oldest version in which replicas pass writes on towards the head, and may answer them with `unsettled`.
 inline constexpr std::uint8_t stream_version_with_forwarding = 3;
 /// The oldest version in which the tail sends `committed` to the head, too.
 inline constexpr std::uint8_t stream_version_with_told_head = 4;
+/// The oldest version with queries, plans, their outcomes, remarks of effects, and acknowledgement by the head.
+inline constexpr std::uint8_t stream_version_with_plans = 5;
 
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
 enum class reply_status : std::uint8_t {
@@ -76,7 +80,9 @@ inline constexpr std::size_t inline_value_max = 512;
 /// Maximum number of records in one append.
 inline constexpr std::size_t append_records_max = 4096;
 /// Maximum number of effects of one record.
-inline constexpr std::size_t effects_max = 64;
+inline constexpr std::size_t effects_max = 1024;
+/// The same before `stream_version_with_plans`.
+inline constexpr std::size_t effects_of_older_max = 64;
 inline constexpr std::size_t frame_header_size = 12;
 /// The largest value that any chain accepts, whatever its replicas are configured with.
 inline constexpr std::size_t value_size_limit = std::size_t{64} << 20U;
@@ -152,7 +158,8 @@ struct read_request {
   std::uint64_t request = 0;
   consistency level;
   session_token after;
-  bytes_view key;  // points into the frame
+  bytes_view key;         // points into the frame
+  bool is_query = false;  // `key` is an encoded query
 };
 
 struct read_reply {
@@ -163,7 +170,7 @@ struct read_reply {
 };
 
 struct write_request {
-  enum class kind : std::uint8_t { put = 0, erase = 1, open_session = 2, close_session = 3 };
+  enum class kind : std::uint8_t { put = 0, erase = 1, open_session = 2, close_session = 3, plan = 4 };
 
   std::uint64_t request = 0;
   kind what = kind::put;
@@ -172,8 +179,9 @@ struct write_request {
   std::uint64_t lowest = 0;
   condition when;
   bytes key;
-  bytes value;
+  bytes value;  // of a plan: the encoded plan, which has no key and no condition
   std::uint32_t checksum = 0;
+  bool is_acked_by_head = false;
 };
 
 struct write_reply {
@@ -181,19 +189,20 @@ struct write_reply {
   reply_status status = reply_status::ok;
   write_result result;
   std::uint64_t session = 0;  // the session that was opened; 0: this is another reply
+  bytes outcome{};            // of a plan
 };
 
 // --- encoding: each clears `out` first ---
 void encode(frame& out, std::uint32_t cluster, const hello& message);
 void encode(frame& out, std::uint32_t cluster, const welcome& message);
-/// Appends a record without its seq. Its epoch is at most `epoch`.
-void encode_record(frame& out, std::uint64_t epoch, const record& next);
+/// Appends a record without its seq. Its epoch is at most `epoch`. `speaks`: the version of the stream.
+void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uint8_t speaks = stream_version);
 /// Decodes `count` consecutive records that were encoded one after another with the epoch of the first.
 [[nodiscard]] std::vector<record> decode_records(const frame& encoded, const version& first, std::uint32_t count);
 /// Encodes consecutive records from `first_seq` on. None is of a later epoch than `epoch`.
 class append_encoder {
 public:
-  append_encoder(frame& out, std::uint64_t epoch, std::uint64_t first_seq);
+  append_encoder(frame& out, std::uint64_t epoch, std::uint64_t first_seq, std::uint8_t speaks = stream_version);
   void add(const record& next);
   /// Weight of the records so far.
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
@@ -203,6 +212,7 @@ public:
 private:
   frame& out_;
   std::uint64_t epoch_;
+  std::uint8_t speaks_;
   std::size_t size_ = 0;
   std::uint32_t count_ = 0;
 };
@@ -239,7 +249,7 @@ void encode_view_body(std::vector<std::byte>& out, const view& message);
 [[nodiscard]] std::optional<read_request> decode_read_request(bytes_view in) noexcept;
 [[nodiscard]] std::optional<read_reply> decode_read_reply(const bytes& in);
 [[nodiscard]] std::optional<write_request> decode_write_request(const bytes& in);
-[[nodiscard]] std::optional<write_reply> decode_write_reply(bytes_view in) noexcept;
+[[nodiscard]] std::optional<write_reply> decode_write_reply(bytes_view in);
 [[nodiscard]] std::optional<view> decode_view(bytes_view in);
 [[nodiscard]] std::optional<view> decode_view_body(bytes_view in);
 

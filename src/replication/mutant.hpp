@@ -91,6 +91,18 @@ enum class mutation : std::uint8_t {
   serves_before_checkpoint,     ///< a new tail answers before it has committed what its checkpoint brought
   restarts_any_view,            ///< a restart that was requested for the replicas of one view replaces a later view
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
+  one_condition_suffices,       ///< a transaction succeeds if its first condition holds
+  command_survives_exception,   ///< the changes of a command that threw are applied
+  plan_applied_again,           ///< R10: the head evaluates a repeated transaction or command again
+  scan_ignores_dirty,           ///< R7: a query is answered at the own commit though one of its objects is dirty
+  cursor_starts_over,           ///< a later page begins with the first key of the range
+  watch_repeats_position,       ///< a watch gets the changes at its position again
+  watch_ignores_gap,            ///< a replica serves a watch whose position lies before its history
+  former_is_committed,          ///< the former version of a change ignores writes that are not committed yet
+  deadline_from_reading,        ///< a lifetime counts from up to a second before the write
+  new_head_never_expires,       ///< nothing expires after the first change of the view
+  pieces_end_with_upload,       ///< the pieces of a large value keep the deadline of their upload
+  session_row_stays,            ///< the reserved object of a session is left behind when the session ends
   deadline_stays,               ///< a replica reports a deadline for work that it never does, so it stays in the past
   refuses_larger_records,       ///< a replica refuses records with values above its own limit
   long_frames_are_silence,      ///< a peer counts as silent while a long frame is on its way
@@ -125,6 +137,11 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
 /// Whether only a chain whose view changes can reveal this mutant.
 [[nodiscard]] constexpr bool concerns_views(mutation which) noexcept {
   return which >= mutation::no_gate && which <= mutation::last_copy_gives_way;
+}
+
+/// Whether only transactions, commands, queries, lifetimes or watches can reveal this mutant.
+[[nodiscard]] constexpr bool concerns_objects(mutation which) noexcept {
+  return which >= mutation::one_condition_suffices && which <= mutation::session_row_stays;
 }
 
 using detail::mutant;

@@ -12,7 +12,9 @@ enum class field : std::uint64_t {
   results_per_session_max = 3,
   replicas_wanted = 4,
   replicas_min = 5,
-  disks = 6
+  disks = 6,
+  effects_max = 7,
+  tags = 8
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -44,6 +46,14 @@ value_limit take_limit(bytes_view in, bool& is_sound) noexcept {
   return result;
 }
 
+std::vector<std::uint64_t> take_tags(bytes_view in, bool& is_sound) {
+  reader body{in};
+  std::vector<std::uint64_t> tags(in.size() / sizeof(std::uint64_t));
+  for (std::uint64_t& each : tags) each = body.take<std::uint64_t>();
+  if (!body.complete()) is_sound = false;
+  return tags;
+}
+
 std::string remedy_for(std::string_view setting) {
   if (setting == "value_size_max")
     return "the smaller limit applies to the whole chain, and larger values are refused; set both to the same number";
@@ -60,7 +70,8 @@ std::string remedy_for(std::string_view setting) {
 }  // namespace
 
 void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
-  constexpr std::uint64_t fields = 6;
+  const bool has_effects = message.effects_max != effects_of_older_max;
+  const std::uint64_t fields = 6U + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U);
   writer header = begin(out, frame_kind::settings, epoch);
   header.put_varint(fields);
   put_number(header, field::value_size_max, message.value_size_max);
@@ -72,9 +83,13 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   put_number(header, field::replicas_wanted, message.replicas_wanted);
   put_number(header, field::replicas_min, message.replicas_min);
   put_number(header, field::disks, static_cast<std::uint64_t>(message.disks));
+  if (has_effects) put_number(header, field::effects_max, message.effects_max);
+  if (message.tags.empty()) return;
+  header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
+  for (const std::uint64_t each : message.tags) header.put(each);
 }
 
-std::optional<peer_settings> decode_settings(bytes_view in) noexcept {
+std::optional<peer_settings> decode_settings(bytes_view in) {
   reader body = body_of(in);
   if (body.left() > settings_size_max) return std::nullopt;
   peer_settings result;
@@ -92,6 +107,8 @@ std::optional<peer_settings> decode_settings(bytes_view in) noexcept {
       case field::replicas_wanted: result.replicas_wanted = take_number(value, is_sound); break;
       case field::replicas_min: result.replicas_min = take_number(value, is_sound); break;
       case field::disks: result.disks = take_disks(value, is_sound); break;
+      case field::effects_max: result.effects_max = take_number(value, is_sound); break;
+      case field::tags: result.tags = take_tags(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "artillery/replication/types.hpp"
 #include "replication/message.hpp"
@@ -41,16 +42,19 @@ struct peer_settings {
   std::uint64_t results_per_session_max = 0;
   std::uint64_t replicas_wanted = 0;
   std::uint64_t replicas_min = 0;
-  disks_in_chain disks = disks_in_chain::unknown;  // of the sender and all replicas behind it
+  disks_in_chain disks = disks_in_chain::unknown;    // of the sender and all replicas behind it
+  std::uint64_t effects_max = effects_of_older_max;  // that they all take in one record; 0: not known yet
+  std::vector<std::uint64_t> tags{};                 // of the sender: see `routing::tag`
 
   friend bool operator==(const peer_settings&, const peer_settings&) noexcept = default;
 };
 
+inline constexpr std::size_t settings_tags_max = 256;
 /// Maximum size of the frame's body. A longer one is malformed.
 inline constexpr std::size_t settings_size_max = 4096;
 
 void encode(frame& out, std::uint64_t epoch, const peer_settings& message);
-[[nodiscard]] std::optional<peer_settings> decode_settings(bytes_view in) noexcept;
+[[nodiscard]] std::optional<peer_settings> decode_settings(bytes_view in);
 
 /// A setting that differs between two nodes, though it should not, or a value that only one of them accepts.
 struct settings_difference {
@@ -83,6 +87,7 @@ struct refusal {
 struct rear_report {
   value_limit takes;
   disks_in_chain disks = disks_in_chain::unknown;
+  std::uint64_t effects_max = 0;  // 0: not known yet
   friend bool operator==(const rear_report&, const rear_report&) noexcept = default;
 };
 

@@ -9,6 +9,12 @@
 
 namespace artillery::replication {
 
+/// What watches learn of an effect besides its result. It is not stored on disk, nor sent to older releases.
+struct effect_remark {
+  change::kind cause = change::kind::put;  // `put` also stands for a plain erase
+  bool is_endless = true;
+};
+
 /// A plain change of one object: what remains of a write once the head has evaluated it.
 struct object_effect {
   enum class kind : std::uint8_t { put = 0, erase = 1 };
@@ -17,14 +23,35 @@ struct object_effect {
   bytes key;
   bytes value;                 // only for a put
   std::uint32_t checksum = 0;  // of the value, computed by the client
+  effect_remark remark{};
+  version former{};  // of the object; each replica notes it for its own watches
 
-  friend bool operator==(const object_effect&, const object_effect&) = default;
+  [[nodiscard]] change::kind cause() const noexcept {
+    return what == kind::erase && remark.cause == change::kind::put ? change::kind::erase : remark.cause;
+  }
+  /// Returns the kind and the remark in one byte. For a plain put or erase, that is the kind alone.
+  [[nodiscard]] std::uint8_t tag() const noexcept {
+    const unsigned cause = remark.cause == change::kind::erase ? 0U : static_cast<unsigned>(remark.cause);
+    return static_cast<std::uint8_t>(static_cast<unsigned>(what) | cause << 1U | (remark.is_endless ? 0U : 16U));
+  }
+  /// Returns false if no effect has this tag.
+  [[nodiscard]] bool set_tag(unsigned bits) noexcept {
+    const unsigned cause = bits >> 1U & 7U;
+    if (bits >= 32 || cause == 1 || cause > static_cast<unsigned>(change::kind::expire)) return false;
+    what = static_cast<kind>(bits & 1U);
+    remark = {static_cast<change::kind>(cause), (bits & 16U) == 0};
+    return true;
+  }
+
+  friend bool operator==(const object_effect& a, const object_effect& b) noexcept {
+    return a.what == b.what && a.key == b.key && a.value == b.value && a.checksum == b.checksum;
+  }
 };
 
 /// One record of the chain's log.
 struct record {
   enum class kind : std::uint8_t {
-    write = 0,          // also for a failed condition: a result without effects
+    write = 0,          // also for a failed condition: a result without effects. Session 0: the head's own
     open_session = 1,   // session: the new one; number: the session that ends to make room, or 0
     close_session = 2,  // session: the one that ends
   };
@@ -37,13 +64,14 @@ struct record {
   std::uint64_t lowest = 0;  // lowest number that its client still waits for
   write_result result;
   detail::short_list<object_effect> effects;
+  bytes outcome{};  // of a plan: see model/request.hpp. Empty for all others, and if an older release has passed it on
 
   [[nodiscard]] replication::version version() const noexcept { return {epoch, seq}; }
 
   /// What the record counts in the window: its bytes, and the overhead of keeping them.
   [[nodiscard]] std::size_t weight() const noexcept {
     constexpr std::size_t overhead = 128;
-    std::size_t sum = overhead;
+    std::size_t sum = overhead + outcome.size();
     for (const object_effect& effect : effects) sum += effect.key.size() + effect.value.size();
     return sum;
   }

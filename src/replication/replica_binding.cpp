@@ -18,8 +18,6 @@ namespace {
 
 constexpr std::size_t early_adoptions_max = 16;
 constexpr duration flush_delay_max = std::chrono::microseconds{100};
-/// Number of keys that one call to `try_read` looks up at a time.
-constexpr std::size_t batch_max = 64;
 /// A disk that is busy for this many times `stopped_after`, and finishes nothing, hangs.
 constexpr int busy_disk_max = 5;
 /// Connections besides those of clients: of other replicas, and of peers that have not said yet what they are.
@@ -223,6 +221,7 @@ std::error_code replica_binding::listen() {
     bound_ = streams_bound();
   }
   is_listening_ = true;
+  if (tags_) step([this](core& c, const step_context& at) { c.set_tags(*tags_, at); });
   events_.push({event::kind::listening, 0, {}, 0});
   for (adoption& each : std::exchange(early_adoptions_, {})) adopt_here(std::move(each));
   if (!has_authority_ || (options_.awaits_address && advertised_ == endpoint{})) return {};
@@ -251,6 +250,7 @@ void replica_binding::on_stop(std::error_code why) {
   disk_.reset();
   events_.close(why);
   reads_.complete_all(why, read_result{});
+  queries_.complete_all(why, query_result{});
   changes_.complete_all(why);
   end_backup(why);
   for (adoption& each : std::exchange(early_adoptions_, {})) each.done(why);
@@ -345,47 +345,6 @@ void replica_binding::begin_anew() {
   step([](core& c, const step_context& at) { c.begin_anew(c.next_incarnation(), at); });
 }
 
-// --- reads through the core ---
-
-void replica_binding::read(bytes key, consistency level, const session_token& after, duration timeout,
-                           detail::completion<read_signature> done) {
-  if (timeout <= duration{0}) return done(errc::invalid_argument, read_result{});
-  const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
-  const auto self = std::static_pointer_cast<replica_binding>(shared_from_this());
-  detail::on_cancel(done.slot(), self, [number](replica_binding& own) { own.cancel_read(number); });
-  read_call call{number, std::move(key), level, after, timeout, std::move(done)};
-  switch (inbox_.put(call)) {
-    case inbox<read_call>::taken::full: return call.done(errc::busy, read_result{});
-    case inbox<read_call>::taken::joined: return;
-    case inbox<read_call>::taken::first: asio::post(executor(), [self] { self->take_reads(); });
-  }
-}
-
-void replica_binding::take_reads() {
-  inbox_.take(taken_);
-  if (is_over_) {
-    for (read_call& call : taken_) call.done(errc::not_running, read_result{});
-    return taken_.clear();
-  }
-  for (read_call& call : taken_) reads_.add(call.number, std::move(call.done));
-  step([this](core& c, const step_context& at) {
-    for (const read_call& call : taken_)
-      c.read(call.number, call.key.compact(), call.level, call.after, deadline_after(at.now, call.timeout), at);
-  });
-  taken_.clear();
-}
-
-void replica_binding::cancel_read(request_id number) {
-  auto done = reads_.take(number);
-  if (!done) return;
-  step([number](core& c, const step_context&) { c.cancel(number); });
-  done(asio::error::operation_aborted, read_result{});
-}
-
-void replica_binding::answered(request_id request, std::error_code error, const read_result& result) {
-  reads_.take(request)(error, result);
-}
-
 // --- changes of the chain ---
 
 void replica_binding::change(const view_change& what, duration timeout, detail::completion<change_signature> done) {
@@ -444,6 +403,14 @@ void replica_binding::hint(const node_id& about, peer_hint what) {
   });
 }
 
+void replica_binding::set_tags(std::map<std::string, std::string> tags) {
+  submit(std::static_pointer_cast<replica_binding>(shared_from_this()),
+         [tags = std::move(tags)](replica_binding& self) {
+           self.tags_ = tags;
+           self.step([&](core& c, const step_context& at) { c.set_tags(tags, at); });
+         });
+}
+
 // --- other threads ---
 
 void replica_binding::next_event(detail::completion<event_signature> done) {
@@ -452,44 +419,6 @@ void replica_binding::next_event(detail::completion<event_signature> done) {
   detail::on_cancel(done.slot(), self, [number](replica_binding& own) { own.events_.cancel(number); });
   submit(self,
          [number, done = std::move(done)](replica_binding& own) mutable { own.events_.next(number, std::move(done)); });
-}
-
-local_read replica_binding::try_read(std::string_view key) const {
-  const read_note noted = note(published_);
-  if (noted.epoch == 0) return {};
-  stored found;
-  try {
-    found = fetch(objects_, key);
-  } catch (...) {  // `async_read` reports the reason
-    return {};
-  }
-  const serving_state serving = published_.load();
-  local_read result = answer_of(serving, noted, found, clock::now());
-  if (result.what != local_read::outcome::ask) local_reads_.add(1);
-  return result;
-}
-
-void replica_binding::try_read(std::span<const std::string_view> keys, std::span<local_read> into) const {
-  const std::size_t wanted = std::min(keys.size(), into.size());
-  std::array<stored, batch_max> found;
-  std::uint64_t answered = 0;
-  for (std::size_t start = 0; start < wanted; start += batch_max) {
-    const std::size_t count = std::min(batch_max, wanted - start);
-    const read_note noted = note(published_);
-    try {
-      objects_.fetch(keys.subspan(start, count), std::span{found}.first(count));
-    } catch (...) {
-      for (std::size_t i = start; i < start + count; ++i) into[i] = try_read(keys[i]);
-      continue;
-    }
-    const serving_state serving = published_.load();
-    const time_point now = clock::now();  // after all of these fetches
-    for (std::size_t i = 0; i < count; ++i) {
-      into[start + i] = answer_of(serving, noted, found[i], now);
-      if (into[start + i].what != local_read::outcome::ask) ++answered;
-    }
-  }
-  if (answered != 0) local_reads_.add(answered);
 }
 
 endpoint replica_binding::reached_at() const {

@@ -29,6 +29,7 @@
 #include "replication/guarded_store.hpp"
 #include "replication/inbox_binding.hpp"
 #include "replication/local_read.hpp"
+#include "replication/operations/chain_access_binding.hpp"
 #include "replication/pause_watch.hpp"
 #include "replication/pending_binding.hpp"
 #include "replication/reader_stripe_binding.hpp"
@@ -53,6 +54,9 @@ public:
   void next_event(detail::completion<event_signature> done);
   void read(bytes key, consistency level, const session_token& after, duration timeout,
             detail::completion<read_signature> done);
+  void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
+                 detail::completion<query_signature> done);
+  void set_tags(std::map<std::string, std::string> tags);
   void change(const view_change& what, duration timeout, detail::completion<change_signature> done);
   void back_up(backup_sink to, detail::completion<backup_signature> done);
   void back_up(std::string path, detail::completion<backup_signature> done);
@@ -80,6 +84,13 @@ private:
     session_token after;
     duration timeout{};
     detail::completion<read_signature> done;
+    std::shared_ptr<const query> asked{};  // with `query_done`, instead of `key` and `done`
+    detail::completion<query_signature> query_done{};
+
+    void fail(std::error_code why) {
+      done(why, {});
+      query_done(why, {});
+    }
   };
   struct adoption {
     view chosen;
@@ -92,6 +103,9 @@ private:
     void deliver(event what) override { owner_.heard(what); }
     void answer(request_id request, std::error_code error, const read_result& result) override {
       owner_.answered(request, error, result);
+    }
+    void answer_query(request_id request, query_result&& result) override {
+      owner_.queries_.take(request)({}, std::move(result));
     }
     void changed(request_id request, std::error_code error) override { owner_.changes_.take(request)(error); }
     void ask(const authority_question& question) override { owner_.put_to_authority(question); }
@@ -129,6 +143,7 @@ private:
   void with_core(time_point now, Function&& function);
   template <class Function>
   bool step(Function&& function);
+  void put_read(read_call& call, asio::cancellation_slot slot);
   void take_reads();
   void cancel_read(request_id number);
   void change_here(request_id number, const view_change& what, duration timeout,
@@ -239,6 +254,7 @@ private:
   sink sink_;
   net::event_queue<event> events_;
   pending_operations<read_signature> reads_;
+  pending_operations<query_signature> queries_;
   pending_operations<change_signature> changes_;
   std::vector<read_call> taken_;
   std::vector<adoption> early_adoptions_;
@@ -246,13 +262,14 @@ private:
   std::shared_ptr<backup_run> backup_;
   bool was_set_aside_ = false;  // the log in the directory was damaged
   view view_;
-  endpoint advertised_;            // see `replica::change_address`
-  bool is_listening_ = false;      // it has read its disk, if it has one
-  bool is_following_ = false;      // the core takes its view from the authority
-  bool is_flush_due_ = false;      // a flush is posted, or follows in this handler
-  std::uint64_t last_client_ = 0;  // stream of the latest request
-  std::uint64_t inputs_ = 0;       // of the core, since the start
-  time_point flush_by_{};          // the posted flush waits no longer than this for a pause in the inputs
+  std::optional<std::map<std::string, std::string>> tags_;  // see `replica::set_tags`
+  endpoint advertised_;                                     // see `replica::change_address`
+  bool is_listening_ = false;                               // it has read its disk, if it has one
+  bool is_following_ = false;                               // the core takes its view from the authority
+  bool is_flush_due_ = false;                               // a flush is posted, or follows in this handler
+  std::uint64_t last_client_ = 0;                           // stream of the latest request
+  std::uint64_t inputs_ = 0;                                // of the core, since the start
+  time_point flush_by_{};  // the posted flush waits no longer than this for a pause in the inputs
 };
 
 template <class Function>

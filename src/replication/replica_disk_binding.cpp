@@ -95,7 +95,10 @@ void replica_binding::disk_read(const disk_problem& problem) {
       core_ = core{config, detail::random{detail::entropy()}, kept_in()};
     }
     std::vector<record> records = std::exchange(found.data.records, {});
-    step([&](core& c, const step_context& at) { c.restore(std::move(found.data), at); });
+    step([&](core& c, const step_context& at) {
+      objects_.list_keys();
+      c.restore(std::move(found.data), at);
+    });
     return restore_records(std::move(records), 0);
   }
   disk_->keep(kept_name{config_.self.incarnation});

@@ -5,28 +5,13 @@
 #include <string>
 #include <utility>
 
+#include "replication/model/request.hpp"
 #include "replication/replica_binding.hpp"
 
 namespace artillery::replication {
 namespace {
 
 constexpr duration failure_log_pause = std::chrono::seconds{1};
-
-/// Returns the start of a key, with unprintable bytes escaped as in C. Adds the size if the key is longer.
-std::string text_of_key(std::string_view key) {
-  constexpr std::size_t shown_max = 40;
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text = "'";
-  for (const char each : key.substr(0, shown_max)) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (byte >= 0x20 && byte < 0x7f) {
-      text += each;
-    } else {
-      text += {'\\', 'x', digits[byte >> 4U], digits[byte & 0xfU]};
-    }
-  }
-  return text + (key.size() > shown_max ? "…' (" + std::to_string(key.size()) + " bytes)" : "'");
-}
 
 }  // namespace
 

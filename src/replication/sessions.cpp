@@ -46,7 +46,7 @@ void sessions::apply(const record& next) {
   const auto place = place_of(found->kept, next.number);
   const bool is_there = place != found->kept.end() && place->number == next.number;
   if (next.number < found->lowest || is_there) return;
-  found->kept.insert(place, {next.number, next.seq, next.result});
+  found->kept.insert(place, {next.number, next.seq, next.result, next.outcome});
 }
 
 void sessions::restore(session_row row) {

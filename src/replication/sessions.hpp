@@ -15,6 +15,7 @@ struct answered {
   std::uint64_t number = 0;
   std::uint64_t seq = 0;  // of its record, committed or not
   write_result result;
+  bytes outcome{};
 };
 
 /// One session in the table.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "artillery/replication/store.hpp"
 #include "base/state_hash.hpp"
 #include "replication/log.hpp"
+#include "replication/model/query.hpp"
 #include "replication/mutant.hpp"
 #include "replication/view_authority.hpp"
 
@@ -21,6 +23,7 @@ struct found_read {
   stored found;
   version counted;
   bool local = false;
+  std::shared_ptr<const query_result> page{};  // of a query, instead of the three before
 };
 
 /// A backup, which waits like a read. No read has this request.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "artillery/replication/types.hpp"
 #include "base/state_hash.hpp"
 #include "replication/log.hpp"
+#include "replication/model/query.hpp"
 
 namespace artillery::replication {
 
@@ -16,7 +18,8 @@ namespace artillery::replication {
 struct waiting_read {
   asker who;
   bytes key;
-  std::optional<time_point> deadline;  // for calls of this process; clients keep their own deadlines
+  std::optional<time_point> deadline;    // for calls of this process; clients keep their own deadlines
+  std::shared_ptr<const query> asked{};  // instead of `key`
 };
 
 /// Queries to the tail, each for many reads (section 2.3 of the CRAQ paper). At most one is in flight. Reads that

@@ -149,6 +149,25 @@ public:
     return found;
   }
 
+  [[nodiscard]] std::vector<object> read_backwards(const key_range& range, std::size_t bytes_max) const override {
+    const std::string from = key_of(range.from().text());
+    const std::string to = range.to().empty() ? std::string(1, object_prefix + 1) : key_of(range.to().text());
+    const rocksdb::Slice lower{from};
+    const rocksdb::Slice upper{to};
+    rocksdb::ReadOptions options;
+    options.iterate_lower_bound = &lower;
+    options.iterate_upper_bound = &upper;
+    const std::unique_ptr<rocksdb::Iterator> at{db_->NewIterator(options)};
+    std::vector<object> found;
+    std::size_t size = 0;
+    for (at->SeekToLast(); at->Valid() && size <= bytes_max; at->Prev()) {
+      found.push_back({bytes{at->key().ToStringView().substr(1)}, from_row(bytes{at->value().ToStringView()})});
+      size += found.back().key.size() + found.back().newest.value->size();
+    }
+    check(at->status());
+    return found;
+  }
+
   [[nodiscard]] std::size_t size() const override {
     std::uint64_t keys = 0;
     db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);

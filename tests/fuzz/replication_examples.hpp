@@ -7,6 +7,8 @@
 #include "fuzz/datagrams.hpp"
 #include "replication/checkpoint.hpp"
 #include "replication/message.hpp"
+#include "replication/model/query.hpp"
+#include "replication/model/request.hpp"
 #include "replication/peer_settings.hpp"
 #include "replication/storage/made_up_items.hpp"
 
@@ -81,6 +83,42 @@ inline void add_frames_of_clients(std::uint64_t epoch, std::vector<input>& all) 
   all.push_back(encoded_frame(epoch, write_reply{5, reply_status::ok, {true, {2, 9}}, 3}));
 }
 
+inline input encoded_query_reply(std::uint64_t epoch, const replication::query_result& what) {
+  replication::frame out;
+  encode_query_reply(out, epoch, 5, what);
+  return joined(out);
+}
+
+inline void add_plans_and_queries(std::uint64_t epoch, std::vector<input>& all) {
+  using namespace replication;
+  const lifetime soon = expires_after(std::chrono::milliseconds{5});
+  transaction changes;
+  changes.if_version("a", {2, 9}).if_present("b").put("a", "1", soon).add("n", -3).append("b", "x");
+  changes.otherwise().erase("a").set_lifetime("b", ends_with(session_id{4}));
+  for (const write_plan& plan :
+       {write_plan{changes}, write_plan{command_call{"pop", "queue"}}, write_plan{range_erasure{{"a", "c"}}},
+        write_plan{session_opening{std::chrono::seconds{1}, {3, 4}}}, write_plan{session_renewal{session_id{4}}},
+        write_plan{session_closing{session_id{4}}}, write_plan{upload_opening{"a", 9}},
+        write_plan{upload_piece{session_id{4}, 0, "piece"}},
+        write_plan{upload_ending{session_id{4}, "a", 5, 8, soon}}}) {
+    const bytes text = encode_plan(plan);
+    all.push_back(encoded_frame(
+        epoch,
+        write_request{5, write_request::kind::plan, 7, 300, 299, {}, {}, text, artillery::detail::crc32c(text), true}));
+  }
+  all.push_back(encoded_frame(
+      epoch,
+      write_reply{5, reply_status::ok, {true, {2, 9}}, 0, encode_outcome({.numbers = {0, -3}, .value = "result"})}));
+  for (const query& asked : {query{.keys = {"a", "b"}}, query{.what = query::kind::scan, .range = {"a", "c"}},
+                             query{.what = query::kind::changes, .after = {epoch, 1}}}) {
+    all.push_back(encoded_frame(epoch, read_request{5, strong, {}, encode_query(asked), true}));
+  }
+  query_result result;
+  result.found = {{{"a", std::string(600, 'x'), {2, 9}, std::chrono::seconds{1}}, {"b"}}, {2, 9}, true, "cursor"};
+  result.changes = {{change::kind::add, "n", "3", {2, 9}, {2, 8}}, {change::kind::expire, "a"}};
+  all.push_back(encoded_query_reply(epoch, result));
+}
+
 /// One frame of each kind or more, with records from `seq` on.
 inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t seq) {
   using namespace replication;
@@ -110,6 +148,7 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
   encode_durable(out, epoch, seq);
   all.push_back(joined(out));
   add_frames_of_clients(epoch, all);
+  add_plans_and_queries(epoch, all);
   return all;
 }
 

@@ -1,5 +1,6 @@
 #include "fuzz/replication_examples.hpp"
 #include "fuzz/targets.hpp"
+#include "replication/model/reserved.hpp"
 
 namespace fuzz {
 namespace {
@@ -27,6 +28,38 @@ void run_number(bytes_view data, Decode decode, Encode encode) {
   });
 }
 
+/// Like `check_round_trip`, for what is encoded as `bytes`.
+template <class Decode, class Encode>
+void run_part(bytes_view data, Decode decode, Encode encode) {
+  check_round_trip(
+      data, [&](bytes_view part) { return decode(bytes::copy(part)); },
+      [&](const auto& what) { return copy_of(encode(what)); });
+}
+
+void run_query(bytes_view data) {
+  run_part(data, replication::decode_query, replication::encode_query);
+}
+
+void run_query_reply(bytes_view data) {
+  run_part(data, replication::decode_query_reply, [](const replication::query_reply& what) {
+    return bytes::copy(encoded_query_reply(frame_epoch, what.result));
+  });
+}
+
+/// The value of a write may also be that of a reserved object.
+void run_plan(bytes_view data) {
+  const auto encode_any = [](const auto& row) { return replication::encode_row(row); };
+  run_part(data, replication::decode_plan, [](const replication::write_plan& plan) { return encode_plan(plan); });
+  run_part(data, replication::decode_object_terms, encode_any);
+  run_part(data, replication::decode_session_terms, encode_any);
+  run_part(data, replication::decode_clock_reading, encode_any);
+  run_part(data, replication::decode_large_value, encode_any);
+}
+
+void run_outcome(bytes_view data) {
+  run_part(data, replication::decode_outcome, replication::encode_outcome);
+}
+
 void run_replication_frame(bytes_view data) {
   const auto header = replication::decode_header(data);
   if (!header) return;
@@ -42,9 +75,17 @@ void run_replication_frame(bytes_view data) {
       // The key in a decoded request points into the frame.
       return check_round_trip(data, replication::decode_read_request,
                               [](const auto& message) { return encoded_frame(frame_epoch, message); });
+    case frame_kind::query:
+      if (const auto request = replication::decode_read_request(data)) run_query(request->key);
+      return;
+    case frame_kind::query_reply: return run_query_reply(data);
     case frame_kind::read_reply: return run_kind(data, replication::decode_read_reply);
-    case frame_kind::write: return run_kind(data, replication::decode_write_request);
-    case frame_kind::write_reply: return run_kind(data, replication::decode_write_reply);
+    case frame_kind::write:
+      if (const auto request = replication::decode_write_request(bytes::copy(data))) run_plan(request->value);
+      return run_kind(data, replication::decode_write_request);
+    case frame_kind::write_reply:
+      if (const auto reply = replication::decode_write_reply(data)) run_outcome(reply->outcome);
+      return run_kind(data, replication::decode_write_reply);
     case frame_kind::view_reply:
       return check_round_trip(data, replication::decode_view,
                               [](const replication::view& what) { return encoded_view(frame_epoch, what); });

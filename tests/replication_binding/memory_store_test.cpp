@@ -1,6 +1,7 @@
 #include "artillery/replication/memory_store.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <iterator>
@@ -13,6 +14,7 @@
 
 #include "base/random.hpp"
 #include "catch.hpp"
+#include "replication/key_list.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -58,6 +60,14 @@ public:
   }
   void clear() override { objects_.clear(); }
   std::size_t size() const override { return objects_.size(); }
+  std::vector<object> scan(const key_range& range, key_order order, std::size_t count_max) const override {
+    std::vector<object> found;
+    visit_range(objects_, range, order, [&](const auto& each) {
+      found.push_back({bytes{each.first}, each.second.rbegin()->second});
+      return found.size() < count_max;
+    });
+    return found;
+  }
   std::size_t bytes_held() const {
     std::size_t sum = 0;
     for (const auto& [key, versions] : objects_) {
@@ -217,6 +227,35 @@ TEST_CASE("the store matches a simple reference model under random operations", 
   CHECK(objects.bytes_held() > 0);
   objects.clear();
   CHECK(objects.bytes_held() == 0);
+}
+
+TEST_CASE("scans match the reference model while the store grows and shrinks", "[replication][store]") {
+  const auto seed = GENERATE(range(1u, 4u));
+  CAPTURE(seed);
+  detail::random random{seed};
+  memory_store objects{seed};
+  model_store model;
+  const auto is_same = [](const object& a, const object& b) { return a.key == b.key && same(a.newest, b.newest); };
+  constexpr std::uint64_t keys = 3000;
+  for (std::uint64_t seq = 1; seq <= 8 * keys; ++seq) {
+    // The keys come in ascending, descending or random order. Phases of puts and of erases alternate.
+    const std::uint64_t number = seed == 1 ? seq % keys : seed == 2 ? keys - seq % keys : random.below(keys);
+    const std::string key = std::to_string(10'000 + number);
+    const bool erases = random.chance(seq / (2 * keys) % 2 == 0 ? 1 : 19, 20);
+    const bool commits = random.chance(9, 10);
+    for (store* each : std::array<store*, 2>{&objects, &model}) {
+      each->apply(key, erases ? erased(seq) : put(seq, "v"));
+      if (commits) each->commit(key, seq);
+    }
+    if (seq % 8 != 0) continue;
+    const std::string from = std::to_string(10'000 + random.below(keys)).substr(0, random.below(7));
+    const std::string to = std::to_string(10'000 + random.below(keys)).substr(0, random.below(7));
+    const key_order order = random.chance(1, 2) ? key_order::ascending : key_order::descending;
+    const std::size_t count = 1 + random.below(150);
+    if (!std::ranges::equal(objects.scan({from, to}, order, count), model.scan({from, to}, order, count), is_same))
+      FAIL("scan from '" << from << "' to '" << to << "' after " << seq);
+  }
+  CHECK(objects.scan({}, key_order::ascending, keys + 1).size() == model.size());
 }
 
 TEST_CASE("a store with a limit refuses objects that do not fit, until others are erased", "[replication][store]") {

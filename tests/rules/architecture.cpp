@@ -138,11 +138,14 @@ void check_umbrella(const context& at) {
 // ---- rules 2 and 7: who may use Asio, cereal and coroutines ---------------------------------------------------------
 
 bool is_class_header(std::string_view path) {
-  return equals_any(path, {"include/artillery/asio_endpoint.hpp", "include/artillery/discovery.hpp",
-                           "include/artillery/discovery/provider.hpp",
-                           "include/artillery/discovery/periodic_provider.hpp", "include/artillery/membership.hpp",
-                           "include/artillery/membership/subscription.hpp", "include/artillery/replication.hpp",
-                           "include/artillery/replication/quorum_authority.hpp", "include/artillery/node.hpp"});
+  return equals_any(
+      path, {"include/artillery/asio_endpoint.hpp", "include/artillery/discovery.hpp",
+             "include/artillery/discovery/provider.hpp", "include/artillery/discovery/periodic_provider.hpp",
+             "include/artillery/membership.hpp", "include/artillery/membership/subscription.hpp",
+             "include/artillery/replication.hpp", "include/artillery/replication/client_session.hpp",
+             "include/artillery/replication/large_values.hpp", "include/artillery/replication/object_operations.hpp",
+             "include/artillery/replication/watch.hpp", "include/artillery/replication/quorum_authority.hpp",
+             "include/artillery/node.hpp"});
 }
 
 bool may_include_asio(std::string_view path) {

@@ -18,6 +18,7 @@
 #include "artillery/logging.hpp"
 #include "artillery/membership/types.hpp"
 #include "artillery/node_id.hpp"
+#include "artillery/replication/options.hpp"
 #include "artillery/replication/session_token.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
@@ -192,6 +193,12 @@ struct node_config {
   /// connect as one. Each takes a file descriptor: the default fits the usual limit of 1,024.
   std::size_t clients_max = 900;
 
+  // These four are described in `replication::replica_config`. Set them alike at all nodes.
+  std::size_t history_bytes_max = std::size_t{16} << 20U;
+  std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
+  replication::command_map commands = {};
+  std::size_t command_steps_max = 10'000;
+
   /// Returns the maximum size of the user's tags in bytes, counted as for `membership::tags_size_max`.
   /// `has_keys`: whether `keys` is set. Then the user's tags have less space.
   [[nodiscard]] static std::size_t tags_size_max(std::size_t expect, bool has_keys = false) noexcept;
@@ -221,11 +228,33 @@ public:
     after_ = value;
     return *this;
   }
+  /// Selects the replica that answers a read. With `routing::any()` (default), `node_config::reads` applies.
+  call_options& where(const replication::routing& value) noexcept {
+    where_ = value;
+    return *this;
+  }
+  /// Sets when a write completes (default: `acknowledgement::all`).
+  call_options& ack(replication::acknowledgement by) noexcept {
+    ack_ = by;
+    return *this;
+  }
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] const replication::session_token& after() const noexcept { return after_; }
+  [[nodiscard]] const replication::routing& where() const noexcept { return where_; }
+  [[nodiscard]] replication::acknowledgement ack() const noexcept { return ack_; }
+
+  // These conversions let the calls of `replication::object_operations` take `call_options`.
+  operator replication::read_options() const noexcept {  // NOLINT(google-explicit-constructor)
+    return replication::read_options{timeout_}.where(where_).after(after_);
+  }
+  operator replication::write_options() const noexcept {  // NOLINT(google-explicit-constructor)
+    return replication::write_options{timeout_}.ack(ack_);
+  }
 
 private:
   duration timeout_ = default_timeout;
+  replication::routing where_;
+  replication::acknowledgement ack_ = replication::acknowledgement::all;
   replication::session_token after_;
 };
 

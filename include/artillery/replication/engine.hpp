@@ -22,6 +22,9 @@ namespace artillery::replication {
 /// (`replica_options::directory`, which is required). So an engine needs no log of its own, and no sync for each write.
 /// After a restart, the replica continues from `last_applied`, and adds what is missing from its log.
 ///
+/// If the application uses lifetimes, sessions or large values, the engine also receives objects whose keys begin with
+/// `reserved_prefix`. Keep them like all others.
+///
 /// Threads: the functions of the first group are called on any thread at any time, even during a call of the second
 /// group. They must never return a partly written batch. The functions of the second group are called one at a time, on
 /// a thread that the replica starts, or on `replica_options::copies_on`.
@@ -44,6 +47,9 @@ public:
   /// objects are of the same moment. Stops when keys and values exceed `bytes_max`, but returns at least one object if
   /// there is any.
   [[nodiscard]] virtual std::vector<object> read_range(std::string_view from, std::size_t bytes_max) const = 0;
+  /// Like `read_range`, but returns objects of `range` in descending order, beginning with the last one. The default
+  /// reads the whole range with `read_range`. Override this function to make reverse scans fast.
+  [[nodiscard]] virtual std::vector<object> read_backwards(const key_range& range, std::size_t bytes_max) const;
   /// Checks whether the engine accepts `value` for `key`, as `store::admits` does.
   [[nodiscard]] virtual std::error_code admits(std::string_view /*key*/, const bytes& /*value*/) const { return {}; }
   /// Returns the number of objects. An estimate is enough.
@@ -100,6 +106,8 @@ public:
   [[nodiscard]] copied_range copy_range(std::size_t part, std::string_view from,
                                         std::uint64_t watermark) const override;
   void clear() override;
+  [[nodiscard]] bool is_ordered() const override { return true; }
+  [[nodiscard]] std::vector<object> scan(const key_range& range, key_order order, std::size_t count_max) const override;
   [[nodiscard]] std::size_t size() const override;
 
 private:

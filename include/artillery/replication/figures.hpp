@@ -48,6 +48,11 @@ struct replica_counters {
   std::uint64_t checksum_mismatches = 0;  ///< values that were damaged in transit
   std::uint64_t store_failures = 0;       ///< exceptions that the store threw
   std::uint64_t forwarded_writes = 0;     ///< writes of clients that this replica passed on towards the head
+  std::uint64_t queries = 0;              ///< reads of several objects, and pages of scans, that were answered
+  std::uint64_t changes_sent = 0;         ///< changes that were sent to watches
+  std::uint64_t watches_compacted = 0;    ///< watches that needed changes that were no longer kept
+  std::uint64_t expired_objects = 0;      ///< objects that this replica erased as head, since their lifetime was over
+  std::uint64_t refused_requests = 0;     ///< transactions and commands that ended with an error at this head
 };
 
 /// Snapshot of a client's connection to its chain.

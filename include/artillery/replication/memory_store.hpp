@@ -14,10 +14,10 @@ namespace artillery::replication {
 
 /// Default store of a replica. The store keeps all objects in memory, and loses them when the process ends.
 ///
-/// An object needs memory for its key, its value and about 75 more bytes. Values of up to `inline_value_size_max` bytes
-/// are copied next to their keys. A small value can therefore be read with its key from one block of memory, and keeps
-/// no other memory alive. Larger values are not copied: the store shares their memory. Older versions of an object are
-/// linked behind the newest version, and need memory only while they exist.
+/// An object needs memory for its key, its value and about 100 more bytes. Values of up to `inline_value_size_max`
+/// bytes are copied next to their keys. A small value can therefore be read with its key from one block of memory, and
+/// keeps no other memory alive. Larger values are not copied: the store shares their memory. Older versions of an
+/// object are linked behind the newest version, and need memory only while they exist.
 ///
 /// Thread safety: as described for `store`. Readers and the writer synchronise with spin locks, which are held only
 /// briefly. The locks make no system call, unless the thread that holds a lock was preempted.
@@ -44,6 +44,9 @@ public:
   [[nodiscard]] bool has_small_parts() const override { return true; }
   [[nodiscard]] std::vector<object> copy_part(std::size_t part, std::uint64_t watermark) const override;
   void clear() override;
+  [[nodiscard]] bool is_ordered() const override { return true; }
+  /// Call it only on the thread that writes.
+  [[nodiscard]] std::vector<object> scan(const key_range& range, key_order order, std::size_t count_max) const override;
 
   void apply(std::string_view key, const stored& written) override;
   void commit(std::string_view key, std::uint64_t seq) override;

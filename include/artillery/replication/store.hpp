@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "artillery/bytes.hpp"
+#include "artillery/replication/key_range.hpp"
 #include "artillery/replication/types.hpp"
 
 namespace artillery::replication {
@@ -51,6 +52,9 @@ class engine_buffer;
 ///
 /// Versions: an object has at most one committed version, and any number of newer, uncommitted ("dirty") versions. The
 /// versions of an object are applied in ascending order of `seq`.
+///
+/// Reserved objects: if the application uses lifetimes, sessions or large values, the store also receives objects whose
+/// keys begin with `reserved_prefix`. Keep them like all others.
 ///
 /// Exceptions: a function that throws should leave the object unchanged. The replica then checks the content of the
 /// store, logs the exception with the key, and continues:
@@ -123,6 +127,17 @@ public:
   /// Removes all objects. Readers on other threads may see the objects for a short time, but the replica does not use
   /// these results.
   virtual void clear() = 0;
+
+  /// Returns whether the store implements `scan`. The replica calls this function once, at its start. If the result is
+  /// false, the replica keeps a sorted copy of all keys in its own memory, at about 100 bytes for each.
+  [[nodiscard]] virtual bool is_ordered() const { return false; }
+  /// Returns the first objects of `range` in this order, each with its newest version, committed or not. That includes
+  /// objects whose newest version is an erase that is not committed. Returns at most `count_max` objects, and at least
+  /// one if the range has any. This function may be called while `copy_range` runs on another thread.
+  [[nodiscard]] virtual std::vector<object> scan(const key_range& /*range*/, key_order /*order*/,
+                                                 std::size_t /*count_max*/) const {
+    return {};
+  }
 
   /// Returns the number of objects, committed or not. The number is an estimate while writes are in progress.
   [[nodiscard]] virtual std::size_t size() const = 0;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,7 +18,9 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/error.hpp"
 #include "artillery/node_id.hpp"
+#include "artillery/replication/command.hpp"
 #include "artillery/replication/figures.hpp"
+#include "artillery/replication/routing.hpp"
 #include "artillery/replication/view.hpp"
 
 /// Value types of chain replication with apportioned queries (CRAQ: Terrace & Freedman, USENIX ATC 2009). All these
@@ -191,30 +194,6 @@ struct write {
   [[nodiscard]] static write erase(bytes key, condition when = {}) { return {kind::erase, std::move(key), {}, when}; }
 };
 
-/// Selects the replica that answers a read.
-class routing {
-public:
-  enum class kind : std::uint8_t { any, round_robin, replica };
-
-  constexpr routing() noexcept = default;
-  /// Selects a random replica for each read.
-  [[nodiscard]] static constexpr routing any() noexcept { return {kind::any, {}}; }
-  /// Selects each replica in turn.
-  [[nodiscard]] static constexpr routing round_robin() noexcept { return {kind::round_robin, {}}; }
-  /// Selects one particular replica. If this replica does not answer, the read fails with `errc::timed_out`. No other
-  /// replica is asked.
-  [[nodiscard]] static constexpr routing to(const node_id& node) noexcept { return {kind::replica, node}; }
-
-  [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
-  [[nodiscard]] constexpr const node_id& node() const noexcept { return node_; }
-
-private:
-  constexpr routing(kind what, const node_id& node) noexcept : kind_{what}, node_{node} {}
-
-  kind kind_ = kind::any;
-  node_id node_;
-};
-
 /// Configuration of a replica. The defaults suit a local network. Most users set only the first four fields.
 struct replica_config {
   /// Name of the cluster, 1 to 255 bytes; messages from other clusters are rejected.
@@ -302,6 +281,21 @@ struct replica_config {
   /// head refuses to write objects, and writes end with `errc::timed_out`. Objects can still be erased. Set the same
   /// limit at all replicas.
   std::size_t store_bytes_max = 0;
+
+  /// Maximum size in bytes of the newest changes that the replica keeps for watches (default: 16 MiB). A watch that
+  /// falls further behind fails with `errc::compacted`. To know the former version, the replica reads each object
+  /// before it is written. With 0, it spares these reads, and all watches fail.
+  std::size_t history_bytes_max = std::size_t{16} << 20U;
+  /// Maximum number of watches that wait at this replica. Further ones wait at another replica, or try again later.
+  std::size_t watches_max = 65'536;
+  /// Maximum size in bytes of a value that is written as a stream (default: 1 GiB). The limit of the head applies.
+  std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
+  /// Commands that clients can execute. Give all replicas the same commands, since each may become the head.
+  command_map commands = {};
+  /// Maximum number of steps in one run of a command: see `command_context`. The limit of the head applies.
+  std::size_t command_steps_max = 10'000;
+  /// Tags by which clients can select this replica: see `routing::tagged`. Only the first 256 count.
+  std::map<std::string, std::string> tags = {};
 };
 
 /// Configuration of a client.
@@ -540,6 +534,10 @@ struct replica_status {
   /// Set if the replica's data comes from a backup, and no chain was founded with it yet: the epoch for
   /// `quorum_authority::async_found`. Otherwise 0.
   std::uint64_t restored = 0;
+  std::size_t watches = 0;           ///< watches that wait here for a change
+  std::size_t history_bytes = 0;     ///< size of the changes that are kept for watches
+  std::size_t expiring_objects = 0;  ///< objects that expire, end with a session, or have a large value
+  std::size_t client_sessions = 0;   ///< sessions with which objects can end, uploads and large values
 };
 
 }  // namespace artillery::replication

@@ -9,13 +9,16 @@
 namespace artillery::replication {
 
 client::client(asio::any_io_executor executor, client_config config, client_options options)
-    : binding_{std::make_shared<client_binding>(std::move(executor), std::move(config), options)} {}
+    : binding_{std::make_shared<client_binding>(std::move(executor), std::move(config), options)} {
+  access_ = binding_;
+}
 
 client::client(client&& other) noexcept = default;
 
 client& client::operator=(client&& other) noexcept {
   client moved{std::move(other)};
   std::swap(binding_, moved.binding_);
+  std::swap(access_, moved.access_);
   return *this;
 }
 

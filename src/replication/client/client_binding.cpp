@@ -71,6 +71,7 @@ void client_binding::sink::differs(const settings_difference& what, const endpoi
 }
 
 void client_binding::sink::answer(request_id request, std::error_code error, const read_result& result) {
+  if (error) return owner_.fail(request, error);
   read_result own = result;
   // The value is a slice of everything that the socket read at once. The user may keep it for long, so do not keep the
   // rest.
@@ -79,7 +80,23 @@ void client_binding::sink::answer(request_id request, std::error_code error, con
 }
 
 void client_binding::sink::answer(request_id request, std::error_code error, const write_result& result) {
+  if (error) return owner_.fail(request, error);
   owner_.writes_.take(request)(error, result);
+}
+
+void client_binding::sink::answer_query(request_id request, query_result&& result) {
+  owner_.queries_.take(request)({}, std::move(result));
+}
+
+void client_binding::sink::answer_plan(request_id request, const write_result& result, const bytes& outcome) {
+  owner_.plans_.take(request)({}, {result, outcome});
+}
+
+void client_binding::fail(request_id number, std::error_code why) {
+  reads_.take(number)(why, {});  // all but one are empty, and do nothing
+  writes_.take(number)(why, {});
+  queries_.take(number)(why, {});
+  plans_.take(number)(why, {});
 }
 
 // --- life ---
@@ -103,10 +120,10 @@ void client_binding::on_stop(std::error_code why) {
       void close(std::uint64_t /*number*/) override {}
       void persist(operation /*op*/, std::span<const bytes> /*slices*/) override {}
       void answer(request_id request, std::error_code /*error*/, const read_result& /*result*/) override {
-        owner_.reads_.take(request)(why_, read_result{});
+        owner_.fail(request, why_);
       }
       void answer(request_id request, std::error_code error, const write_result& /*result*/) override {
-        if (error == errc::outcome_unknown) owner_.writes_.take(request)(error, write_result{});
+        if (error == errc::outcome_unknown) owner_.fail(request, error);
       }
 
     private:
@@ -122,7 +139,10 @@ void client_binding::on_stop(std::error_code why) {
     }
   }
   reads_.complete_all(why, read_result{});
-  writes_.complete_all(why == errc::invariant_broken ? make_error_code(errc::outcome_unknown) : why, write_result{});
+  queries_.complete_all(why, query_result{});
+  const std::error_code of_writes = why == errc::invariant_broken ? make_error_code(errc::outcome_unknown) : why;
+  writes_.complete_all(of_writes, write_result{});
+  plans_.complete_all(of_writes, plan_result{});
 }
 
 void client_binding::give_up(replication::write what, duration left, detail::completion<write_signature> done,
@@ -151,8 +171,24 @@ void client_binding::write(replication::write what, const write_options& options
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, write_result{});
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
-  call asked{number, options.timeout(), write_call{std::move(what), std::move(done)}};
+  call asked{number, options.timeout(), write_call{std::move(what), options.ack(), std::move(done)}};
   put(asked);
+}
+
+void client_binding::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
+                               detail::completion<query_signature> done) {
+  const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
+  cancel_by(done.slot(), number);
+  call next{number, options.timeout(),
+            query_call{std::move(asked), level, options.where(), options.after(), std::move(done)}};
+  put(next);
+}
+
+void client_binding::run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) {
+  const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
+  cancel_by(done.slot(), number);
+  call next{number, options.timeout(), plan_call{std::move(plan), options.ack(), std::move(done)}};
+  put(next);
 }
 
 void client_binding::cancel_by(asio::cancellation_slot slot, request_id number) {
@@ -169,10 +205,8 @@ void client_binding::put(call& asked) {
         self->send_at_once([&] { self->take_calls(); });
       });
       return;
-    case inbox<call>::taken::full: break;
+    case inbox<call>::taken::full: asked.fail(errc::would_overflow);
   }
-  if (auto* reading = std::get_if<read_call>(&asked.what)) return reading->done(errc::would_overflow, read_result{});
-  std::get<write_call>(asked.what).done(errc::would_overflow, write_result{});
 }
 
 void client_binding::take_calls() {
@@ -185,7 +219,7 @@ void client_binding::take_calls() {
       if (auto* writing = std::get_if<write_call>(&each.what))
         give_up(std::move(writing->what), each.timeout, std::move(writing->done), errc::not_running);
       else
-        std::get<read_call>(each.what).done(errc::not_running, read_result{});
+        each.fail(errc::not_running);
     }
   }
   taken_.clear();
@@ -198,18 +232,26 @@ void client_binding::begin(call& asked, time_point now) {
                deadline_after(now, asked.timeout), now, sink_);
     return;
   }
+  if (auto* querying = std::get_if<query_call>(&asked.what)) {
+    queries_.add(asked.number, std::move(querying->done));
+    core_.query(asked.number, *querying->asked, querying->level, querying->where, querying->after,
+                deadline_after(now, asked.timeout), now, sink_);
+    return;
+  }
+  if (auto* planning = std::get_if<plan_call>(&asked.what)) {
+    plans_.add(asked.number, std::move(planning->done));
+    core_.execute(asked.number, std::move(planning->plan), planning->ack, deadline_after(now, asked.timeout), now,
+                  sink_);
+    return;
+  }
   auto& writing = std::get<write_call>(asked.what);
   writes_.add(asked.number, std::move(writing.done));
-  core_.write(asked.number, writing.what, deadline_after(now, asked.timeout), now, sink_);
+  core_.write(asked.number, writing.what, deadline_after(now, asked.timeout), now, sink_, writing.ack);
 }
 
 void client_binding::cancel(request_id number) {
-  auto reading = reads_.take(number);
-  auto writing = writes_.take(number);
-  if (!reading && !writing) return;
+  fail(number, asio::error::operation_aborted);
   step([this, number](time_point now) { core_.cancel(number, now, sink_); });
-  reading(asio::error::operation_aborted, read_result{});  // one of the two is empty and does nothing
-  writing(asio::error::operation_aborted, write_result{});
 }
 
 // --- other threads ---

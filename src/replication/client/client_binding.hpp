@@ -17,13 +17,14 @@
 #include "replication/client/client_core.hpp"
 #include "replication/figures_binding.hpp"
 #include "replication/inbox_binding.hpp"
+#include "replication/operations/chain_access_binding.hpp"
 #include "replication/pending_binding.hpp"
 
 namespace artillery::replication {
 
 /// The implementation behind a `client`: its core on sockets. The strand owns everything. `mutex_` is held whenever the
 /// core changes, so that other threads can read its state.
-class client_binding final : public net::driver_base {
+class client_binding final : public net::driver_base, public chain_access {
 public:
   client_binding(asio::any_io_executor executor, client_config config, const client_options& options);
 
@@ -38,6 +39,11 @@ public:
   // --- any thread ---
   void read(bytes key, consistency level, const read_options& options, detail::completion<read_signature> done);
   void write(replication::write what, const write_options& options, detail::completion<write_signature> done);
+  [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept override { return user_executor(); }
+  [[nodiscard]] std::size_t value_size_max() const noexcept override { return config_.value_size_max; }
+  void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
+                 detail::completion<query_signature> done) override;
+  void run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) override;
   void change_replicas(std::vector<endpoint> replicas);
   [[nodiscard]] replication::view view() const;
   [[nodiscard]] client_status status() const;
@@ -54,12 +60,29 @@ private:
   };
   struct write_call {
     replication::write what;
+    acknowledgement ack;
     detail::completion<write_signature> done;
+  };
+  struct query_call {
+    std::shared_ptr<const query> asked;
+    consistency level;
+    routing where;
+    session_token after;
+    detail::completion<query_signature> done;
+  };
+  struct plan_call {
+    bytes plan;
+    acknowledgement ack;
+    detail::completion<plan_signature> done;
   };
   struct call {
     request_id number = 0;
     duration timeout{};
-    std::variant<read_call, write_call> what;
+    std::variant<read_call, write_call, query_call, plan_call> what;
+
+    void fail(std::error_code why) {
+      std::visit([why](auto& each) { each.done(why, {}); }, what);
+    }
   };
 
   class sink final : public sink_for<client_effects> {
@@ -67,6 +90,8 @@ private:
     explicit sink(client_binding& owner) noexcept : sink_for{owner}, owner_{owner} {}
     void answer(request_id request, std::error_code error, const read_result& result) override;
     void answer(request_id request, std::error_code error, const write_result& result) override;
+    void answer_query(request_id request, query_result&& result) override;
+    void answer_plan(request_id request, const write_result& result, const bytes& outcome) override;
     void differs(const settings_difference& what, const endpoint& who) override;
 
   private:
@@ -92,6 +117,8 @@ private:
   void take_calls();
   void begin(call& asked, time_point now);
   void cancel(request_id number);
+  /// Completes a call of any kind, unless it has ended.
+  void fail(request_id number, std::error_code why);
   void give_up(replication::write what, duration left, detail::completion<write_signature> done, std::error_code why);
 
   const client_config config_;
@@ -107,6 +134,8 @@ private:
   sink sink_;
   pending_operations<read_signature> reads_;
   pending_operations<write_signature> writes_;
+  pending_operations<query_signature> queries_;
+  pending_operations<plan_signature> plans_;
   std::vector<call> taken_;
   heir heir_;
   bool is_over_ = false;

@@ -162,10 +162,11 @@ void client_core::receive(const connection& from, const bytes& frame, time_point
   if (!header) return malformed(*at, now, out);
   switch (header->kind) {
     case frame_kind::read_reply: return read_answered(*at, frame, now, out);
+    case frame_kind::query_reply: return query_answered(*at, frame, now, out);
     case frame_kind::write_reply: return write_answered(*at, frame, now, out);
     case frame_kind::view_reply: return adopt(frame, now, out);
     case frame_kind::ping: encode_bare(scratch_, frame_kind::pong, view_.epoch); return send(*at, out);
-    case frame_kind::pong: return;
+    case frame_kind::pong: return note_round_trip(*at, now);
     case frame_kind::settings: return settings_told(*at, frame, now, out);
     default: return malformed(*at, now, out);
   }

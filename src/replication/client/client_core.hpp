@@ -9,12 +9,14 @@
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
 #include "artillery/effects.hpp"
+#include "artillery/replication/options.hpp"
 #include "artillery/replication/types.hpp"
 #include "base/backoff.hpp"
 #include "base/indexed.hpp"
 #include "base/random.hpp"
 #include "replication/links.hpp"
 #include "replication/message.hpp"
+#include "replication/model/query.hpp"
 #include "replication/peer_settings.hpp"
 
 namespace artillery::replication {
@@ -32,6 +34,10 @@ public:
   virtual void answer(request_id request, std::error_code error, const read_result& result) = 0;
   /// Reports the outcome of a write, likewise.
   virtual void answer(request_id request, std::error_code error, const write_result& result) = 0;
+  /// Reports the result of a query. Errors come as those of a read.
+  virtual void answer_query(request_id /*request*/, query_result&& /*result*/) {}
+  /// Reports the result of a plan, and its encoded outcome. Errors come as those of a write.
+  virtual void answer_plan(request_id /*request*/, const write_result& /*result*/, const bytes& /*outcome*/) {}
   /// The replica at `who` has another value of a setting that should be the same. Reported once for each value.
   virtual void differs(const settings_difference& /*what*/, const endpoint& /*who*/) {}
 };
@@ -60,7 +66,13 @@ public:
   void read(request_id request, const bytes& key, const consistency& level, const routing& where,
             const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
   void write(request_id request, const replication::write& what, std::optional<time_point> deadline, time_point now,
-             client_effects& out);
+             client_effects& out, acknowledgement ack = acknowledgement::all);
+  /// Like `read` and `write`, for a query and for a plan from `encode_plan`. Both end with `unsupported_version` if
+  /// only replicas of an older release could answer.
+  void query(request_id request, const replication::query& asked, const consistency& level, const routing& where,
+             const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
+  void execute(request_id request, bytes plan, acknowledgement ack, std::optional<time_point> deadline, time_point now,
+               client_effects& out);
   /// Cancels a call: no answer follows. A write that was sent may still happen.
   void cancel(request_id request, time_point now, client_effects& out);
   /// Gives up all calls (`timed_out` or `outcome_unknown`), ends the session if there is one, and closes all links.
@@ -78,7 +90,7 @@ public:
     replication::write what;
     std::optional<time_point> deadline;
   };
-  /// Returns the writes that have no answer yet, ordered by their ids.
+  /// Returns the plain writes that have no answer yet, ordered by their ids.
   [[nodiscard]] std::vector<open_write> open_writes() const;
   [[nodiscard]] client_status status() const noexcept;
   [[nodiscard]] const client_counters& counters() const noexcept;
@@ -98,6 +110,9 @@ private:
     request_id key = 0;
     bool is_read = false;
     phase state = phase::queued;
+    bool is_encoded = false;  // a query in `object`, or a plan in `what.value`
+    bool is_poll = false;     // a query for changes: its answer may take long
+    acknowledgement ack = acknowledgement::all;
     bytes object;
     consistency level;             // of a read
     routing where;                 // of a read
@@ -124,6 +139,8 @@ private:
     std::uint64_t reads_asked = 0;
     std::uint64_t reads_answered = 0;
     time_point part_came_at = time_point::min();  // when part of a long frame last arrived
+    std::optional<time_point> pinged_at{};        // to measure the round trip
+    std::optional<duration> round_trip{};
   };
   struct peer {
     node_id node;  // none before the view is known, and for a contact
@@ -180,15 +197,25 @@ private:
   [[nodiscard]] std::uint64_t writes_at_once() const noexcept;
   [[nodiscard]] std::optional<time_point> answer_due_at(const operation& read) const noexcept;
 
+  // client_queries.cpp: queries and plans
+  void query_answered(peer& from, const bytes& frame, time_point now, client_effects& out);
+  [[nodiscard]] bool is_unsupported(const operation& read) const noexcept;
+
+  // client_routing.cpp: which replica answers a read
+  [[nodiscard]] static bool can_answer(const peer& which, const operation& read) noexcept;
+  [[nodiscard]] peer* route(const operation& op);
+  [[nodiscard]] peer* nearest(const operation& op, const peer* avoided);
+  [[nodiscard]] bool is_unlisted(const operation& op) const noexcept;
+  void measure_round_trips(time_point now, client_effects& out);
+  static void note_round_trip(peer& to, time_point now) noexcept;
+
   // client_requests.cpp: operations
   void submit(operation&& op, time_point now, client_effects& out);
   void pump(time_point now, client_effects& out);
   void pump_reads(time_point now, client_effects& out);
   void pump_writes(time_point now, client_effects& out);
-  [[nodiscard]] peer* route(const operation& op);
   [[nodiscard]] bool has_room(const operation& write) const noexcept;
   void become(operation& op, phase next) noexcept;
-  [[nodiscard]] bool is_unlisted(const operation& op) const noexcept;
   void send_read(operation& op, time_point now, client_effects& out);
   void send_write(operation& op, time_point now, client_effects& out);
   void sent(operation& op, const peer& to, time_point now);
@@ -219,7 +246,8 @@ private:
   time_point views_asked_at_ = time_point::min();
   bool doubts_view_ = false;  // a newer view is requested repeatedly until a reply arrives
   std::uint64_t next_stream_ = 1;
-  std::size_t next_turn_ = 0;  // for routing::round_robin
+  std::size_t next_turn_ = 0;                   // for routing::round_robin
+  time_point measures_at_ = time_point::min();  // the earliest time to measure the round trips again
   bool running_ = false;
   std::uint64_t relay_ = 0;                  // stream to the replica that passes writes on to the head; 0: none
   node_id last_relay_;                       // the one that was chosen last
@@ -241,6 +269,7 @@ private:
   std::deque<request_id> unsent_;  // parked writes that only lack room; may contain ids of finished writes
   std::size_t queued_ = 0;
   std::size_t reads_in_flight_ = 0;
+  std::size_t polls_ = 0;  // they do not count against `reads_in_flight_max`
   std::size_t writes_in_flight_ = 0;
   std::size_t write_bytes_in_flight_ = 0;  // of writes in phase `sent`
   std::vector<alarm> alarms_;              // a heap; may contain alarms that no longer apply

@@ -43,7 +43,7 @@ void client_core::read(request_id request, const bytes& key, const consistency& 
 }
 
 void client_core::write(request_id request, const replication::write& what, std::optional<time_point> deadline,
-                        time_point now, client_effects& out) {
+                        time_point now, client_effects& out, acknowledgement ack) {
   if (what.key.empty() || what.key.size() > key_size_max) {
     return out.answer(request, errc::invalid_argument, write_result{});
   }
@@ -53,6 +53,7 @@ void client_core::write(request_id request, const replication::write& what, std:
   op.key = request;
   op.object = what.key;
   op.what = what;
+  op.ack = ack;
   op.checksum = detail::crc32c(what.value);
   op.deadline = deadline;
   submit(std::move(op), now, out);
@@ -72,7 +73,7 @@ void client_core::submit(operation&& op, time_point now, client_effects& out) {
 std::vector<client_core::open_write> client_core::open_writes() const {
   std::vector<open_write> all;
   for (const operation& op : operations_) {
-    if (!op.is_read) all.push_back({op.key, op.what, op.deadline});
+    if (!op.is_read && !op.is_encoded) all.push_back({op.key, op.what, op.deadline});
   }
   std::sort(all.begin(), all.end(), [](const open_write& a, const open_write& b) { return a.request < b.request; });
   return all;
@@ -92,7 +93,7 @@ void client_core::pump(time_point now, client_effects& out) {
 
 void client_core::pump_reads(time_point now, client_effects& out) {
   if (view_.epoch == 0) return;
-  while (!read_queue_.empty() && reads_in_flight_ < config_.reads_in_flight_max) {
+  while (!read_queue_.empty() && reads_in_flight_ < config_.reads_in_flight_max + polls_) {
     operation* op = operations_.find(read_queue_.front());
     read_queue_.pop_front();
     if (op == nullptr || op->state != phase::queued) continue;
@@ -127,7 +128,11 @@ void client_core::pump_writes(time_point now, client_effects& out) {
   while (!write_queue_.empty() && writer()->link.can_send() && next_number_ - lowest_ < writes_at_once()) {
     operation* op = operations_.find(write_queue_.front());
     const bool waits = op != nullptr && op->state == phase::queued;
-    if (waits && is_too_large(op->what)) {  // it was queued before the limit was known
+    if (waits && op->is_encoded && writer() == head() && head()->here.version < stream_version_with_plans) {
+      refuse(*op, errc::unsupported_version, out);
+      continue;
+    }
+    if (waits && !op->is_encoded && is_too_large(op->what)) {  // it was queued before the limit was known
       refuse(*op, errc::too_large, out);
       continue;
     }
@@ -143,49 +148,11 @@ void client_core::pump_writes(time_point now, client_effects& out) {
   }
 }
 
-client_core::peer* client_core::route(const operation& op) {
-  if (view_.epoch == 0) return nullptr;
-  if (op.only_head_knows) return head()->link.can_send() ? head() : nullptr;
-  if (op.level == strong && view_.reads == read_mode::tail_only) {
-    peer& tail = peers_[view_.replicas.size() - 1];
-    return tail.link.can_send() ? &tail : nullptr;
-  }
-  const auto usable = [&](const peer& each) {
-    const bool asked_for = op.where.what() != routing::kind::replica || each.node == op.where.node();
-    return each.link.can_send() && asked_for && !each.node.is_none();
-  };
-  auto count = static_cast<std::size_t>(std::count_if(peers_.begin(), peers_.end(), usable));
-  // Prefer another replica than last time, if there is one.
-  const peer* last = op.attempts > 0 && count > 1 ? peer_of(op.stream) : nullptr;
-  if (last != nullptr && usable(*last)) {
-    --count;
-  } else {
-    last = nullptr;
-  }
-  if (count == 0) return nullptr;
-  std::size_t chosen = 0;
-  if (op.where.what() == routing::kind::round_robin) {
-    chosen = next_turn_++ % count;
-  } else if (count > 1) {
-    chosen = static_cast<std::size_t>(random_.below(count));
-  }
-  for (peer& each : peers_) {
-    if (&each == last || !usable(each)) continue;
-    if (chosen-- == 0) return &each;
-  }
-  return nullptr;
-}
-
-/// Whether the operation names a replica that is not in the view, while the view may change.
-bool client_core::is_unlisted(const operation& op) const noexcept {
-  if (op.where.what() != routing::kind::replica || view_.epoch == 0 || view_.leases == lease_mode::endless)
-    return false;
-  return std::none_of(view_.replicas.begin(), view_.replicas.end(),
-                      [&](const member& m) { return m.id.node == op.where.node(); });
-}
-
 void client_core::send_read(operation& op, time_point now, client_effects& out) {
+  if (op.where.what() == routing::kind::nearest || op.where.what() == routing::kind::tagged)
+    measure_round_trips(now, out);
   peer* to = route(op);
+  if (to == nullptr && is_unsupported(op)) return refuse(op, errc::unsupported_version, out);
   if (to == nullptr) {
     op.state = phase::parked;
     if (!is_unlisted(op)) return;
@@ -195,9 +162,10 @@ void client_core::send_read(operation& op, time_point now, client_effects& out) 
     return arm(op, now + op.rest.next(random_));
   }
   sent(op, *to, now);
-  op.place = ++to->here.reads_asked;
+  if (!op.is_poll) op.place = ++to->here.reads_asked;
   encode(scratch_, view_.epoch,
-         read_request{.request = op.key, .level = op.level, .after = op.after, .key = op.object});
+         read_request{
+             .request = op.key, .level = op.level, .after = op.after, .key = op.object, .is_query = op.is_encoded});
   send(*to, out);
 }
 
@@ -205,6 +173,8 @@ void client_core::send_write(operation& op, time_point now, client_effects& out)
   const peer* const to = writer();
   become(op, phase::parked);
   if (to == nullptr || !to->link.can_send()) return;
+  const bool knows_plans = to->here.version >= stream_version_with_plans;
+  if (op.is_encoded && !knows_plans) return;  // it waits for another head, until its deadline
   if (!has_room(op)) return unsent_.push_back(op.key);
   sent(op, *to, now);
   if (mutant(mutation::retry_is_new_request) && op.attempts > 1 && op.session == session_) {
@@ -213,16 +183,18 @@ void client_core::send_write(operation& op, time_point now, client_effects& out)
     settled_.push_back(false);
   }
   const std::uint64_t lowest = op.session == session_ ? lowest_ : op.number;
-  write_request request{
-      .request = op.key,
-      .what = op.what.what == write::kind::put ? write_request::kind::put : write_request::kind::erase,
-      .session = op.session,
-      .number = op.number,
-      .lowest = lowest,
-      .when = op.what.when,
-      .key = op.object,
-      .value = op.what.value,
-      .checksum = op.checksum};
+  write_request request{.request = op.key,
+                        .what = op.is_encoded                      ? write_request::kind::plan
+                                : op.what.what == write::kind::put ? write_request::kind::put
+                                                                   : write_request::kind::erase,
+                        .session = op.session,
+                        .number = op.number,
+                        .lowest = lowest,
+                        .when = op.what.when,
+                        .key = op.object,
+                        .value = op.what.value,
+                        .checksum = op.checksum,
+                        .is_acked_by_head = knows_plans && op.ack == acknowledgement::head};
   encode(scratch_, view_.epoch, request);
   send(*to, out);
 }
@@ -234,6 +206,10 @@ void client_core::sent(operation& op, const peer& to, time_point now) {
   const duration patience = config_.attempt_timeout * (1 << std::min(op.attempts, attempt_doublings_max));
   ++op.attempts;
   op.waits = 0;
+  if (op.is_poll) {
+    op.act_at = time_point::max();  // the replica answers it as long as the link holds
+    return;
+  }
   arm(op, now + patience);
 }
 
@@ -242,9 +218,10 @@ void client_core::sent(operation& op, const peer& to, time_point now) {
 void client_core::read_answered(peer& from, const bytes& frame, time_point now, client_effects& out) {
   const auto reply = decode_read_reply(frame);
   if (!reply) return malformed(from, now, out);
-  ++from.here.reads_answered;
   operation* op = operations_.find(reply->request);
+  if (op == nullptr || !op->is_poll) ++from.here.reads_answered;
   if (op == nullptr || !op->is_read) return;  // answered already, by an earlier attempt
+  if (op->is_encoded && reply->status == reply_status::ok) return malformed(from, now, out);
   if (reply->result.found() && detail::crc32c(*reply->result.value) != reply->checksum) {
     ++counters_.checksum_mismatches;
     return drop(from, now, out);
@@ -276,8 +253,15 @@ void client_core::write_answered(peer& from, const bytes& frame, time_point now,
   ++counters_.writes;
   doubts_view_ = false;
   session_rest_.reset();
+  const bool is_plan = op->is_encoded;
   finish(reply->request);
-  out.answer(reply->request, {}, reply->result);
+  if (!is_plan) {
+    out.answer(reply->request, {}, reply->result);
+  } else if (reply->outcome.empty()) {  // a replica of an older release has dropped it
+    out.answer(reply->request, errc::outcome_unknown, write_result{});
+  } else {
+    out.answer_plan(reply->request, reply->result, reply->outcome);
+  }
   pump(now, out);
 }
 
@@ -464,6 +448,7 @@ void client_core::finish(request_id request) {
     become(*op, phase::resting);  // no longer in flight
   }
   if (op->number != 0) settle(op->session, op->number);
+  if (op->is_poll) --polls_;
   const bool is_read = op->is_read;
   operations_.erase(request);
   tidy(is_read ? read_queue_ : write_queue_, is_read);

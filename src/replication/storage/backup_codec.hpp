@@ -16,7 +16,7 @@
 namespace artillery::replication {
 
 /// Newest format that this release reads and writes.
-inline constexpr std::uint16_t backup_format = 1;
+inline constexpr std::uint16_t backup_format = 2;
 /// The header's first part, which has the same size in all formats. It contains the size of the header.
 inline constexpr std::size_t backup_prefix_size = 22;
 inline constexpr std::size_t backup_header_size_max = std::size_t{4} << 10U;

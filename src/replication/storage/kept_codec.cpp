@@ -26,6 +26,7 @@ enum class item_kind : std::uint8_t {
 };
 
 constexpr std::uint8_t record_applied = 1;
+constexpr std::uint8_t record_with_outcome = 2;
 
 writer begin_item(encoded_items& out, item_kind kind) {
   writer to{out.text};
@@ -105,10 +106,13 @@ void put_item(encoded_items& out, const kept_committed& item) {
 void put_item(encoded_items& out, const kept_record& item) {
   const record& next = item.record;
   writer to = begin_item(out, item_kind::record);
-  to.put(static_cast<std::uint8_t>(next.what)).put(next.result.applied ? record_applied : std::uint8_t{0});
+  const unsigned flags =
+      (next.result.applied ? record_applied : 0U) | (next.outcome.empty() ? 0U : record_with_outcome);
+  to.put(static_cast<std::uint8_t>(next.what)).put(static_cast<std::uint8_t>(flags));
   to.put_varint(next.seq).put_varint(next.epoch);
   to.put(next.session).put_varint(next.number).put_varint(next.lowest);
   if (!next.result.applied) put_version(to, next.result.version);
+  if (!next.outcome.empty()) to.put_sized(next.outcome.view());
   to.put_varint(next.effects.size());
   for (const object_effect& effect : next.effects) {
     to.put(static_cast<std::uint8_t>(effect.what)).put_sized(effect.key.view());
@@ -147,15 +151,17 @@ record take_kept_record(reader& in) {
   record next;
   const auto kind = in.take<std::uint8_t>();
   const auto flags = in.take<std::uint8_t>();
-  if (kind > static_cast<std::uint8_t>(record::kind::close_session) || flags > record_applied) in.fail();
+  if (kind > static_cast<std::uint8_t>(record::kind::close_session) || flags > (record_applied | record_with_outcome))
+    in.fail();
   next.what = static_cast<record::kind>(kind);
   next.seq = in.take_varint();
   next.epoch = in.take_varint();
   next.session = in.take<std::uint64_t>();
   next.number = in.take_varint();
   next.lowest = in.take_varint();
-  next.result.applied = flags == record_applied;
+  next.result.applied = (flags & record_applied) != 0;
   next.result.version = next.result.applied ? next.version() : take_version(in);
+  if ((flags & record_with_outcome) != 0) next.outcome = bytes::copy(in.take_sized(outcome_size_limit));
   const std::size_t count = in.take_count(effects_max, effect_size_min);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) next.effects.push_back(take_kept_effect(in));
   return next;

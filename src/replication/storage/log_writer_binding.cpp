@@ -42,12 +42,14 @@ log_writer::result log_writer::resume() {
 }
 
 bool log_writer::wants_segment(const group_summary& next) const noexcept {
+  if (end_.newest.format != segment_format) return true;
   return end_.newest.number == 0 || next.begins != segment_begin::none || end_.size > segment_size_max || is_unsynced_;
 }
 
 std::error_code log_writer::begin_segment(log_group& first, const group_summary& summary) {
   segment_header next = end_.newest;
   ++next.number;
+  next.format = segment_format;
   next.begins = summary.begins;
   next.mark = detail::entropy();
   next.mark_before = end_.newest.mark;

@@ -45,7 +45,7 @@ std::vector<std::byte> encode_segment_header(const segment_header& header) {
   std::vector<std::byte> encoded;
   encoded.reserve(segment_header_size);
   writer out{encoded};
-  out.put_raw(as_bytes(segment_magic)).put(segment_format);
+  out.put_raw(as_bytes(segment_magic)).put(header.format);
   out.put(header.chain).put(header.node).put(header.number);
   out.put(static_cast<std::uint8_t>(header.begins));
   out.put(header.mark).put(header.mark_before).put(header.position).put(header.incarnation).put(header.epoch);
@@ -59,6 +59,7 @@ segment_fault decode_segment_header(bytes_view segment, segment_header& into) no
   if (as_text(magic) != segment_magic) return segment_fault::not_a_segment;
   const auto format = in.take<std::uint16_t>();
   if (format > segment_format) return segment_fault::newer_format;
+  into.format = format;
   into.chain = in.take<std::uint64_t>();
   into.node = in.take_node_id();
   into.number = in.take<std::uint64_t>();

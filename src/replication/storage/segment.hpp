@@ -16,7 +16,7 @@
 namespace artillery::replication {
 
 /// Newest format that this release reads and writes.
-inline constexpr std::uint16_t segment_format = 2;
+inline constexpr std::uint16_t segment_format = 3;
 inline constexpr std::size_t segment_header_size = 95;
 inline constexpr std::size_t group_header_size = 28;
 
@@ -37,6 +37,7 @@ struct segment_header {
   std::uint64_t position = 0;     // of the first group: groups are numbered through all segments
   std::uint64_t incarnation = 0;  // as of the beginning of the segment
   std::uint64_t epoch = 0;
+  std::uint16_t format = segment_format;
 
   friend bool operator==(const segment_header&, const segment_header&) = default;
 };

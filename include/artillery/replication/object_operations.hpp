@@ -1,0 +1,270 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <concepts>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "artillery/detail/async.hpp"
+#include "artillery/replication/client_session.hpp"
+#include "artillery/replication/command.hpp"
+#include "artillery/replication/large_values.hpp"
+#include "artillery/replication/options.hpp"
+#include "artillery/replication/queries.hpp"
+#include "artillery/replication/transaction.hpp"
+#include "artillery/replication/types.hpp"
+#include "artillery/replication/watch.hpp"
+
+namespace artillery::replication {
+
+class chain_access;
+
+/// The calls for transactions, scans, watches, sessions, commands and large values. `client` and `artillery::node` both
+/// have them. Code that works with either takes an `object_operations&`. docs/data-model.md explains them.
+///
+/// Timeouts, errors and cancellation are those of the reads and writes of the class that has these calls. The comments
+/// name further errors. After these, nothing has changed. All calls fail with `errc::unsupported_version` if they
+/// depend on a replica of a release that lacks them. At a node, `routing::any()` means `node_config::reads`.
+class object_operations {
+public:
+  using objects_signature = void(std::error_code, objects_result);
+  using count_signature = void(std::error_code, count_result);
+  using erase_signature = void(std::error_code, erase_result);
+  using command_signature = void(std::error_code, command_result);
+  using watch_signature = void(std::error_code, replication::watch);
+  using session_signature = void(std::error_code, client_session);
+  using lock_signature = void(std::error_code, version);
+  using upload_signature = void(std::error_code, upload);
+  using download_signature = void(std::error_code, download);
+
+  // --- writes ---
+
+  /// Applies a transaction. A condition that does not hold is no error.
+  /// Signature: void(std::error_code, transaction_result).
+  /// Errors, which `transaction_result::problem` explains: `errc::invalid_argument` (a key or a lifetime),
+  /// `errc::duplicate_key`, `errc::too_large` (a value, or the transaction), `errc::not_a_number`,
+  /// `errc::number_overflow`, `errc::session_ended`.
+  template <class Token>
+  auto async_transact(transaction what, const write_options& options, Token&& token) {
+    return begin<transaction_signature>(std::forward<Token>(token), start_transact, std::move(what), options);
+  }
+  template <class Token>
+  auto async_transact(transaction what, Token&& token) {
+    return async_transact(std::move(what), write_options{}, std::forward<Token>(token));
+  }
+
+  // The next three calls are transactions of one operation.
+
+  /// Writes an object that the chain erases by itself: see `expires_after` and `ends_with`.
+  template <std::same_as<lifetime> Lifetime, class Token>
+  auto async_put(bytes key, bytes value, const Lifetime& lasts, Token&& token) {
+    return async_transact(std::move(transaction{}.put(std::move(key), std::move(value), lasts)),
+                          std::forward<Token>(token));
+  }
+  /// Adds to a counter. `numbers[0]` of the result is the sum.
+  template <class Token>
+  auto async_add(bytes key, std::int64_t amount, Token&& token) {
+    return async_transact(std::move(transaction{}.add(std::move(key), amount)), std::forward<Token>(token));
+  }
+  /// Appends to a value. `numbers[0]` of the result is the new size.
+  template <class Token>
+  auto async_append(bytes key, bytes value, Token&& token) {
+    return async_transact(std::move(transaction{}.append(std::move(key), std::move(value))),
+                          std::forward<Token>(token));
+  }
+
+  /// Erases all objects of a range, in ascending order. Each batch of `transaction::operations_max` objects is one
+  /// write, with its own timeout.
+  /// Signature: void(std::error_code, erase_result).
+  /// Errors: `errc::invalid_range`.
+  template <class Token>
+  auto async_erase_range(key_range range, const write_options& options, Token&& token) {
+    return begin<erase_signature>(std::forward<Token>(token), start_erase_range, std::move(range), options);
+  }
+  template <class Token>
+  auto async_erase_range(key_range range, Token&& token) {
+    return async_erase_range(std::move(range), write_options{}, std::forward<Token>(token));
+  }
+
+  /// Runs a command of `replica_config::commands` at the head.
+  /// Signature: void(std::error_code, command_result).
+  /// Errors, which `command_result::problem` explains: `errc::unknown_command`, `errc::command_failed`,
+  /// `errc::budget_exceeded`, and those of a transaction.
+  template <class Token>
+  auto async_execute(std::string name, bytes argument, const write_options& options, Token&& token) {
+    return begin<command_signature>(std::forward<Token>(token), start_execute, std::move(name), std::move(argument),
+                                    options);
+  }
+  template <class Token>
+  auto async_execute(std::string name, bytes argument, Token&& token) {
+    return async_execute(std::move(name), std::move(argument), write_options{}, std::forward<Token>(token));
+  }
+
+  // --- reads ---
+
+  /// Reads several objects at one moment. The result has an entry for each key, in the same order.
+  /// Signature: void(std::error_code, objects_result).
+  /// Errors: `errc::too_large` (more than `keys_per_read_max` keys, or several values that together exceed
+  /// `replica_config::answer_bytes_max`).
+  template <class Keys, class Token>
+    requires std::same_as<std::remove_cvref_t<Keys>, std::vector<bytes>>
+  auto async_read(Keys&& keys, consistency level, const read_options& options, Token&& token) {
+    return begin<objects_signature>(std::forward<Token>(token), start_read_keys,
+                                    std::vector<bytes>(std::forward<Keys>(keys)), level, options);
+  }
+  template <class Keys, class Token>
+    requires std::same_as<std::remove_cvref_t<Keys>, std::vector<bytes>>
+  auto async_read(Keys&& keys, consistency level, Token&& token) {
+    return async_read(std::forward<Keys>(keys), level, read_options{}, std::forward<Token>(token));
+  }
+
+  /// Reads one page of the objects of a range, in the order of their keys. The page shows one moment. The next page may
+  /// show a later one.
+  /// Signature: void(std::error_code, objects_result).
+  /// Errors: `errc::invalid_range`, `errc::invalid_cursor`, `errc::invalid_argument` (the limit).
+  template <class Token>
+  auto async_scan(key_range range, consistency level, scan_options page, const read_options& options, Token&& token) {
+    return begin<objects_signature>(std::forward<Token>(token), start_scan, std::move(range), level, std::move(page),
+                                    options);
+  }
+  template <class Token>
+  auto async_scan(key_range range, consistency level, scan_options page, Token&& token) {
+    return async_scan(std::move(range), level, std::move(page), read_options{}, std::forward<Token>(token));
+  }
+  template <class Token>
+  auto async_scan(key_range range, consistency level, Token&& token) {
+    return async_scan(std::move(range), level, scan_options{}, std::forward<Token>(token));
+  }
+
+  /// Counts the objects of a range. Each `scan_options::limit_max` objects take one read, with its own timeout.
+  /// Signature: void(std::error_code, count_result).
+  /// Errors: `errc::invalid_range`.
+  template <class Token>
+  auto async_count(key_range range, consistency level, const read_options& options, Token&& token) {
+    return begin<count_signature>(std::forward<Token>(token), start_count, std::move(range), level, options);
+  }
+  template <class Token>
+  auto async_count(key_range range, consistency level, Token&& token) {
+    return async_count(std::move(range), level, read_options{}, std::forward<Token>(token));
+  }
+
+  // --- watches ---
+
+  /// Returns a watch that begins now. It reports every write that starts after this call has completed.
+  /// Signature: void(std::error_code, watch).
+  /// Errors: `errc::invalid_range`.
+  template <class Token>
+  auto async_watch(key_range range, Token&& token) {
+    return begin<watch_signature>(std::forward<Token>(token), start_watch, std::move(range));
+  }
+  /// Returns a watch for the changes after a position: the `as_of` of a read, the version of a write, or the position
+  /// of an earlier watch. A version of none is the beginning of the chain's log. With an epoch of 0, the replicas
+  /// cannot check whether the position belongs to this chain's log. `where` selects the replica.
+  [[nodiscard]] replication::watch watch(key_range range, const version& after, const routing& where = {}) const;
+
+  // --- sessions and locks ---
+
+  /// Opens a session, with which objects can end.
+  /// Signature: void(std::error_code, client_session).
+  /// Errors: `errc::invalid_argument` (the time to live).
+  template <class Token>
+  auto async_open_session(const session_options& options, Token&& token) {
+    return begin<session_signature>(std::forward<Token>(token), start_open_session, options);
+  }
+  template <class Token>
+  auto async_open_session(Token&& token) {
+    return async_open_session(session_options{}, std::forward<Token>(token));
+  }
+
+  /// Waits until the object `key` is absent, and then writes it with `value` for the session. The session holds the
+  /// lock until it ends, or the object is erased. If it already holds the lock, the call completes at once. Waiting
+  /// callers get the lock in no particular order. The call waits without a time limit, also through failovers.
+  /// Completes: with the object's version, which is a fencing token: each later holder gets a higher one.
+  /// Signature: void(std::error_code, version).
+  /// Errors: `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`.
+  /// Cancellation: all types. The session may hold the lock all the same.
+  template <class Token>
+  auto async_lock(bytes key, bytes value, const client_session& holder, Token&& token) {
+    return begin<lock_signature>(std::forward<Token>(token), start_lock, std::move(key), std::move(value), holder.id());
+  }
+
+  // --- large values ---
+
+  /// Begins to write a value of up to `replica_config::large_value_size_max` bytes. Pass its `size` if it is known.
+  /// Signature: void(std::error_code, upload).
+  /// Errors, which `upload::problem` explains: `errc::too_large`, `errc::invalid_argument` (the key).
+  template <class Token>
+  auto async_put_stream(bytes key, std::optional<std::uint64_t> size, const write_options& options, Token&& token) {
+    return begin<upload_signature>(std::forward<Token>(token), start_put_stream, std::move(key), size, options);
+  }
+  template <class Token>
+  auto async_put_stream(bytes key, std::optional<std::uint64_t> size, Token&& token) {
+    return async_put_stream(std::move(key), size, write_options{}, std::forward<Token>(token));
+  }
+
+  /// Begins to read a value of any size, with strong consistency. An absent object is a valid result, not an error.
+  /// The timeout applies to each piece.
+  /// Signature: void(std::error_code, download).
+  template <class Token>
+  auto async_get_stream(bytes key, const read_options& options, Token&& token) {
+    return begin<download_signature>(std::forward<Token>(token), start_get_stream, std::move(key), options);
+  }
+  template <class Token>
+  auto async_get_stream(bytes key, Token&& token) {
+    return async_get_stream(std::move(key), read_options{}, std::forward<Token>(token));
+  }
+
+protected:
+  object_operations() noexcept = default;
+  object_operations(object_operations&& other) noexcept = default;
+  object_operations& operator=(object_operations&& other) noexcept = default;
+  ~object_operations() = default;
+
+  /// Set by the constructor of the derived class.
+  std::shared_ptr<chain_access> access_;
+
+private:
+  using access = const std::shared_ptr<chain_access>&;
+  template <class Signature>
+  using completion_for = detail::completion<Signature>;
+
+  template <class Signature, class Token, class Start, class... Arguments>
+  auto begin(Token&& token, Start start, Arguments... arguments) {
+    return detail::initiate<Signature>(
+        std::forward<Token>(token), access_executor(),
+        [chain = access_, start, ... arguments = std::move(arguments)](completion_for<Signature> when_over) mutable {
+          start(chain, std::move(arguments)..., std::move(when_over));
+        });
+  }
+  [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept;
+
+  static void start_transact(access chain, const transaction& what, const write_options& options,
+                             completion_for<transaction_signature> when_over);
+  static void start_erase_range(access chain, key_range range, const write_options& options,
+                                completion_for<erase_signature> when_over);
+  static void start_execute(access chain, std::string name, bytes argument, const write_options& options,
+                            completion_for<command_signature> when_over);
+  static void start_read_keys(access chain, std::vector<bytes> keys, consistency level, const read_options& options,
+                              completion_for<objects_signature> when_over);
+  static void start_scan(access chain, key_range range, consistency level, const scan_options& page,
+                         const read_options& options, completion_for<objects_signature> when_over);
+  static void start_count(access chain, key_range range, consistency level, const read_options& options,
+                          completion_for<count_signature> when_over);
+  static void start_watch(access chain, key_range range, completion_for<watch_signature> when_over);
+  static void start_open_session(access chain, const session_options& options,
+                                 completion_for<session_signature> when_over);
+  static void start_lock(access chain, bytes key, bytes value, session_id holder,
+                         completion_for<lock_signature> when_over);
+  static void start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size, const write_options& options,
+                               completion_for<upload_signature> when_over);
+  static void start_get_stream(access chain, bytes key, const read_options& options,
+                               completion_for<download_signature> when_over);
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,120 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
+#include "artillery/replication/key_range.hpp"
+#include "artillery/replication/transaction.hpp"
+#include "artillery/replication/view.hpp"
+
+// Results of reads of several objects, of scans and of watches.
+
+namespace artillery::replication {
+
+/// Maximum number of keys in one read.
+inline constexpr std::size_t keys_per_read_max = 4096;
+
+/// An object with its key.
+struct entry {
+  bytes key;
+  std::optional<bytes> value{};    ///< not set if the object is absent; empty in a scan with `keys_only`
+  replication::version version{};  ///< none if the object is absent
+  /// Time until the object expires, at least 0. Only a read of a list of keys sets this field and `session`.
+  std::optional<duration> expires_in{};
+  session_id session = session_id::none;  ///< the session with which the object ends
+
+  [[nodiscard]] bool found() const noexcept { return value.has_value(); }
+};
+
+/// Objects as they were at one position in the chain's log.
+struct objects_result {
+  std::vector<entry> objects{};
+  /// The position. A watch that begins after it reports every later change of these objects.
+  version as_of{};
+  bool committed = true;  ///< all writes up to `as_of` are committed; false only for an eventual read
+  /// Only of a scan: pass it to `scan_options::cursor` for the next page. Empty if this is the last page.
+  bytes cursor{};
+};
+
+/// Selects a page of a scan.
+class scan_options {
+public:
+  static constexpr std::size_t limit_max = 10'000;
+  /// A page ends early when its keys and values exceed this many bytes.
+  static constexpr std::size_t page_bytes_max = std::size_t{1} << 20U;
+
+  scan_options() noexcept {}
+
+  /// Sets the maximum number of objects in the page, from 1 to `limit_max` (default: 1,000).
+  scan_options& limit(std::size_t objects) noexcept {
+    limit_ = objects;
+    return *this;
+  }
+  /// Continues after the page that had this cursor. Any client may continue, at any replica, at any later time. The
+  /// range and the order must be the same as before: otherwise the scan fails with `errc::invalid_cursor`.
+  scan_options& cursor(bytes of_page) noexcept {
+    cursor_ = std::move(of_page);
+    return *this;
+  }
+  /// Begins with the last key of the range.
+  scan_options& reverse(bool is_on = true) noexcept {
+    order_ = is_on ? key_order::descending : key_order::ascending;
+    return *this;
+  }
+  /// Leaves out the values.
+  scan_options& keys_only(bool is_on = true) noexcept {
+    has_values_ = !is_on;
+    return *this;
+  }
+
+  [[nodiscard]] std::size_t limit() const noexcept { return limit_; }
+  [[nodiscard]] const bytes& cursor() const noexcept { return cursor_; }
+  [[nodiscard]] key_order order() const noexcept { return order_; }
+  [[nodiscard]] bool has_values() const noexcept { return has_values_; }
+
+private:
+  std::size_t limit_ = 1000;
+  bytes cursor_;
+  key_order order_ = key_order::ascending;
+  bool has_values_ = true;
+};
+
+struct count_result {
+  std::uint64_t count = 0;
+  version as_of{};  ///< position in the chain's log at which the first objects were counted
+  /// All objects were counted at `as_of`. That is always so for up to `scan_options::limit_max` objects.
+  bool is_atomic = true;
+};
+
+/// A committed change of one object.
+struct change {
+  enum class kind : std::uint8_t {
+    put = 0,
+    erase = 1,
+    add = 2,
+    append = 3,
+    set_lifetime = 4,
+    expire = 5  ///< the chain erased the object, since its time was over or its session had ended
+  };
+
+  kind what = kind::put;
+  bytes key{};
+  std::optional<bytes> value{};    ///< the whole new value; not set if the object was erased
+  replication::version version{};  ///< of the write; the changes of one transaction have the same version
+  replication::version former{};   ///< version of the object before the change; none if it was absent
+  bool is_endless = true;          ///< false if the new object expires, or ends with a session
+};
+
+struct change_batch {
+  std::vector<change> changes{};  ///< in the order of the chain's log; a transaction is never split
+  /// The watch has reported every change up to this position. To resume the watch later or elsewhere, begin after it.
+  /// With `errc::compacted`: the earliest position after which a watch can begin at present.
+  version position{};
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "artillery/node_id.hpp"
+
+namespace artillery::replication {
+
+/// Selects the replica that answers a read.
+class routing {
+public:
+  enum class kind : std::uint8_t { any, round_robin, replica, nearest, tagged };
+
+  constexpr routing() noexcept = default;
+  /// Selects a random replica for each read.
+  [[nodiscard]] static constexpr routing any() noexcept { return {kind::any, {}}; }
+  /// Selects each replica in turn.
+  [[nodiscard]] static constexpr routing round_robin() noexcept { return {kind::round_robin, {}}; }
+  /// Selects one particular replica. If this replica does not answer, the read fails with `errc::timed_out`. No other
+  /// replica is asked.
+  [[nodiscard]] static constexpr routing to(const node_id& node) noexcept { return {kind::replica, node}; }
+  /// Selects the replica with the shortest round trip. The client measures it once a second while it routes this way.
+  [[nodiscard]] static constexpr routing nearest() noexcept { return {kind::nearest, {}}; }
+  /// Selects the nearest replica that has this tag, such as `tagged("zone", "a")`. If no such replica can be reached,
+  /// selects the nearest of all. See `replica_config::tags`; the replica of a node has the node's tags.
+  [[nodiscard]] static constexpr routing tagged(std::string_view name, std::string_view value) noexcept {
+    // FNV-1a. The hash is part of the wire format.
+    constexpr std::uint64_t prime = 0x100'0000'01b3;
+    routing result{kind::tagged, {}};
+    result.tag_ = 0xcbf2'9ce4'8422'2325;
+    for (const char each : name) result.tag_ = (result.tag_ ^ static_cast<unsigned char>(each)) * prime;
+    result.tag_ = (result.tag_ ^ name.size()) * prime;
+    for (const char each : value) result.tag_ = (result.tag_ ^ static_cast<unsigned char>(each)) * prime;
+    return result;
+  }
+
+  [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
+  [[nodiscard]] constexpr const node_id& node() const noexcept { return node_; }
+  /// Returns the hash of the tag's name and value.
+  [[nodiscard]] constexpr std::uint64_t tag() const noexcept { return tag_; }
+
+private:
+  constexpr routing(kind what, const node_id& node) noexcept : kind_{what}, node_{node} {}
+
+  kind kind_ = kind::any;
+  node_id node_;
+  std::uint64_t tag_ = 0;
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,164 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
+#include "artillery/replication/view.hpp"
+
+namespace artillery::replication {
+
+/// Identifies a `client_session`. Any client of the chain may use the id.
+enum class session_id : std::uint64_t { none = 0 };
+
+/// Maximum length in bytes of the key of an object that expires, ends with a session, or has a large value.
+inline constexpr std::size_t expiring_key_size_max = 1000;
+
+/// Says when the chain erases an object by itself. By default, it never does.
+class lifetime {
+public:
+  enum class kind : std::uint8_t { endless = 0, unchanged = 1, expires = 2, ends_with_session = 3 };
+  /// Maximum time until an object expires: about 100 years.
+  static constexpr duration time_max = std::chrono::hours{24 * 365 * 100};
+
+  constexpr lifetime() noexcept = default;
+  /// Keeps the lifetime that the object has. A new object is endless.
+  [[nodiscard]] static constexpr lifetime unchanged() noexcept { return {kind::unchanged, {}, {}}; }
+
+  [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
+  [[nodiscard]] constexpr duration time() const noexcept { return time_; }
+  [[nodiscard]] constexpr session_id session() const noexcept { return session_; }
+
+  friend constexpr lifetime expires_after(duration time) noexcept;
+  friend constexpr lifetime ends_with(session_id session) noexcept;
+  friend constexpr bool operator==(const lifetime&, const lifetime&) noexcept = default;
+
+private:
+  constexpr lifetime(kind what, duration time, session_id session) noexcept
+      : kind_{what}, time_{time}, session_{session} {}
+
+  kind kind_ = kind::endless;
+  duration time_{};
+  session_id session_ = session_id::none;
+};
+
+/// The head erases the object when `time` has passed since the write: never earlier, and at most a second later while
+/// the chain accepts writes. The object can be read until then. `time` must be above 0, and at most
+/// `lifetime::time_max`.
+[[nodiscard]] constexpr lifetime expires_after(duration time) noexcept {
+  return {lifetime::kind::expires, time, session_id::none};
+}
+/// The head erases the object when the session ends. A write for a session that has ended fails with
+/// `errc::session_ended`.
+[[nodiscard]] constexpr lifetime ends_with(session_id session) noexcept {
+  return {lifetime::kind::ends_with_session, {}, session};
+}
+
+/// Changes several objects together: all or nothing, exactly once. If all conditions hold, the operations before
+/// `otherwise()` are applied. If not, those after it are applied.
+///
+///     transaction{}.if_version("stock", seen).if_absent("order/7")
+///         .add("stock", -1).put("order/7", "open")
+///         .otherwise().add("conflicts", 1)
+///
+/// Each of the two lists may name a key only once. All changed objects get the same version.
+class transaction {
+public:
+  static constexpr std::size_t conditions_max = 256;
+  /// Maximum number of operations in each of the two lists.
+  static constexpr std::size_t operations_max = 256;
+  /// All keys and values of a transaction together may exceed the chain's `value_size_max` by this many bytes.
+  static constexpr std::size_t extra_bytes_max = std::size_t{32} << 10U;
+
+  struct test {
+    enum class kind : std::uint8_t { absent = 0, present = 1, version = 2 };
+    kind what = kind::absent;
+    bytes key;
+    replication::version expected{};
+  };
+  struct operation {
+    enum class kind : std::uint8_t { put = 0, erase = 1, add = 2, append = 3, set_lifetime = 4 };
+    kind what = kind::put;
+    bytes key;
+    bytes value{};
+    std::int64_t amount = 0;
+    replication::lifetime lifetime{};
+  };
+
+  transaction() noexcept {}
+
+  /// Requires that `expected` is the object's version. If `expected` is none, requires that the object is absent.
+  transaction& if_version(bytes key, const version& expected) {
+    tests_.push_back({expected.is_none() ? test::kind::absent : test::kind::version, std::move(key), expected});
+    return *this;
+  }
+  transaction& if_absent(bytes key) { return if_version(std::move(key), {}); }
+  transaction& if_present(bytes key) {
+    tests_.push_back({test::kind::present, std::move(key)});
+    return *this;
+  }
+
+  // The comments name each operation's entry in `transaction_result::numbers`.
+
+  /// Writes an object. Number: 0.
+  transaction& put(bytes key, bytes value, const lifetime& lasts = {}) {
+    return with({operation::kind::put, std::move(key), std::move(value), 0, lasts});
+  }
+  /// Erases an object. Number: 1 if the object existed, else 0.
+  transaction& erase(bytes key) { return with({operation::kind::erase, std::move(key)}); }
+  /// Adds to a counter, whose value is a signed 64-bit number in decimal digits. An absent object counts as 0. The
+  /// object keeps its lifetime. Number: the sum. Errors: `errc::not_a_number`, `errc::number_overflow`.
+  transaction& add(bytes key, std::int64_t amount) { return with({operation::kind::add, std::move(key), {}, amount}); }
+  /// Appends to a value. An absent object counts as empty. The object keeps its lifetime. Number: the new size.
+  transaction& append(bytes key, bytes value) {
+    return with({operation::kind::append, std::move(key), std::move(value)});
+  }
+  /// Gives an object another lifetime, and a new version. Number: 1 if the object was changed. It is 0 if the object is
+  /// absent, or was endless and stays so.
+  transaction& set_lifetime(bytes key, const lifetime& lasts) {
+    return with({operation::kind::set_lifetime, std::move(key), {}, 0, lasts});
+  }
+  /// The following operations are applied if a condition does not hold.
+  transaction& otherwise() noexcept {
+    is_otherwise_ = true;
+    return *this;
+  }
+  /// Adds an operation of any kind.
+  transaction& with(operation next) {
+    (is_otherwise_ ? on_failure_ : on_success_).push_back(std::move(next));
+    return *this;
+  }
+
+  [[nodiscard]] const std::vector<test>& conditions() const noexcept { return tests_; }
+  [[nodiscard]] const std::vector<operation>& on_success() const noexcept { return on_success_; }
+  [[nodiscard]] const std::vector<operation>& on_failure() const noexcept { return on_failure_; }
+
+private:
+  std::vector<test> tests_;
+  std::vector<operation> on_success_;
+  std::vector<operation> on_failure_;
+  bool is_otherwise_ = false;
+};
+
+struct transaction_result {
+  bool succeeded = false;  ///< all conditions held
+  /// Position of the transaction in the chain's log, and the version of each object that it wrote.
+  replication::version version{};
+  /// One number for each operation of the list that was applied.
+  std::vector<std::int64_t> numbers{};
+  /// With an error: the cause in words, with the key or the limit. Empty if the error code says all.
+  std::string problem{};
+};
+
+/// Result of `async_erase_range`.
+struct erase_result {
+  std::uint64_t erased = 0;        ///< number of objects; also set with an error, since earlier batches stay erased
+  replication::version version{};  ///< position of the last batch in the chain's log
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include "artillery/detail/async.hpp"
+#include "artillery/replication/queries.hpp"
+
+namespace artillery::replication {
+
+class watch_binding;
+using changes_signature = void(std::error_code, change_batch);
+
+/// Reports every committed change of a range of keys once, in the order of the chain's log. A watch continues by itself
+/// after a reconnect or a failover. It queues nothing: the replicas keep the newest changes
+/// (`replica_config::history_bytes_max`), and `async_next` fetches them.
+///
+/// Thread safety: as for a socket. The destructor cancels a waiting call.
+class watch {
+public:
+  /// An empty watch, which can only be assigned to.
+  watch() noexcept {}
+  explicit watch(std::shared_ptr<watch_binding> binding) noexcept : binding_{std::move(binding)} {}
+  watch(watch&& other) noexcept = default;
+  watch& operator=(watch&& other) noexcept;
+  ~watch();
+
+  /// Returns the next changes, at least one, and waits for them without a time limit.
+  /// Signature: void(std::error_code, change_batch).
+  /// Errors: `errc::compacted` (the next changes are no longer kept: read the objects again, and begin a new watch
+  /// after the `as_of` of that read), `errc::future_version` (the chain has not reached the watch's position),
+  /// `errc::invalid_range`, `errc::invalid_argument` (a key of the range is too long), `errc::already_running` (another
+  /// call waits), `errc::unsupported_version`, `errc::not_running`, and `errc::timed_out` (no replica has answered for
+  /// 40 s). After `errc::timed_out`, call again: no change is lost.
+  /// Cancellation: all types. No change is lost.
+  template <class Token>
+  auto async_next(Token&& token) {
+    return detail::initiate<changes_signature>(
+        std::forward<Token>(token), get_executor(),
+        [self = binding_](detail::completion<changes_signature> done) { start_next(self, std::move(done)); });
+  }
+
+  /// Returns the position up to which all changes were reported.
+  [[nodiscard]] version position() const;
+  [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
+
+private:
+  static void start_next(const std::shared_ptr<watch_binding>& self, detail::completion<changes_signature> done);
+
+  std::shared_ptr<watch_binding> binding_;
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
+#include "artillery/replication/store.hpp"
+#include "artillery/replication/types.hpp"
+#include "base/random.hpp"
+#include "base/state_hash.hpp"
+#include "replication/backlog.hpp"
+#include "replication/core_effects.hpp"
+#include "replication/disk_copy.hpp"
+#include "replication/durability.hpp"
+#include "replication/forwarded_writes.hpp"
+#include "replication/held_back_reads.hpp"
+#include "replication/learner_feed.hpp"
+#include "replication/lease.hpp"
+#include "replication/links.hpp"
+#include "replication/local_read.hpp"
+#include "replication/log.hpp"
+#include "replication/message.hpp"
+#include "replication/model/change_history.hpp"
+#include "replication/model/draft.hpp"
+#include "replication/model/lifetimes.hpp"
+#include "replication/model/look_up.hpp"
+#include "replication/model/waiting_watches.hpp"
+#include "replication/opening.hpp"
+#include "replication/peer_settings.hpp"
+#include "replication/repair.hpp"
+#include "replication/sessions.hpp"
+#include "replication/still_questions.hpp"
+#include "replication/store_failure.hpp"
+#include "replication/store_trouble.hpp"
+#include "replication/versions.hpp"
+#include "replication/view_authority.hpp"
+#include "replication/watermark_queries.hpp"
+
+// The parts of a replica's core, and the small types that only the core uses.
+
+namespace artillery::replication {
+
+struct node_since {
+  node_id who;
+  time_point since;
+};
+
+/// A request to the authority.
+struct inquiry {
+  question_id id = 0;
+  time_point asked_at;
+};
+
+struct asked_change {
+  request_id request = 0;
+  view_change what;
+  std::optional<time_point> deadline;
+  time_point asked_at;
+  std::uint64_t asked_in = 0;  // the epoch to which a restart applies
+};
+
+struct view_proposal {
+  inquiry cas;
+  bool unresolved = false;  // the outcome is unknown: the view may still be chosen
+};
+
+/// Whether this replica holds what a token has seen. If several states apply, the last one in this list counts.
+enum class token_state : std::uint8_t {
+  covered,
+  coming,           ///< on its way, or not committed here yet
+  behind,           ///< of a later epoch, and not known here
+  only_head_knows,  ///< of an earlier epoch: only the head can tell whether it was lost
+  lost
+};
+
+}  // namespace artillery::replication

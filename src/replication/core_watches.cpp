@@ -1,0 +1,94 @@
+// Watches. A client asks for the changes after its position, and asks again after each answer. So a replica keeps
+// nothing for a slow client, and any replica can answer the next query.
+#include <algorithm>
+#include <utility>
+
+#include "replication/core.hpp"
+#include "replication/mutant.hpp"
+
+namespace artillery::replication {
+
+/// Notes the version that each effect replaces. Call this before the record is applied.
+void core::note_former(record& next, const step_context& at) {
+  if (config_.history_bytes_max == 0 || position_ == nowhere) return;
+  try {
+    for (object_effect& effect : next.effects) {
+      if (is_reserved(effect.key.text())) continue;
+      const stored before = mutant(mutation::former_is_committed) ? at.objects.fetch_at(effect.key.text(), commit_)
+                                                                  : at.objects.fetch(effect.key.text());
+      // The store may have this very record from an earlier attempt, which failed.
+      if (before.version.seq >= next.seq) return restart_history(next.seq);
+      effect.former = before.value ? before.version : version{};
+    }
+  } catch (const store_failure&) {
+    restart_history(next.seq);
+  }
+}
+
+void core::restart_history(std::uint64_t seq) {
+  history_.restart(seq);
+  watches_.wake_all(commit_);
+}
+
+void core::note_committed(const record& next, const step_context& at) {
+  if (backup_) back_up_committed(next, at);
+  if (config_.history_bytes_max == 0 || position_ == nowhere) return;
+  history_.add(next);
+  if (watches_.empty()) return;
+  for (const object_effect& effect : next.effects) {
+    if (!is_reserved(effect.key.text())) watches_.wake(effect.key.text(), next.seq);
+  }
+}
+
+/// Returns why this replica cannot report the changes after `position`. It is known that there is none up to `seq`.
+std::error_code core::objection_to_watch(const version& position, std::uint64_t seq) const {
+  const bool has_epoch = position.epoch != 0;
+  if (position.seq > log_.last_seq())
+    return has_epoch && position.epoch < epoch() ? errc::compacted : errc::future_version;
+  // The position is that of a record that was lost, or of an earlier life of the chain.
+  const bool is_foreign =
+      has_epoch && position.seq != 0 &&
+      (log_.was_assigned_by(position.seq, position.epoch) == false || (!follows_views() && position.epoch > epoch()));
+  const bool is_kept =
+      config_.history_bytes_max != 0 && (seq >= history_.start() || mutant(mutation::watch_ignores_gap));
+  return is_foreign || !is_kept ? make_error_code(errc::compacted) : std::error_code{};
+}
+
+/// `seq`: there is no change for the watch up to this record. `may_wait`: the query has just arrived.
+void core::serve_watch(waiting_read read, std::uint64_t seq, bool may_wait, const step_context& at) {
+  if (!may_answer() || is_cut_off(at.now)) return refuse_read(read.who, reply_status::not_serving, at);
+  const version& position = read.asked->after;
+  seq = std::max(seq, position.seq);
+  query_result result;
+  result.refusal = objection_to_watch(position, seq);
+  if (result.refusal) {
+    // The head has all records, and has been a replica for longest.
+    if (!is_head()) return refuse_read(read.who, reply_status::not_head, at);
+    const bool is_in_force = view_.leases != lease_mode::timed || at.now < lease_.until();
+    if (!is_in_force) return refuse_read(read.who, reply_status::not_serving, at);
+    if (result.refusal == errc::compacted) ++counters_.watches_compacted;
+    result.found.as_of = {epoch(), config_.history_bytes_max == 0 ? commit_ : history_.start()};
+    return answer_query(read.who, std::move(result), at);
+  }
+  if (!takes_answers(read.who.stream)) return refuse_busy_read(read.who, at);
+  const bool is_ahead = seq > commit_;
+  result.found.as_of = is_ahead ? position : version{epoch(), history_.read(read.asked->range, seq, commit_, result)};
+  // After a change of the view, the watch learns a position that a new replica will have in its history.
+  const bool has_news =
+      !is_ahead && (!result.changes.empty() || result.found.as_of.seq < commit_ || position.epoch != epoch());
+  if (has_news || !may_wait) return answer_query(read.who, std::move(result), at);
+  if (watches_.size() >= config_.watches_max) return refuse_busy_read(read.who, at);
+  watches_.hold(std::move(read), history_.added(), at.now);
+}
+
+void core::tend_watches(const step_context& at) {
+  if (!watches_.empty()) {
+    const std::uint64_t half = config_.history_bytes_max / 2;
+    watches_.wake_idle(std::max(history_.added(), half) - half, commit_, at.now);
+    for (waiting_watches::due_watch& each : watches_.take_due())
+      serve_watch(std::move(each.read), each.after, false, at);
+  }
+  history_.trim(config_.history_bytes_max);
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,114 @@
+#include "replication/model/change_history.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "replication/model/model_fields.hpp"
+#include "replication/model/reserved.hpp"
+#include "replication/mutant.hpp"
+
+namespace artillery::replication {
+namespace {
+
+constexpr std::size_t history_block_bytes = std::size_t{16} << 10U;
+/// A reply ends with the record that exceeds one of these limits.
+constexpr std::size_t reply_bytes_max = std::size_t{256} << 10U;
+constexpr std::size_t examined_max = 8192;
+
+}  // namespace
+
+void change_history::restart(std::uint64_t seq) {
+  blocks_.clear();
+  start_ = seq;
+  weight_ = 0;
+}
+
+change_history::block& change_history::open_block() {
+  if (blocks_.empty() || blocks_.back().weight >= history_block_bytes) blocks_.push_back(std::exchange(spare_, {}));
+  return blocks_.back();
+}
+
+void change_history::add(const record& next) {
+  if (next.seq <= start_) return;
+  block* into = nullptr;  // a record is not split
+  for (const object_effect& effect : next.effects) {
+    if (is_reserved(effect.key.text())) continue;
+    if (into == nullptr) into = &open_block();
+    const std::size_t before = into->text.size();
+    into->changes.push_back({next.seq, before});
+    constexpr std::size_t fields_size_max = 66;
+    const bool is_small = effect.value.size() <= inline_value_max;
+    detail::direct_writer out{into->text, fields_size_max + effect.key.size() + (is_small ? effect.value.size() : 0)};
+    out.put_varint(effect.key.size()).put_raw(effect.key).put(effect.tag()).put_varint(next.epoch);
+    put_version(out, effect.former);
+    out.put_u32(effect.checksum).put_varint(effect.value.size());
+    if (is_small) {
+      out.put_raw(effect.value);
+    } else {
+      out.put_varint(into->large.size());
+      into->large.push_back(effect.value);
+    }
+    out.finish();
+    const std::size_t weight = sizeof(place) + into->text.size() - before + (is_small ? 0 : effect.value.size());
+    into->weight += weight;
+    weight_ += weight;
+    added_ += weight;
+  }
+}
+
+void change_history::trim(std::size_t bytes_max) {
+  // The newest block stays, so that a watch that keeps up gets a change of any size.
+  while (weight_ > bytes_max && blocks_.size() > 1) {
+    spare_ = std::move(blocks_.front());
+    blocks_.pop_front();
+    start_ = spare_.changes.back().seq;
+    weight_ -= std::exchange(spare_.weight, 0);
+    spare_.changes.clear();
+    spare_.text.clear();
+    spare_.large.clear();
+    if (spare_.text.capacity() > 2 * history_block_bytes) spare_ = {};
+  }
+}
+
+std::size_t change_history::take(const block& from, const place& at, const key_range& range, query_result& into) {
+  reader in{bytes_view{from.text}.subspan(at.offset)};
+  const bytes_view key = in.take_sized(key_size_max);
+  if (!range.contains(as_text(key))) return 0;
+  object_effect kind;
+  static_cast<void>(kind.set_tag(in.take<std::uint8_t>()));
+  change& next = into.changes.emplace_back();
+  next.what = kind.cause();
+  next.is_endless = kind.remark.is_endless;
+  next.version = {in.take_varint(), at.seq};
+  next.former = take_version(in);
+  const auto checksum = in.take<std::uint32_t>();
+  const auto size = static_cast<std::size_t>(in.take_varint());
+  bytes value;
+  copy_both(key, size <= inline_value_max ? in.take_raw(size) : bytes_view{}, next.key, value);
+  if (kind.what == object_effect::kind::erase) return key.size();
+  next.value = size <= inline_value_max ? std::move(value) : from.large[static_cast<std::size_t>(in.take_varint())];
+  into.checksums.push_back(checksum);
+  return key.size() + size;
+}
+
+std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, std::uint64_t commit,
+                                   query_result& into) const {
+  std::size_t size = 0;
+  std::size_t examined = 0;
+  if (mutant(mutation::watch_repeats_position) && seq != 0) --seq;
+  std::uint64_t reached = seq;
+  const auto is_past = [seq](const place& each) { return each.seq <= seq; };
+  auto from = std::partition_point(blocks_.begin(), blocks_.end(),
+                                   [&](const block& each) { return is_past(each.changes.back()); });
+  for (; from != blocks_.end(); ++from) {
+    auto next = std::partition_point(from->changes.begin(), from->changes.end(), is_past);
+    for (; next != from->changes.end(); ++next, ++examined) {
+      if (next->seq != reached && (size >= reply_bytes_max || examined >= examined_max)) return reached;
+      reached = next->seq;
+      size += take(*from, *next, range, into);
+    }
+  }
+  return commit;
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,186 @@
+#include "replication/model/draft.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "base/crc32c.hpp"
+#include "replication/mutant.hpp"
+
+namespace artillery::replication {
+namespace {
+
+/// The pieces of an overwritten value stay this long, for those who are reading it.
+constexpr duration replaced_pieces_stay = std::chrono::seconds{30};
+/// A deadline that has always passed.
+constexpr duration at_once{1};
+
+}  // namespace
+
+/// An object has up to three effects: itself, its terms, and the session of its former pieces. Two more are for a
+/// session and the clock.
+std::size_t draft::objects_max() const noexcept {
+  return std::min(transaction::operations_max, (on_.effects_max - 2) / 3);
+}
+
+const draft::changed* draft::find(const bytes& key) const noexcept {
+  const auto found = std::find_if(changes_.begin(), changes_.end(), [&](const changed& c) { return c.key == key; });
+  return found == changes_.end() ? nullptr : &*found;
+}
+
+stored draft::get(const bytes& key) const {
+  if (const changed* const own = find(key)) return {own->value ? on_.next : version{}, own->value, 0};
+  return on_.objects.fetch(key.text());
+}
+
+object_terms draft::terms_of(const bytes& key) const {
+  if (const changed* const own = find(key)) return own->terms;
+  const lifetimes::known_object* const known = on_.lifetimes.find(key);
+  if (known == nullptr) return {};
+  const stored object = on_.objects.fetch(key.text());
+  return object.value && object.version.seq == known->seq ? known->terms : object_terms{};
+}
+
+const session_terms& draft::open_session(session_id session) const {
+  const lifetimes::known_session* const known = on_.lifetimes.find(session);
+  if (known == nullptr || known->has_lost_member || known->terms->time_to_live == duration{0} ||
+      known->terms->deadline <= time()) {
+    throw plan_refused{
+        {errc::session_ended, "the session " + std::to_string(static_cast<std::uint64_t>(session)) + " has ended"}};
+  }
+  return *known->terms;
+}
+
+// --- objects ---
+
+void draft::set(changed next) {
+  if (const changed* const own = find(next.key)) {
+    changes_[static_cast<std::size_t>(own - changes_.data())] = std::move(next);
+    return;
+  }
+  if (changes_.size() == transaction::operations_max) {
+    throw plan_refused{
+        {errc::too_large, "one write may change at most " + std::to_string(transaction::operations_max) + " objects"}};
+  }
+  changes_.push_back(std::move(next));
+}
+
+void draft::put(const bytes& key, bytes value, const lifetime& lasts, change::kind cause, session_id pieces) {
+  expect_no(check_key(key, lasts));
+  if (pieces == session_id::none) expect_no(check_value(key, value.size(), on_.value_size_max));
+  object_terms terms;
+  switch (lasts.what()) {
+    case lifetime::kind::endless: break;
+    case lifetime::kind::unchanged: terms = terms_of(key); break;
+    case lifetime::kind::expires: terms.deadline = time() + lasts.time(); break;
+    case lifetime::kind::ends_with_session:
+      if (open_session(lasts.session()).piece_size != 0)
+        throw plan_refused{{errc::invalid_argument, "objects cannot end with an upload"}};
+      terms.session = lasts.session();
+      break;
+  }
+  if (mutant(mutation::deadline_from_reading) && lasts.what() == lifetime::kind::expires)
+    terms.deadline -= time() % chain_clock::reading_interval;
+  terms.pieces = pieces;
+  set({key, std::move(value), cause, terms});
+}
+
+void draft::erase(const bytes& key, change::kind cause) {
+  set({key, std::nullopt, cause});
+}
+
+void draft::expire(const bytes& key) {
+  if (terms_of(key).is_none()) return drop_terms(key, false);
+  erase(key, change::kind::expire);
+}
+
+void draft::drop_terms(const bytes& key, bool is_overwritten) {
+  replace_terms(key, {}, is_overwritten);
+}
+
+// --- reserved objects ---
+
+void draft::admit(const bytes& key, const bytes& value) const {
+  const std::error_code error = on_.objects.admits(key.text(), value);
+  if (!error) return;
+  throw plan_refused{{error == errc::too_large ? errc::too_large : errc::invalid_argument,
+                      "the store does not accept " + text_of_key(key.text()) + ": " + error.message()}};
+}
+
+void draft::put_reserved(bytes key, bytes value) {
+  const std::uint32_t checksum = detail::crc32c(value);
+  reserved_.push_back({object_effect::kind::put, std::move(key), std::move(value), checksum});
+}
+
+void draft::erase_reserved(bytes key) {
+  reserved_.push_back({object_effect::kind::erase, std::move(key), {}, 0});
+}
+
+void draft::put_session(session_id session, const session_terms& terms) {
+  put_reserved(session_key(session), encode_row(terms));
+  if (terms.deadline != duration{0}) tell_time();
+}
+
+void draft::put_piece(session_id upload, std::uint64_t index, bytes data) {
+  put_reserved(piece_key(upload, index), std::move(data));
+  admit(reserved_.back().key, reserved_.back().value);
+}
+
+void draft::end_session(session_id session) {
+  const lifetimes::known_session& known = *on_.lifetimes.find(session);
+  std::size_t room = objects_max();
+  for (auto key = known.keys.begin(); key != known.keys.end() && room != 0; ++key, --room) expire(*key);
+  std::uint64_t pieces = known.terms->pieces;
+  for (; pieces != 0 && room != 0; --room) erase_reserved(piece_key(session, --pieces));
+  if (mutant(mutation::session_row_stays)) return put_session(session, {});
+  if (pieces == 0 && known.keys.size() <= objects_max()) return erase_reserved(session_key(session));
+  put_session(session, {.deadline = at_once, .piece_size = known.terms->piece_size, .pieces = pieces});
+}
+
+void draft::replace_terms(const bytes& key, const object_terms& next, bool is_overwritten) {
+  const lifetimes::known_object* const before = on_.lifetimes.find(key);
+  if (!next.is_none()) {
+    put_reserved(reserved_key(reserved_kind::terms, key.text()), encode_row(next));
+    admit(reserved_.back().key, reserved_.back().value);
+    if (next.deadline != duration{0}) tell_time();
+  } else if (before != nullptr) {
+    erase_reserved(reserved_key(reserved_kind::terms, key.text()));
+  }
+  if (before == nullptr || before->terms.pieces == next.pieces) return;
+  const lifetimes::known_session* const upload = on_.lifetimes.find(before->terms.pieces);
+  if (upload == nullptr) return;
+  session_terms ending = *upload->terms;
+  ending.deadline = is_overwritten ? time() + replaced_pieces_stay : at_once;
+  put_session(before->terms.pieces, ending);
+}
+
+// --- the record ---
+
+void draft::finish(record& into) {
+  std::size_t size = 0;
+  for (const changed& each : changes_) {
+    const effect_remark remark{each.cause, each.terms.is_endless()};
+    size += each.key.size();
+    // Keys and values may be slices of a large request, which the log and the store must not keep.
+    if (each.value) {
+      admit(each.key, *each.value);
+      size += each.value->size();
+      into.effects.push_back(
+          {object_effect::kind::put, each.key.compact(), each.value->compact(), detail::crc32c(*each.value), remark});
+    } else if (on_.objects.fetch(each.key.text()).value) {
+      into.effects.push_back({object_effect::kind::erase, each.key.compact(), {}, 0, remark});
+    }
+    replace_terms(each.key, each.terms, each.value.has_value());
+  }
+  const auto is_put = [](const changed& each) { return each.value.has_value(); };
+  const std::size_t size_max = on_.value_size_max + transaction::extra_bytes_max;
+  if (size > size_max && std::any_of(changes_.begin(), changes_.end(), is_put)) {
+    throw plan_refused{{errc::too_large, "the changed objects have " + std::to_string(size) +
+                                             " bytes of keys and values; the limit is " + std::to_string(size_max)}};
+  }
+  if (tells_time_ && on_.lifetimes.clock.next_reading_at() <= on_.now)
+    put_reserved(reserved_key(reserved_kind::clock), encode_row(on_.lifetimes.clock.reading(on_.now)));
+  for (object_effect& each : reserved_) into.effects.push_back(std::move(each));
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "artillery/replication/store.hpp"
+#include "replication/model/chain_clock.hpp"
+#include "replication/model/reserved.hpp"
+
+namespace artillery::replication {
+
+/// Index of the newest reserved objects: what expires when, and what ends with which session. Every replica keeps it,
+/// so that a new head can go on at once.
+class lifetimes {
+public:
+  struct known_object {
+    object_terms terms;
+    std::uint64_t seq = 0;  ///< of the terms
+  };
+  struct known_session {
+    std::optional<session_terms> terms;  ///< a checkpoint may bring the session after its objects
+    bool has_lost_member = false;
+    std::set<bytes> keys;
+  };
+
+  /// Call this for each reserved object that is written to the store.
+  void note(const bytes& key, const stored& written, time_point now);
+  /// Reads the reserved objects of a store that was filled from a disk. Throws `store_failure`.
+  void load(const store& objects, time_point now);
+  void clear() { *this = {}; }
+  /// Membership reports a member as gone, or as present again. A renewal of the session also shows that it is present.
+  void note_member(const node_id& member, bool is_gone);
+
+  [[nodiscard]] const known_object* find(const bytes& key) const;
+  /// Returns null if there is no such session.
+  [[nodiscard]] const known_session* find(session_id session) const;
+  [[nodiscard]] std::size_t objects() const noexcept { return objects_.size(); }
+  [[nodiscard]] std::size_t sessions() const noexcept { return sessions_.size(); }
+
+  /// The objects and sessions that have a deadline, the earliest first.
+  [[nodiscard]] const std::set<std::pair<duration, bytes>>& object_deadlines() const noexcept { return object_ends_; }
+  [[nodiscard]] const std::set<std::pair<duration, session_id>>& session_deadlines() const noexcept {
+    return session_ends_;
+  }
+  /// Only at the head: when it has to write next, a reading of the clock or an erase. Nothing if nothing can expire.
+  [[nodiscard]] std::optional<time_point> next_work_at() const noexcept;
+
+  chain_clock clock;
+
+private:
+  void note_object(bytes key, const stored& written);
+  template <class Change>
+  void change_session(session_id session, const Change& change);
+
+  std::map<bytes, known_object> objects_;
+  std::map<session_id, known_session> sessions_;
+  std::set<std::pair<duration, bytes>> object_ends_;
+  std::set<std::pair<duration, session_id>> session_ends_;
+};
+
+}  // namespace artillery::replication

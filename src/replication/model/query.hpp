@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <system_error>
+#include <vector>
+
+#include "artillery/replication/queries.hpp"
+#include "replication/message.hpp"
+
+// Reads of several objects, scans, and the polls of watches (docs/wire-format.md, "Queries").
+
+namespace artillery::replication {
+
+struct query {
+  enum class kind : std::uint8_t {
+    objects = 0,  // `keys`; without keys, it only asks for the position
+    scan = 1,     // `range`, `page`
+    count = 2,    // likewise, without the objects
+    changes = 3   // `range`, `after`; the replica holds the query until there is a change, or for `poll_hold_max`
+  };
+
+  kind what = kind::objects;
+  std::vector<bytes> keys{};
+  key_range range{};
+  scan_options page{};
+  version after{};
+};
+
+/// Time after which a replica answers a query for changes, even if there is none.
+inline constexpr duration poll_hold_max = std::chrono::seconds{30};
+
+struct query_result {
+  /// `too_large`, `invalid_cursor`, `compacted` or `future_version`: repeating the query would not help.
+  std::error_code refusal{};
+  objects_result found{};  // for changes, `as_of` is the new position of the watch
+  std::uint64_t count = 0;
+  std::vector<change> changes{};
+  /// The checksums of the values, in their order. Only a replica fills this; a client's decoder checks them.
+  std::vector<std::uint32_t> checksums{};
+
+  /// About the size of the reply.
+  [[nodiscard]] std::size_t weight() const noexcept;
+};
+
+struct query_reply {
+  std::uint64_t request = 0;
+  query_result result;
+};
+
+/// Returns why a replica would take the query for malformed.
+[[nodiscard]] std::error_code check_query(const query& asked);
+
+[[nodiscard]] bytes encode_query(const query& asked);
+[[nodiscard]] std::optional<query> decode_query(bytes_view in);
+void encode_query_reply(frame& out, std::uint64_t epoch, std::uint64_t request, const query_result& result);
+/// Also returns nothing if a value does not match its checksum. Small keys and values share one block of memory.
+[[nodiscard]] std::optional<query_reply> decode_query_reply(const bytes& in);
+
+}  // namespace artillery::replication

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <variant>
+#include <vector>
+
+#include "artillery/replication/command.hpp"
+#include "artillery/replication/transaction.hpp"
+#include "artillery/replication/types.hpp"
+
+// Writes that the head evaluates to any number of effects and to an outcome (docs/wire-format.md, "Requests").
+
+namespace artillery::replication {
+
+struct command_call {
+  std::string name;
+  bytes argument;
+};
+/// Erases the first objects of a range. Outcome: their number, and as `value` the first key that is left, if any.
+struct range_erasure {
+  key_range range;
+};
+/// Outcome: the session's id.
+struct session_opening {
+  duration time_to_live{};
+  node_id member{};
+};
+struct session_renewal {
+  session_id session{};
+};
+/// Ends a session or an upload.
+struct session_closing {
+  session_id session{};
+};
+inline constexpr duration upload_time_to_live = std::chrono::seconds{30};
+/// Opens a session for the pieces of a large value. Outcome: its id, the size of a piece, the limit of the whole value.
+struct upload_opening {
+  bytes key;
+  std::uint64_t size = 0;  // 0: not known
+};
+struct upload_piece {
+  session_id upload{};
+  std::uint64_t offset = 0;
+  bytes data;
+};
+struct upload_ending {
+  session_id upload{};
+  bytes key;
+  std::uint64_t size = 0;
+  std::uint64_t piece_size = 0;
+  replication::lifetime lifetime{};
+};
+
+/// The order of the alternatives is part of the wire format.
+using write_plan = std::variant<transaction, command_call, range_erasure, session_opening, session_renewal,
+                                session_closing, upload_opening, upload_piece, upload_ending>;
+
+/// Why a request is refused. Nothing has changed.
+struct objection {
+  std::error_code error{};
+  std::string text{};
+
+  explicit operator bool() const noexcept { return static_cast<bool>(error); }
+};
+
+/// What the head tells the client of a request. It is part of the request's record.
+struct plan_outcome {
+  objection refusal{};
+  std::vector<std::int64_t> numbers{};
+  bytes value{};
+};
+
+[[nodiscard]] bytes encode_plan(const write_plan& plan);
+[[nodiscard]] bytes encode_plan(const transaction& plan);
+/// Values share the memory of `in`.
+[[nodiscard]] std::optional<write_plan> decode_plan(const bytes& in);
+[[nodiscard]] bytes encode_outcome(const plan_outcome& outcome);
+[[nodiscard]] std::optional<plan_outcome> decode_outcome(const bytes& in);
+
+// Checks that do not depend on the objects. Clients make them before they send, and the head makes them again.
+[[nodiscard]] objection check_key(const bytes& key, const lifetime& lasts = {});
+[[nodiscard]] objection check_value(const bytes& key, std::size_t size, std::size_t value_size_max);
+[[nodiscard]] objection check_range(const key_range& range);
+[[nodiscard]] objection check_transaction(const transaction& what, std::size_t value_size_max);
+[[nodiscard]] objection check_call(const command_call& what, std::size_t value_size_max);
+
+/// Returns the start of a key in quotes, with unprintable bytes escaped as in C. Adds the size if the key is longer.
+[[nodiscard]] std::string text_of_key(std::string_view key);
+
+}  // namespace artillery::replication

@@ -1,0 +1,192 @@
+#include <algorithm>
+#include <array>
+
+#include "replication/model/model_fields.hpp"
+#include "replication/model/request.hpp"
+
+namespace artillery::replication {
+namespace {
+
+/// The errors of an outcome. The position in this list, from 1 on, is the code on the wire.
+constexpr std::array outcome_errors{
+    errc::invalid_argument, errc::too_large,     errc::invalid_range,   errc::duplicate_key,  errc::not_a_number,
+    errc::number_overflow,  errc::session_ended, errc::unknown_command, errc::command_failed, errc::budget_exceeded};
+constexpr std::size_t problem_size_max = 1000;
+constexpr std::size_t command_name_size_max = 255;
+
+void put_lifetime(writer& out, const lifetime& lasts) {
+  out.put(static_cast<std::uint8_t>(lasts.what()));
+  if (lasts.what() == lifetime::kind::expires) put_time(out, lasts.time());
+  if (lasts.what() == lifetime::kind::ends_with_session) put_session_id(out, lasts.session());
+}
+
+lifetime take_lifetime(reader& in) noexcept {
+  switch (take_enum(in, lifetime::kind::ends_with_session)) {
+    case lifetime::kind::endless: break;
+    case lifetime::kind::unchanged: return lifetime::unchanged();
+    case lifetime::kind::expires: return expires_after(take_time(in));
+    case lifetime::kind::ends_with_session: return ends_with(take_session_id(in));
+  }
+  return {};
+}
+
+void put_operations(writer& out, const std::vector<transaction::operation>& all) {
+  using kind = transaction::operation::kind;
+  out.put_varint(all.size());
+  for (const transaction::operation& each : all) {
+    out.put(static_cast<std::uint8_t>(each.what)).put_sized(each.key.view());
+    if (each.what == kind::put || each.what == kind::append) out.put_sized(each.value.view());
+    if (each.what == kind::add) put_signed(out, each.amount);
+    if (each.what == kind::put || each.what == kind::set_lifetime) put_lifetime(out, each.lifetime);
+  }
+}
+
+void take_operations(reader& in, const bytes& whole, transaction& into) {
+  using kind = transaction::operation::kind;
+  const std::size_t count = in.take_count(transaction::operations_max, 2);
+  for (std::size_t i = 0; i < count && !in.failed(); ++i) {
+    const kind what = take_enum(in, kind::set_lifetime);
+    transaction::operation next{what, take_slice(in, whole, key_size_max)};
+    if (what == kind::put || what == kind::append) next.value = take_slice(in, whole, in.left());
+    if (what == kind::add) next.amount = take_signed(in);
+    if (what == kind::put || what == kind::set_lifetime) next.lifetime = take_lifetime(in);
+    into.with(std::move(next));
+  }
+}
+
+transaction take_transaction(reader& in, const bytes& whole) {
+  using kind = transaction::test::kind;
+  transaction result;
+  const std::size_t count = in.take_count(transaction::conditions_max, 2);
+  for (std::size_t i = 0; i < count && !in.failed(); ++i) {
+    const kind what = take_enum(in, kind::version);
+    bytes key = take_slice(in, whole, key_size_max);
+    if (what == kind::present) {
+      result.if_present(std::move(key));
+    } else {
+      result.if_version(std::move(key), what == kind::version ? take_version(in) : version{});
+    }
+  }
+  take_operations(in, whole, result);
+  take_operations(in, whole, result.otherwise());
+  return result;
+}
+
+void put_plan(writer& out, const transaction& plan) {
+  out.put_varint(plan.conditions().size());
+  for (const transaction::test& each : plan.conditions()) {
+    out.put(static_cast<std::uint8_t>(each.what)).put_sized(each.key.view());
+    if (each.what == transaction::test::kind::version) put_version(out, each.expected);
+  }
+  put_operations(out, plan.on_success());
+  put_operations(out, plan.on_failure());
+}
+void put_plan(writer& out, const command_call& plan) {
+  out.put_sized(plan.name).put_sized(plan.argument.view());
+}
+void put_plan(writer& out, const range_erasure& plan) {
+  put_range(out, plan.range);
+}
+void put_plan(writer& out, const session_opening& plan) {
+  put_time(out, plan.time_to_live);
+  out.put(plan.member);
+}
+void put_plan(writer& out, const session_renewal& plan) {
+  put_session_id(out, plan.session);
+}
+void put_plan(writer& out, const session_closing& plan) {
+  put_session_id(out, plan.session);
+}
+void put_plan(writer& out, const upload_opening& plan) {
+  out.put_sized(plan.key.view()).put_varint(plan.size);
+}
+void put_plan(writer& out, const upload_piece& plan) {
+  put_session_id(out, plan.upload);
+  out.put_varint(plan.offset).put_sized(plan.data.view());
+}
+void put_plan(writer& out, const upload_ending& plan) {
+  put_session_id(out, plan.upload);
+  out.put_sized(plan.key.view()).put_varint(plan.size).put_varint(plan.piece_size);
+  put_lifetime(out, plan.lifetime);
+}
+
+template <class Plan>
+bytes plan_with_kind(std::size_t kind, const Plan& plan) {
+  std::vector<std::byte> text;
+  text.reserve(1000);
+  writer out{text};
+  put_plan(out.put(static_cast<std::uint8_t>(kind)), plan);
+  return bytes::copy(text);
+}
+
+/// The elements of a braced list are evaluated from left to right.
+write_plan take_plan(reader& in, const bytes& whole) {
+  switch (in.take<std::uint8_t>()) {
+    case 0: return take_transaction(in, whole);
+    case 1:
+      return command_call{std::string{as_text(in.take_sized(command_name_size_max))}, take_slice(in, whole, in.left())};
+    case 2: return range_erasure{take_range(in)};
+    case 3: return session_opening{take_time(in), in.take_node_id()};
+    case 4: return session_renewal{take_session_id(in)};
+    case 5: return session_closing{take_session_id(in)};
+    case 6: return upload_opening{take_slice(in, whole, key_size_max), in.take_varint()};
+    case 7: return upload_piece{take_session_id(in), in.take_varint(), take_slice(in, whole, in.left())};
+    case 8:
+      return upload_ending{take_session_id(in), take_slice(in, whole, key_size_max), in.take_varint(), in.take_varint(),
+                           take_lifetime(in)};
+    default: in.fail(); return transaction{};
+  }
+}
+
+}  // namespace
+
+bytes encode_plan(const write_plan& plan) {
+  return std::visit([&plan](const auto& each) { return plan_with_kind(plan.index(), each); }, plan);
+}
+
+bytes encode_plan(const transaction& plan) {
+  return plan_with_kind(0, plan);
+}
+
+std::optional<write_plan> decode_plan(const bytes& in) {
+  reader body{in};
+  write_plan plan = take_plan(body, in);
+  if (!body.complete()) return std::nullopt;
+  return plan;
+}
+
+bytes encode_outcome(const plan_outcome& outcome) {
+  std::vector<std::byte> text;
+  text.reserve(32);
+  writer out{text};
+  if (outcome.refusal) {
+    const auto* const code = std::find_if(outcome_errors.begin(), outcome_errors.end(),
+                                          [&](errc each) { return outcome.refusal.error == each; });
+    out.put(static_cast<std::uint8_t>(code == outcome_errors.end() ? 1 : code - outcome_errors.begin() + 1));
+    out.put_raw(as_bytes(std::string_view{outcome.refusal.text}.substr(0, problem_size_max)));
+    return bytes::copy(text);
+  }
+  out.put(std::uint8_t{0}).put_varint(outcome.numbers.size());
+  for (const std::int64_t each : outcome.numbers) put_signed(out, each);
+  out.put_raw(outcome.value.view());
+  return bytes::copy(text);
+}
+
+std::optional<plan_outcome> decode_outcome(const bytes& in) {
+  reader body{in};
+  plan_outcome outcome;
+  const auto code = body.take<std::uint8_t>();
+  if (code != 0) {
+    // The code of a later release still says that nothing has changed.
+    const errc error = code <= outcome_errors.size() ? outcome_errors[code - 1U] : errc::invalid_argument;
+    outcome.refusal = {error, std::string{as_text(body.rest())}};
+    return outcome;
+  }
+  outcome.numbers.resize(body.take_count(transaction::operations_max, 1));
+  for (std::int64_t& each : outcome.numbers) each = take_signed(body);
+  if (body.failed()) return std::nullopt;
+  if (body.left() != 0) outcome.value = slice_of(in, body.rest());
+  return outcome;
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,120 @@
+#include "replication/model/reserved.hpp"
+
+#include <string>
+#include <vector>
+
+#include "replication/model/model_fields.hpp"
+
+namespace artillery::replication {
+namespace {
+
+constexpr std::string_view large_value_magic =
+    "\xff\xff"
+    "artillery:large";
+
+/// The highest byte comes first, so that the keys are in the order of the numbers.
+std::string sortable(std::uint64_t number) {
+  std::string text(sizeof number, '\0');
+  for (std::size_t i = text.size(); i-- > 0; number >>= 8U) text[i] = static_cast<char>(number & 0xffU);
+  return text;
+}
+
+template <class Write>
+bytes row_of(const Write& write) {
+  std::vector<std::byte> row;
+  row.reserve(64);
+  writer out{row};
+  write(out);
+  return bytes::copy(row);
+}
+
+}  // namespace
+
+bytes reserved_key(reserved_kind kind, std::string_view rest) {
+  std::string key;
+  key.reserve(reserved_prefix.size() + 1 + rest.size());
+  return key.append(reserved_prefix).append(1, static_cast<char>(kind)).append(rest);
+}
+
+bytes session_key(session_id session) {
+  return reserved_key(reserved_kind::session, sortable(static_cast<std::uint64_t>(session)));
+}
+
+bytes piece_key(session_id upload, std::uint64_t index) {
+  return reserved_key(reserved_kind::piece, sortable(static_cast<std::uint64_t>(upload)) + sortable(index));
+}
+
+session_id session_of_key(std::string_view key) noexcept {
+  std::uint64_t number = 0;
+  if (key.size() != reserved_prefix.size() + 1 + sizeof number) return session_id::none;
+  for (const char each : key.substr(reserved_prefix.size() + 1))
+    number = number << 8U | static_cast<unsigned char>(each);
+  return session_id{number};
+}
+
+bytes encode_row(const object_terms& row) {
+  return row_of([&](writer& out) {
+    put_time(out, row.deadline);
+    put_session_id(out, row.session);
+    put_session_id(out, row.pieces);
+  });
+}
+
+std::optional<object_terms> decode_object_terms(bytes_view in) noexcept {
+  reader body{in};
+  object_terms row;
+  row.deadline = take_time(body);
+  row.session = take_session_id(body);
+  row.pieces = take_session_id(body);
+  return body.failed() ? std::nullopt : std::optional{row};
+}
+
+bytes encode_row(const session_terms& row) {
+  return row_of([&](writer& out) {
+    put_time(out, row.deadline);
+    put_time(out, row.time_to_live);
+    out.put(row.member).put_varint(row.piece_size).put_varint(row.pieces);
+  });
+}
+
+std::optional<session_terms> decode_session_terms(bytes_view in) noexcept {
+  reader body{in};
+  session_terms row;
+  row.deadline = take_time(body);
+  row.time_to_live = take_time(body);
+  row.member = body.take_node_id();
+  row.piece_size = body.take_varint();
+  row.pieces = body.take_varint();
+  return body.failed() || row.time_to_live > lifetime::time_max ? std::nullopt : std::optional{row};
+}
+
+bytes encode_row(const clock_reading& row) {
+  return row_of([&](writer& out) { put_time(out.put_varint(row.keeper), row.time); });
+}
+
+std::optional<clock_reading> decode_clock_reading(bytes_view in) noexcept {
+  reader body{in};
+  clock_reading row;
+  row.keeper = body.take_varint();
+  row.time = take_time(body);
+  return body.failed() || row.time > lifetime::time_max ? std::nullopt : std::optional{row};
+}
+
+bytes encode_row(const large_value& row) {
+  return row_of([&](writer& out) {
+    put_session_id(out.put_raw(as_bytes(large_value_magic)), row.upload);
+    out.put_varint(row.size).put_varint(row.piece_size);
+  });
+}
+
+std::optional<large_value> decode_large_value(bytes_view in) noexcept {
+  if (!as_text(in).starts_with(large_value_magic)) return std::nullopt;
+  reader body{in.subspan(large_value_magic.size())};
+  large_value row;
+  row.upload = take_session_id(body);
+  row.size = body.take_varint();
+  row.piece_size = body.take_varint();
+  return body.complete() && row.piece_size != 0 ? std::optional{row} : std::nullopt;
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
+#include "artillery/node_id.hpp"
+#include "artillery/replication/key_range.hpp"
+#include "artillery/replication/transaction.hpp"
+
+// The objects under `reserved_prefix` (docs/storage-format.md, "Reserved objects"). They are ordinary objects, so every
+// store, disk, backup and older replica keeps them. Their times are those of the chain's clock: see `chain_clock`.
+
+namespace artillery::replication {
+
+/// The byte after the prefix.
+enum class reserved_kind : char { clock = 'c', terms = 'k', piece = 'p', session = 's' };
+
+[[nodiscard]] inline bool is_reserved(std::string_view key) noexcept {
+  return key.starts_with(reserved_prefix);
+}
+/// Returns the prefix, the kind, and `rest`.
+[[nodiscard]] bytes reserved_key(reserved_kind kind, std::string_view rest = {});
+[[nodiscard]] bytes session_key(session_id session);
+[[nodiscard]] bytes piece_key(session_id upload, std::uint64_t index);
+/// Returns the session of a key that `session_key` made, otherwise none.
+[[nodiscard]] session_id session_of_key(std::string_view key) noexcept;
+
+/// What ends an object, and what ends with it. The terms hold only while they have the version of their object: a head
+/// of an older release overwrites objects, but not their terms.
+struct object_terms {
+  duration deadline{};  ///< 0: none
+  session_id session = session_id::none;
+  session_id pieces = session_id::none;  ///< the upload of its large value
+
+  [[nodiscard]] bool is_endless() const noexcept { return deadline == duration{0} && session == session_id::none; }
+  [[nodiscard]] bool is_none() const noexcept { return is_endless() && pieces == session_id::none; }
+};
+
+/// A client's session, or the pieces of a large value.
+struct session_terms {
+  duration deadline{};      ///< 0: none, for the pieces of a value that is in use
+  duration time_to_live{};  ///< 0: it cannot be renewed, and takes no more objects
+  node_id member{};
+  std::uint64_t piece_size = 0;  ///< 0: it is no upload
+  std::uint64_t pieces = 0;      ///< all pieces have lower indexes
+};
+
+struct clock_reading {
+  std::uint64_t keeper = 0;  ///< epoch in which the head that wrote this became the head
+  duration time{};
+};
+
+/// The value of an object that stands for a large value.
+struct large_value {
+  session_id upload = session_id::none;
+  std::uint64_t size = 0;
+  std::uint64_t piece_size = 0;
+};
+
+[[nodiscard]] bytes encode_row(const object_terms& row);
+[[nodiscard]] bytes encode_row(const session_terms& row);
+[[nodiscard]] bytes encode_row(const clock_reading& row);
+[[nodiscard]] bytes encode_row(const large_value& row);
+// Later releases may append fields to the first three.
+[[nodiscard]] std::optional<object_terms> decode_object_terms(bytes_view in) noexcept;
+[[nodiscard]] std::optional<session_terms> decode_session_terms(bytes_view in) noexcept;
+[[nodiscard]] std::optional<clock_reading> decode_clock_reading(bytes_view in) noexcept;
+[[nodiscard]] std::optional<large_value> decode_large_value(bytes_view in) noexcept;
+
+}  // namespace artillery::replication

@@ -1,0 +1,147 @@
+#include <asio/bind_cancellation_slot.hpp>
+#include <asio/cancellation_signal.hpp>
+
+#include "data_model/data_nodes.hpp"
+
+namespace data_model {
+namespace {
+
+std::vector<change> next_changes(data_nodes& chain, watch& of, std::size_t count) {
+  std::vector<change> all;
+  while (all.size() < count) {
+    const auto call = chain.next(of);
+    INFO(call.error.message());
+    REQUIRE_FALSE(call.error);
+    all.insert(all.end(), call.result.changes.begin(), call.result.changes.end());
+  }
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("a watch reports each later change of its range, with the former version", "[watches]") {
+  data_nodes chain{3};
+  const version before = chain.put("job/1", "old");
+  const routing where = GENERATE(routing::any(), routing::round_robin());
+  watch now = chain.run<watch>([&](auto done) { chain.at(0).async_watch(key_range::prefix("job/"), done); });
+  watch jobs = chain.at(0).watch(key_range::prefix("job/"), now.position(), where);
+  const pending<change_batch> first;
+  jobs.async_next(first);
+  chain.put("other", "v");
+  const version both = chain.transact(transaction{}.put("job/2", std::string(600, 'x')).erase("job/1")).version;
+
+  const std::vector<change> whole = chain.wait_for(first).result.changes;
+  REQUIRE(whole.size() == 2);
+  CHECK(whole[0].value->size() == 600);
+  CHECK(whole[0].former.is_none());
+  CHECK(whole[1].what == change::kind::erase);
+  CHECK(whole[1].former == before);
+  CHECK(whole[1].version == both);
+
+  chain.transact(transaction{}.add("job/3", 4).set_lifetime("job/2", expires_after(1ms)));
+  const std::vector<change> rest = next_changes(chain, jobs, 3);
+  CHECK(rest[0].what == change::kind::add);
+  CHECK(rest[1].what == change::kind::set_lifetime);
+  CHECK_FALSE(rest[1].is_endless);
+  CHECK(rest[2].what == change::kind::expire);
+  CHECK(rest[2].former == rest[1].version);
+}
+
+TEST_CASE("a watch at a node with a replica sends no message", "[watches]") {
+  data_nodes chain{3};
+  watch all = chain.run<watch>([&](auto done) { chain.at(2).async_watch({}, done); });
+  const auto sent = [&] { return data_nodes::metric(chain.at(2), "replication.client.frames_sent"); };
+  chain.run<write_result>([&](auto done) { chain.at(0).async_put("k", "v", done); });
+  const std::uint64_t before = sent();
+  CHECK(next_changes(chain, all, 1).at(0).key == bytes{"k"});
+  CHECK(data_nodes::metric(chain.at(2), "replication.changes_sent") == 1);
+  CHECK(sent() == before);
+}
+
+TEST_CASE("a watch continues at another replica when its own fails", "[watches]") {
+  data_nodes chain{3};
+  std::vector<watch> watches;
+  for (int i = 0; i < 3; ++i) watches.push_back(chain.tail().watch(key_range::only("n"), {}, routing::round_robin()));
+  chain.transact(transaction{}.add("n", 1));
+  std::vector<pending<change_batch>> waiting(watches.size());
+  for (watch& each : watches) CHECK(next_changes(chain, each, 1).at(0).value == bytes{"1"});
+  for (std::size_t i = 0; i < watches.size(); ++i) watches[i].async_next(waiting[i]);
+  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.watches") == 1; }));
+  chain.kill(0);
+  chain.transact(transaction{}.add("n", 1));
+  for (const auto& each : waiting) {
+    const auto call = chain.wait_for(each);
+    REQUIRE(call.result.changes.size() == 1);
+    CHECK(call.result.changes[0].value == bytes{"2"});
+  }
+}
+
+TEST_CASE("a watch that has fallen behind learns where it can begin again", "[watches]") {
+  data_nodes chain{3, [](node_config& config, std::size_t) { config.history_bytes_max = 100'000; }};
+  watch slow = chain.tail().watch({}, chain.put("first", "v"));
+  watch idle = chain.tail().watch(key_range::only("rare"), slow.position());
+  const pending<change_batch> rare;
+  idle.async_next(rare);
+  version last;
+  for (int i = 0; i < 30; ++i) last = chain.put("k", std::string(20'000, 'x'));
+  const auto behind = chain.next(slow);
+  CHECK(behind.error == errc::compacted);
+  CHECK(data_nodes::metric(chain.at(0), "replication.history_bytes") <= 100'000);
+  watch again = chain.tail().watch({}, behind.result.position);
+  CHECK(next_changes(chain, again, last.seq - behind.result.position.seq).back().version == last);
+  // A watch that waits does not fall behind.
+  chain.put("rare", "v");
+  CHECK(chain.wait_for(rare).result.changes.size() == 1);
+}
+
+TEST_CASE("a watch with bad input fails with the cause", "[watches]") {
+  data_nodes chain{3};
+  const version newest = chain.put("k", "v");
+  const auto error_of = [&](const key_range& range, const version& after, const routing& where = {}) {
+    watch faulty = chain.tail().watch(range, after, where);
+    return chain.next(faulty).error;
+  };
+  CHECK(error_of({}, {newest.epoch + 1, newest.seq + 1000}) == errc::future_version);
+  CHECK(error_of({}, {0, newest.seq + 1000}, routing::to(chain.tail().self().id)) == errc::future_version);
+  CHECK(error_of({}, {1, newest.seq}) == errc::compacted);
+  CHECK(error_of({"b", "a"}, newest) == errc::invalid_range);
+}
+
+TEST_CASE("a watch that is cancelled loses no change, and one that is destroyed frees its place", "[watches]") {
+  data_nodes chain{1};
+  auto all = std::make_optional(chain.at(0).watch({}, chain.put("a", "v")));
+  const auto holds = [&](std::uint64_t count) {
+    return chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.watches") == count; });
+  };
+  asio::cancellation_signal signal;
+  const pending<change_batch> cancelled;
+  all->async_next(asio::bind_cancellation_slot(signal.slot(), cancelled));
+  REQUIRE(holds(1));
+  CHECK(chain.next(*all).error == errc::already_running);
+  signal.emit(asio::cancellation_type::total);
+  CHECK(chain.wait_for(cancelled).error == asio::error::operation_aborted);
+  chain.put("b", "v");
+  CHECK(next_changes(chain, *all, 1).at(0).key == bytes{"b"});
+
+  const pending<change_batch> destroyed;
+  all->async_next(destroyed);
+  REQUIRE(holds(1));
+  all.reset();
+  CHECK(chain.wait_for(destroyed).error == asio::error::operation_aborted);
+  CHECK(holds(0));
+}
+
+TEST_CASE("a watch and a session end when their node is destroyed", "[watches]") {
+  data_nodes chain{1};
+  watch all = chain.at(0).watch({}, chain.put("a", "v"));
+  client_session session = chain.open_session(chain.at(0), session_options{3s});
+  const pending<change_batch> waiting;
+  all.async_next(waiting);
+  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.watches") == 1; }));
+  chain.kill(0);
+  CHECK(chain.wait_for(waiting).error == asio::error::operation_aborted);
+  CHECK(chain.next(all).error == errc::not_running);
+  CHECK(chain.attempt<bool>([&](auto done) { session.async_wait_ended(done); }).error == errc::session_ended);
+}
+
+}  // namespace data_model
