@@ -11,6 +11,7 @@ foreach(name_and_rooms IN ITEMS
     "read_floor replication base"
     "chain_loopback replication base"
     "chain_memory replication base"
+    "store_scan replication base"
     "storage_log replication base")
   separate_arguments(words UNIX_COMMAND "${name_and_rooms}")
   list(POP_FRONT words name)

@@ -3,7 +3,8 @@
 //   ./dev bench replication --peers [--only GROUP,…] [--rounds N] [--seconds S] [--share PERCENT] [--busy N]
 //                                   [-o table|json] [--columns FILE]
 //
-// Groups: reads, spread, batches, writes, etcd, threads, capacity, contention, large, mixes.
+// Groups: reads, spread, batches, writes, etcd, threads, capacity, contention, large, mixes, transactions,
+// scans, watches, expiry.
 
 #include <unistd.h>
 

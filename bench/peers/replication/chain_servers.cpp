@@ -13,7 +13,7 @@ using tool::output::field_text;
 
 chain_servers::chain_servers(const storage::place& at, const std::string& name, std::size_t count,
                              const std::vector<std::string>& options)
-    : agents_{ARTILLERY_COMMAND, at.directory, at.interrupt} {
+    : agents_{ARTILLERY_COMMAND, at.directory, at.interrupt}, cluster_{name} {
   // With the preset for loopback, agents that lack processor time would soon count as failed.
   std::vector<std::string> words{"--cluster", name,          "--expect", std::to_string(count), "--preset",
                                  "lan",       "--in-memory", "--redis",  "127.0.0.1:0"};
@@ -32,8 +32,9 @@ chain_servers::chain_servers(const storage::place& at, const std::string& name, 
   for (const auto& replica : status.at("chain").at("replicas")) {
     for (const auto& each : all) {
       const auto& ready = each->find("ready")->event;
-      if (field_text(ready, "id") == field_text(replica, "id"))
-        all_.ports.push_back(artillery::parse_endpoint(field_text(ready, "redis"))->port());
+      if (field_text(ready, "id") != field_text(replica, "id")) continue;
+      all_.ports.push_back(artillery::parse_endpoint(field_text(ready, "redis"))->port());
+      replicas_.push_back(*artillery::parse_endpoint(field_text(ready, "replication")));
     }
   }
   if (all_.ports.size() != count) throw tool::failure{tool::exit_code::failed, "the chain lacks some of its agents"};

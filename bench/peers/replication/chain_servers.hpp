@@ -7,6 +7,7 @@
 
 #include "addresses.hpp"
 #include "agents.hpp"
+#include "artillery/endpoint.hpp"
 #include "cpu_quota.hpp"
 #include "servers.hpp"
 
@@ -21,6 +22,9 @@ public:
 
   /// The ports are those for clients of Redis, from head to tail.
   [[nodiscard]] const addresses& all() const noexcept { return all_; }
+  [[nodiscard]] const std::string& cluster() const noexcept { return cluster_; }
+  /// Where the replicas accept artillery's own clients, from head to tail.
+  [[nodiscard]] const std::vector<artillery::endpoint>& replicas() const noexcept { return replicas_; }
   /// The control socket of one agent.
   [[nodiscard]] const std::string& socket() const noexcept { return socket_; }
   /// The last log lines of the agents.
@@ -32,7 +36,9 @@ public:
 private:
   std::deque<cpu_quota> quotas_;  // must outlive the agents
   demo::agents agents_;
+  std::string cluster_;
   addresses all_;
+  std::vector<artillery::endpoint> replicas_;
   std::string socket_;
 };
 

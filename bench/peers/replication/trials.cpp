@@ -31,8 +31,8 @@ trials::trials(settings wanted, const storage::place& at)
 }
 
 std::vector<std::string> trials::groups() {
-  return {"reads",   "spread",   "batches",    "writes", "polling", "etcd",
-          "threads", "capacity", "contention", "large",  "mixes"};
+  return {"reads",      "spread", "batches", "writes",       "polling", "etcd",    "threads", "capacity",
+          "contention", "large",  "mixes",   "transactions", "scans",   "watches", "expiry"};
 }
 
 void trials::run(const std::string& group) {
@@ -47,6 +47,10 @@ void trials::run(const std::string& group) {
   if (group == "contention") reads_beside_writes();
   if (group == "large") large_values();
   if (group == "mixes") mixes();
+  if (group == "transactions") transactions();
+  if (group == "scans") scans();
+  if (group == "watches") watches();
+  if (group == "expiry") expiry();
 }
 
 storage::trial trials::interleave(const std::string& load, const std::vector<contender>& contenders) const {

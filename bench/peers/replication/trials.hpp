@@ -11,6 +11,7 @@
 #include "columns.hpp"
 #include "comparison.hpp"
 #include "constant_servers.hpp"
+#include "model_clients.hpp"
 #include "redis_benchmark.hpp"
 #include "servers.hpp"
 
@@ -70,6 +71,14 @@ private:
   void busy_polling();
   void beside_etcd();
   void large_values();
+
+  // trials_model.cpp: the data model beside Redis and etcd
+  /// Compares one load at the three products, each with the same number of clients.
+  void compare_products(const std::string& name, const storage::etcd_servers& etcd, const model_load& wanted);
+  void transactions();
+  void scans();
+  void watches();
+  void expiry();
 
   // trials_scaling.cpp: beside other set-ups of artillery
   void threads();

@@ -1,4 +1,5 @@
 #include <chrono>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "etcd_writer.hpp"
@@ -28,6 +29,7 @@ etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& wh
     members += (i == 0 ? "" : ",") + ("m" + std::to_string(i)) + "=" + url(first_peer_port + i);
   for (std::size_t i = 0; i < count; ++i) {
     directories_.push_back(at.directory + "/etcd" + std::to_string(i));
+    std::filesystem::remove_all(directories_.back());  // of an earlier cluster in this run
     processes_.push_back(std::make_unique<demo::child>(
         std::vector<std::string>{programs_ + "/etcd",
                                  "--name",
@@ -53,7 +55,13 @@ etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& wh
   }
 }
 
-/// Port of the leader, once all members serve.
+std::vector<std::uint16_t> etcd_servers::ports() const {
+  std::vector<std::uint16_t> found;
+  for (std::size_t i = 0; i < processes_.size(); ++i)
+    found.push_back(static_cast<std::uint16_t>(first_client_port + i));
+  return found;
+}
+
 std::uint16_t etcd_servers::leader() const {
   std::string endpoints;
   for (std::size_t i = 0; i < processes_.size(); ++i) endpoints += (i == 0 ? "" : ",") + url(first_client_port + i);

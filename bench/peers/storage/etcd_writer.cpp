@@ -2,111 +2,26 @@
 
 #include <utility>
 
-#include "exit_code.hpp"
+#include "protobuf.hpp"
 
 namespace peers::storage {
-namespace {
-
-enum class frame_type : std::uint8_t {
-  data = 0,
-  headers = 1,
-  reset = 3,
-  settings = 4,
-  ping = 6,
-  go_away = 7,
-  window = 8
-};
-constexpr std::uint8_t acknowledges = 1;  // of settings and pings
-constexpr std::uint8_t ends_stream = 1;
-constexpr std::uint8_t ends_headers = 4;
-constexpr std::size_t frame_header_size = 9;
-
-std::string big_endian(std::uint64_t number, unsigned size) {
-  std::string text;
-  while (size-- > 0) text += static_cast<char>(number >> (8 * size));
-  return text;
-}
-
-std::uint32_t number_in(std::string_view text) {
-  std::uint32_t number = 0;
-  for (const char each : text) number = number << 8U | static_cast<unsigned char>(each);
-  return number;
-}
-
-std::string frame(frame_type type, std::uint8_t flags, std::uint32_t stream, const std::string& content) {
-  return big_endian(content.size(), 3) + static_cast<char>(type) + static_cast<char>(flags) + big_endian(stream, 4) +
-         content;
-}
-
-/// A header that enters no table. Both texts are shorter than 127 bytes.
-std::string header(const std::string& name, const std::string& value) {
-  return std::string(1, '\0') + static_cast<char>(name.size()) + name + static_cast<char>(value.size()) + value;
-}
-
-/// A field of a protobuf message, with a text of less than 16 KiB.
-std::string field(unsigned number, const std::string& text) {
-  std::string made(1, static_cast<char>(number << 3U | 2U));
-  if (text.size() >= 128) made += static_cast<char>((text.size() & 127U) | 128U);
-  made += static_cast<char>(text.size() >= 128 ? text.size() >> 7U : text.size());
-  return made + text;
-}
-
-}  // namespace
 
 etcd_writer::etcd_writer(asio::io_context& io, std::uint16_t port, method called, const payload& what,
                          acknowledged done)
-    : line_writer{io, port}, called_{called}, what_{what}, done_{std::move(done)} {
-  headers_ = header(":method", "POST") + header(":scheme", "http") +
-             header(":path", called == method::put ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range") +
-             header(":authority", "127.0.0.1") + header("content-type", "application/grpc") + header("te", "trailers");
-  constexpr std::uint32_t window_max = (1U << 31U) - 1;  // enough for all answers of a run
-  out = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(frame_type::settings, 0, 0, {}) +
-        frame(frame_type::window, 0, 0, big_endian(window_max - 65'535, 4));
-}
+    : grpc_line{io, port},
+      called_{called},
+      what_{what},
+      done_{std::move(done)},
+      headers_{headers_for(called == method::put ? "KV/Put" : "KV/Range")} {}
 
 void etcd_writer::write(std::size_t count) {
   const artillery::time_point now = artillery::clock::now();
   for (std::size_t i = 0; i < count; ++i) {
-    std::string request = field(1, what_.next_key(written_));
-    if (called_ == method::put) request += field(2, std::string(what_.value_size, 'v'));
-    out += frame(frame_type::headers, ends_headers, next_stream_, headers_);
-    out += frame(frame_type::data, ends_stream, next_stream_, '\0' + big_endian(request.size(), 4) + request);
-    next_stream_ += 2;
-    calls_.push_back({now});
+    std::string request = protobuf::field(1, what_.next_key(written_));
+    if (called_ == method::put) request += protobuf::field(2, std::string(what_.value_size, 'v'));
+    call(headers_, request, now);
   }
   flush();
-}
-
-std::size_t etcd_writer::take(std::string_view answers) {
-  std::size_t done = 0;
-  while (answers.size() - done >= frame_header_size) {
-    const std::string_view rest = answers.substr(done);
-    const std::size_t size = number_in(rest.substr(0, 3));
-    if (rest.size() < frame_header_size + size) break;
-    take_frame(static_cast<std::uint8_t>(rest[3]), static_cast<std::uint8_t>(rest[4]), number_in(rest.substr(5, 4)),
-               rest.substr(frame_header_size, size));
-    done += frame_header_size + size;
-  }
-  return done;
-}
-
-/// A call that succeeded has data in its answer. One that failed has only headers.
-void etcd_writer::take_frame(std::uint8_t type, std::uint8_t flags, std::uint32_t stream, std::string_view content) {
-  const bool is_acknowledgement = (flags & acknowledges) != 0;
-  const auto kind = static_cast<frame_type>(type);
-  if (kind == frame_type::settings && !is_acknowledgement) out += frame(frame_type::settings, acknowledges, 0, {});
-  if (kind == frame_type::ping && !is_acknowledgement)
-    out += frame(frame_type::ping, acknowledges, 0, std::string{content});
-  if (kind == frame_type::go_away || kind == frame_type::reset)
-    throw tool::failure{tool::exit_code::failed, "etcd ended a connection or stream"};
-  if (kind != frame_type::data && kind != frame_type::headers) return;
-  call& answered = calls_.at((stream - oldest_stream_) / 2);
-  if (kind == frame_type::data) answered.is_answered = true;
-  if ((flags & ends_stream) == 0) return;
-  if (!answered.is_answered) throw tool::failure{tool::exit_code::failed, "etcd refused a request"};
-  const artillery::time_point began = std::exchange(answered.began, {});
-  for (; !calls_.empty() && calls_.front().began == artillery::time_point{}; oldest_stream_ += 2) calls_.pop_front();
-  done_(began, 1);
 }
 
 }  // namespace peers::storage

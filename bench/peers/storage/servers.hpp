@@ -92,10 +92,12 @@ public:
   [[nodiscard]] writer_maker clients() const override;
   [[nodiscard]] std::vector<pid_t> processes() const override;
   [[nodiscard]] std::vector<std::string> directories() const override;
+  /// Returns the leader's port for clients, once all members serve.
+  [[nodiscard]] std::uint16_t leader() const;
+  /// Returns each member's port for clients.
+  [[nodiscard]] std::vector<std::uint16_t> ports() const;
 
 private:
-  [[nodiscard]] std::uint16_t leader() const;
-
   int interrupt_;
   std::string programs_;
   std::string remarks_;

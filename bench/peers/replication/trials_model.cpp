@@ -1,0 +1,60 @@
+#include <numeric>
+
+#include "load.hpp"
+#include "model_clients.hpp"
+#include "trials.hpp"
+
+namespace peers::replication {
+
+void trials::compare_products(const std::string& name, const storage::etcd_servers& etcd, const model_load& wanted) {
+  using namespace std::chrono_literals;
+  const auto at = [&](const model_product& of, const std::vector<pid_t>& servers) {
+    // Objects must expire as fast as they are written while the clock runs, and be gone before the next product's turn.
+    const bool expires = wanted.work == model_work::expiring;
+    const artillery::duration until_expired = object_lifetime + 600ms;
+    const storage::load clients{wanted.clients, 1, expires ? until_expired : artillery::duration{2 * warm_up}};
+    const storage::measurement found =
+        storage::measure(model_clients(of, wanted), clients, servers, at_.interrupt, 2 * wanted_.length);
+    storage::pause(at_.interrupt, expires ? until_expired : 200ms);
+    return found;
+  };
+  std::vector<std::uint16_t> redis_ports(replicas);
+  std::iota(redis_ports.begin(), redis_ports.end(), redis_.ports.front());
+  const auto ours = artillery_product(chain_.cluster(), chain_.replicas());
+  const auto redis = redis_product(redis_ports, wanted.watchers != 0);
+  // The leader of etcd may change, so each round looks for it.
+  const storage::trial found =
+      interleave(name, {{"ours", [&] { return at(*ours, chain_.all().processes); }},
+                        {"Redis", [&] { return at(*redis, redis_.processes); }},
+                        {"etcd", [&] { return at(*etcd_product(etcd.leader(), etcd.ports()), etcd.processes()); }}});
+  const auto rates = [&found](std::size_t of) { return found.sides[of].samples(&storage::measurement::per_second); };
+  for (const std::size_t peer : {1U, 2U})
+    results_.push_back({name, "/s", rates(0), found.sides[peer].name, rates(peer), 1.0, {}, found});
+}
+
+void trials::transactions() {
+  const storage::etcd_servers etcd{at_, replicas, {}, /*is_durable=*/false};
+  storage::fill(etcd.clients(), at_.interrupt, storage::payload{}.keys);
+  for (const std::size_t clients : {16U, 64U})
+    compare_products("transactions of 4 objects, " + clients_text(clients), etcd, {model_work::transactions, clients});
+}
+
+void trials::scans() {
+  const storage::etcd_servers etcd{at_, replicas, {}, /*is_durable=*/false};
+  // `fill` keeps 256 writes under way, which etcd may finish in any order.
+  storage::fill(etcd.clients(), at_.interrupt, storage::payload{}.keys + 1000);
+  compare_products("scans of 100 objects, 16 clients", etcd, {model_work::scans, 16});
+}
+
+void trials::watches() {
+  const storage::etcd_servers etcd{at_, replicas, {}, /*is_durable=*/false};
+  compare_products("changes at 1,000 watchers, one at a time", etcd, {model_work::changes, 1, 1000, 1});
+  compare_products("changes at 1,000 watchers, 16 at a time", etcd, {model_work::changes, 1, 1000, 16});
+}
+
+void trials::expiry() {
+  const storage::etcd_servers etcd{at_, replicas, {}, /*is_durable=*/false};
+  compare_products("expiring objects, 64 clients", etcd, {model_work::expiring, 64});
+}
+
+}  // namespace peers::replication
