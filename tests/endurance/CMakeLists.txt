@@ -1,4 +1,4 @@
-# Long runs with real processes; not part of the tests. `./dev endurance` builds and runs them.
+# Long runs with real processes. `./dev endurance` builds and runs them. Only short runs of `model_endurance` are tests.
 find_package(nlohmann_json QUIET)
 if(nlohmann_json_FOUND)
   artillery_program(chain_endurance SOURCES chain_endurance.cpp values.cpp workload.cpp LINKS node artillery_histories)
@@ -73,3 +73,20 @@ endif()
 artillery_test(failover_tests
   SOURCES failover/faults_test.cpp failover/freshness_test.cpp failover/faults.cpp failover/freshness.cpp
   LINKS base)
+
+# The data model with real processes. Left out under a sanitizer, since it measures time and memory.
+if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
+  artillery_program(model_endurance
+    SOURCES
+      model/check_crowd.cpp model/check_failovers.cpp model/model_endurance.cpp model/recorded_traffic.cpp
+      model/replica_process.cpp model/rude_client.cpp "${demo}/child.cpp" "${demo}/scratch.cpp"
+    LINKS artillery_sim_chain node)
+  target_include_directories(model_endurance PRIVATE "${demo}" "${PROJECT_SOURCE_DIR}/tools/artillery")
+  set_property(GLOBAL APPEND PROPERTY ARTILLERY_TEST_PROGRAMS model_endurance)
+  set(of_failovers "model: transactions, scans, expiry, commands and watches stay correct while replicas are killed")
+  set(of_crowd "model: watches, expiring objects and rude clients take bounded memory and hardly delay others")
+  add_test(NAME "${of_failovers}" COMMAND model_endurance failovers 10)
+  add_test(NAME "${of_crowd}" COMMAND model_endurance crowd)
+  set_tests_properties("${of_failovers}" PROPERTIES TIMEOUT 180)
+  set_tests_properties("${of_crowd}" PROPERTIES TIMEOUT 180 RUN_SERIAL ON)
+endif()
