@@ -2,6 +2,7 @@
 
 import socket
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import redis
 from disturbances import check, disturb
@@ -39,6 +40,54 @@ def objects(client):
         check("artillery supports" in str(refused), "an unknown command names the others")
 
 
+def transactions(client):
+    check(client.pipeline().set("t", 1, ex=100).incr("t").get("t").execute() == [True, 2, b"2"], "a transaction")
+    check(0 < client.ttl("t") <= 100, "INCR keeps the expiry")
+    client.mset({"from": 0, "to": 0})
+
+    def transfer(steps):
+        have = int(steps.get("from"))
+        steps.multi()
+        steps.set("from", have - 1).incr("to")
+
+    def work(_):
+        for _ in range(25):
+            client.transaction(transfer, "from")
+            client.pipeline().incr("hits").expire("hits", 100).execute()
+            client.incr("plain")
+            check(sum(map(int, client.mget("from", "to"))) == 0, "MGET sees a transaction as a whole")
+
+    with ThreadPoolExecutor(8) as clients:
+        list(clients.map(work, range(8)))
+    check(client.mget("from", "to", "hits", "plain") == [b"-200", b"200", b"200", b"200"], "no update is lost")
+
+
+def scans(client):
+    client.mset({f"s{i}": i for i in range(200)})
+    seen = []
+    for key in client.scan_iter(match="s*", count=7):
+        seen.append(key)
+        client.delete(key)
+    check(seen == sorted(b"s%d" % i for i in range(200)), "a scan returns each key once while keys are erased")
+
+
+def notifications(client):
+    client.config_set("notify-keyspace-events", "KEA")
+    with client.pubsub() as events:
+        events.subscribe("__keyevent@0__:expired")
+        check(events.get_message(timeout=30)["type"] == "subscribe", "SUBSCRIBE")
+        client.set("brief", 1, px=20)
+        check(events.get_message(timeout=30)["data"] == b"brief", "an object expires")
+    with connect() as deaf:
+        deaf.settimeout(30)
+        deaf.sendall(b"PSUBSCRIBE " + b" ".join(b"*" * stars for stars in range(1, 41)) + b"\r\n")
+        check(deaf.recv(1), "PSUBSCRIBE")
+        for _ in range(4):
+            client.mset({f"{i:01000}": 1 for i in range(250)})
+        check(len(deaf.makefile("rb").read()) < 80_000_000, "a subscriber that does not read is disconnected")
+    client.config_set("notify-keyspace-events", "")
+
+
 def replies_to(requests, ends=True):
     """Sends requests, and returns all that arrives until the agent closes the connection."""
     with connect() as link:
@@ -67,6 +116,9 @@ def greeted():
 
 user = redis.Redis(port=port, socket_timeout=30)
 objects(user)
+transactions(user)
+scans(user)
+notifications(user)
 late_replies()
 disturb(agent, greeted, lambda: user.get("k"), b"GET large\r\n",
         b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000, idle_mebibytes=60)

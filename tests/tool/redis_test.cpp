@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -7,108 +6,15 @@
 
 #include "artillery/error.hpp"
 #include "catch.hpp"
-#include "redis/conversation.hpp"
 #include "redis/request_reader.hpp"
+#include "redis_fakes.hpp"
 
-using namespace tool::redis;
-using artillery::bytes;
 using artillery::errc;
-using artillery::replication::condition;
-using artillery::replication::local_read;
-using artillery::replication::read_result;
-using artillery::replication::write_result;
+using redis_fakes::client;
+using tool::redis::protocol_error;
+using tool::redis::request_reader;
 
 namespace {
-
-/// A chain in memory. It answers at once, or when the test calls `answer_next`.
-class fake_chain final : public service {
-public:
-  bool answers_at_once = true;
-  bool reads_locally = true;
-  std::error_code fault;
-
-  [[nodiscard]] local_read try_read(std::string_view key) const override {
-    if (!reads_locally) return {};
-    const auto found = objects_.find(std::string{key});
-    if (found == objects_.end()) return {.what = local_read::outcome::absent, .value = {}, .version = {}};
-    return {.what = local_read::outcome::found, .value = found->second.value, .version = found->second.version};
-  }
-  void read(bytes key, read_done done) override {
-    begin([this, key, done = std::move(done)] {
-      read_result result;
-      if (const auto found = objects_.find(std::string{key.text()}); found != objects_.end()) {
-        result.value = found->second.value;
-        result.version = found->second.version;
-      }
-      done(fault, result);
-    });
-  }
-  void write(artillery::replication::write what, write_done done) override {
-    begin([this, what = std::move(what), done = std::move(done)] { done(fault, apply(what)); });
-  }
-  [[nodiscard]] std::size_t further_copies() const override { return 2; }
-  [[nodiscard]] std::string info() const override { return "role:master\r\n"; }
-
-  [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
-  void answer_next(std::size_t place = 0) {
-    const auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(place);
-    const auto call = std::move(*next);
-    waiting_.erase(next);
-    call();
-  }
-
-private:
-  struct object {
-    bytes value;
-    artillery::replication::version version;
-  };
-
-  void begin(std::function<void()> call) {
-    if (answers_at_once) return call();
-    waiting_.push_back(std::move(call));
-  }
-  write_result apply(const artillery::replication::write& what) {
-    const auto found = objects_.find(std::string{what.key.text()});
-    const bool exists = found != objects_.end();
-    if (what.when.what() == condition::kind::if_absent && exists) return {};
-    if (what.when.what() == condition::kind::if_version && (!exists || found->second.version != what.when.expected()))
-      return {};
-    const artillery::replication::version made{1, ++last_};
-    if (what.what == artillery::replication::write::kind::put)
-      objects_[std::string{what.key.text()}] = {what.value, made};
-    else if (exists)
-      objects_.erase(found);
-    return {.applied = true, .version = made};
-  }
-
-  std::map<std::string, object> objects_;
-  std::vector<std::function<void()>> waiting_;
-  std::uint64_t last_ = 0;
-};
-
-/// A client that is connected to the chain.
-class client {
-public:
-  fake_chain chain;
-
-  /// Sends a line, and returns the replies that are ready.
-  std::string say(std::string_view line) {
-    std::string typed{line};
-    arguments words;
-    REQUIRE(split_line(typed, words));
-    talk_->handle(words);
-    return replies();
-  }
-  std::string replies() {
-    std::string text;
-    talk_->take_replies(text);
-    return text;
-  }
-  conversation& talk() { return *talk_; }
-
-private:
-  std::shared_ptr<conversation> talk_ = std::make_shared<conversation>(chain, 7, [] {});
-};
 
 /// What a reader makes of a text that arrives in pieces: each request in brackets, or why it was refused.
 std::string read_requests(std::string_view text, std::size_t piece_size) {
@@ -168,6 +74,7 @@ TEST_CASE("a line without an end is refused", "[redis]") {
 TEST_CASE("Redis clients read, write and erase objects", "[redis]") {
   client one;
   one.chain.reads_locally = GENERATE(true, false);
+  one.chain.is_older_release = GENERATE(false, true);
   CHECK(one.say("GET a") == "$-1\r\n");
   CHECK(one.say("SET a 1") == "+OK\r\n");
   CHECK(one.say("get a") == "$1\r\n1\r\n");
@@ -181,6 +88,7 @@ TEST_CASE("Redis clients read, write and erase objects", "[redis]") {
 
 TEST_CASE("SET of Redis has conditions, and returns the old value on request", "[redis]") {
   client one;
+  one.chain.is_older_release = GENERATE(false, true);
   CHECK(one.say("SET a 1 XX") == "$-1\r\n");
   CHECK(one.say("SET a 1 NX") == "+OK\r\n");
   CHECK(one.say("SET a 2 NX") == "$-1\r\n");
@@ -190,7 +98,6 @@ TEST_CASE("SET of Redis has conditions, and returns the old value on request", "
   CHECK(one.say("SET b 5 GET KEEPTTL") == "$-1\r\n");
   CHECK(one.say("MGET a b") == "*2\r\n$1\r\n3\r\n$1\r\n5\r\n");
   CHECK(one.say("SET a 1 NX XX").starts_with("-ERR syntax error"));
-  CHECK(one.say("SET a 1 EX 10").starts_with("-ERR artillery has no expiry"));
   CHECK(one.say("GET a") == "$1\r\n3\r\n");
 }
 
@@ -200,7 +107,7 @@ TEST_CASE("a condition of SET holds although others write the object meanwhile",
   one.chain.answers_at_once = false;
   CHECK(one.say("SET a 2 GET").empty());
   one.chain.answer_next();  // it has read 1
-  one.chain.write(artillery::replication::write::put("a", "other"), [](std::error_code, const write_result&) {});
+  one.chain.write(artillery::replication::write::put("a", "other"), [](std::error_code, const auto&) {});
   one.chain.answer_next(1);
   one.chain.answer_next();  // its write comes too late, so it reads again
   one.chain.answer_next();
@@ -269,7 +176,8 @@ TEST_CASE("replies that a Redis client has not read keep further requests waitin
 TEST_CASE("a refused transaction of a Redis client changes nothing", "[redis]") {
   client one;
   CHECK(one.say("MULTI") == "+OK\r\n");
-  CHECK(one.say("SET a 1").starts_with("-ERR artillery has no transactions"));
+  CHECK(one.say("SET a 1") == "+QUEUED\r\n");
+  CHECK(one.say("KEYS *") == "-ERR Command not allowed inside a transaction\r\n");
   const auto [end, reply] =
       GENERATE(table<std::string, std::string>({{"EXEC", "-EXECABORT"}, {"DISCARD", "+OK"}, {"RESET", "+RESET"}}));
   CHECK(one.say(end).starts_with(reply));
@@ -295,7 +203,7 @@ TEST_CASE("errors of the chain name their cause to Redis clients", "[redis]") {
       {errc::too_large, "-ERR the data is larger than its limit"},
   }));
   one.chain.fault = fault;
-  for (const char* line : {"GET a", "SET a 1", "MGET a b", "DEL a", "SET a 1 XX"})
+  for (const char* line : {"GET a", "SET a 1", "MGET a b", "DEL a", "SET a 1 XX", "INCR a", "SCAN 0", "DBSIZE"})
     CHECK(one.say(line).starts_with(expected));
 }
 
@@ -314,10 +222,10 @@ TEST_CASE("Redis clients choose the version of the protocol", "[redis]") {
 
 TEST_CASE("a Redis client learns which commands exist", "[redis]") {
   client one;
-  CHECK(one.say("LPUSH a 1").starts_with("-ERR unknown command 'LPUSH': artillery supports auth client"));
+  CHECK(one.say("LPUSH a 1").starts_with("-ERR unknown command 'LPUSH': artillery supports append auth"));
   CHECK(one.say("GET") == "-ERR wrong number of arguments for 'get' command\r\n");
-  CHECK(one.say("COMMAND COUNT") == ":20\r\n");
-  CHECK(one.say("COMMAND").starts_with("*20\r\n*10\r\n$4\r\nauth\r\n:-2\r\n*2\r\n+noscript\r\n+fast\r\n:0\r\n"));
+  CHECK(one.say("COMMAND COUNT") == ":55\r\n");
+  CHECK(one.say("COMMAND").starts_with("*55\r\n*10\r\n$6\r\nappend\r\n:3\r\n*3\r\n+write\r\n+denyoom\r\n+fast\r\n"));
   CHECK(one.say("COMMAND DOCS get") ==
         "*2\r\n$3\r\nget\r\n*6\r\n$7\r\nsummary\r\n$30\r\nReturns the value of an object\r\n$5\r\nsince\r\n$5\r\n1.0.0"
         "\r\n$5\r\ngroup\r\n$6\r\nstring\r\n");
@@ -332,4 +240,113 @@ TEST_CASE("a web page cannot send requests to the port for Redis clients", "[red
   client one;
   CHECK(one.say("POST / HTTP/1.1").starts_with("-ERR this is not a web server"));
   CHECK(one.talk().is_over());
+}
+
+TEST_CASE("a chain of an older release refuses the newer commands of Redis, and says why", "[redis]") {
+  client one;
+  one.chain.is_older_release = true;
+  for (const char* line : {"SET a 1 EX 10", "INCR a", "MSET a 1 b 2", "SCAN 0", "SUBSCRIBE x"})
+    CHECK(one.say(line).starts_with("-ERR a replica of the chain runs an older release"));
+  CHECK(one.say("EXISTS a b") == ":0\r\n");
+}
+
+TEST_CASE("EXEC runs again after a conflict, unless the key was watched", "[redis]") {
+  client one;
+  client other{one.chain};
+  const bool watches = GENERATE(false, true);
+  if (watches) one.say("WATCH a");
+  for (const char* line : {"MULTI", "INCR a", "INCR a", "SET b 1"}) one.say(line);
+  one.chain.answers_at_once = false;
+  one.say("EXEC");
+  one.chain.answer_next();  // it has read that the key is absent
+  other.say("SET a 10");
+  one.chain.answer_next(1);
+  one.chain.answers_at_once = true;
+  one.chain.answer_next();
+  CHECK(one.replies() == (watches ? "*-1\r\n" : "*3\r\n:11\r\n:12\r\n+OK\r\n"));
+  CHECK(one.say("EXISTS b") == (watches ? ":0\r\n" : ":1\r\n"));
+}
+
+TEST_CASE("transactions of Redis clients on the same key take turns instead of conflicting", "[redis]") {
+  client one;
+  client other{one.chain};
+  one.chain.answers_at_once = false;
+  for (client* each : {&one, &other}) {
+    for (const char* line : {"MULTI", "INCR a", "EXEC"}) each->say(line);
+  }
+  for (int call = 0; call < 4; ++call) {
+    REQUIRE(one.chain.waiting() == 1);
+    one.chain.answer_next();
+  }
+  CHECK(one.replies() + other.replies() == "*1\r\n:1\r\n*1\r\n:2\r\n");
+}
+
+TEST_CASE("a transaction of a Redis client has limits, and changes nothing above them", "[redis]") {
+  client one;
+  const auto [count, expected] = GENERATE(table<int, std::string>(
+      {{257, "-ERR a transaction may change 256 keys"}, {10'001, "-EXECABORT Transaction discarded"}}));
+  one.say("MULTI");
+  for (int i = 0; i < count; ++i) one.say("SET a" + std::to_string(i) + " 1");
+  CHECK(one.say("EXEC").starts_with(expected));
+  CHECK(one.say("DBSIZE") == ":0\r\n");
+}
+
+TEST_CASE("EXEC fails if WATCH has failed", "[redis]") {
+  client one;
+  one.chain.fault = errc::timed_out;
+  CHECK(one.say("WATCH a").starts_with("-CLUSTERDOWN"));
+  one.chain.fault = {};
+  for (const char* line : {"MULTI", "SET a 1"}) one.say(line);
+  CHECK(one.say("EXEC").starts_with("-EXECABORT"));
+}
+
+TEST_CASE("a long scan does not displace the cursors of other Redis clients", "[redis]") {
+  using tool::redis::cursor_table;
+  cursor_table cursors;
+  const std::uint64_t slow = cursors.add("a");
+  for (std::size_t i = 0; i < 2 * cursor_table::open_max; ++i) static_cast<void>(cursors.find(cursors.add("b")));
+  CHECK(cursors.find(slow) == "a");
+  CHECK(cursors.find(slow) == "a");
+  const std::uint64_t abandoned = cursors.add("c");
+  for (std::size_t i = 0; i < cursor_table::open_max; ++i) static_cast<void>(cursors.add("d"));
+  CHECK_FALSE(cursors.find(abandoned));
+}
+
+TEST_CASE("the chain is watched only while Redis clients subscribe", "[redis]") {
+  client one;
+  client other{one.chain};
+  one.chain.answers_at_once = false;
+  CHECK(one.say("SUBSCRIBE x").empty());
+  CHECK(one.talk().is_full());
+  other.say("PSUBSCRIBE *");
+  REQUIRE(one.chain.waiting() == 1);
+  one.chain.answer_next();
+  CHECK(one.replies() == "*3\r\n$9\r\nsubscribe\r\n$1\r\nx\r\n:1\r\n");
+  CHECK_FALSE(one.talk().is_full());
+  one.say("UNSUBSCRIBE");
+  CHECK(one.chain.watcher);
+  other.talk().close();
+  CHECK_FALSE(one.chain.watcher);
+}
+
+TEST_CASE("a Redis client that misses notifications is disconnected", "[redis]") {
+  client one;
+  one.say("CONFIG SET notify-keyspace-events KEA");
+  one.say("PSUBSCRIBE *");
+  SECTION("since it does not read") {
+    artillery::replication::change_batch batch;
+    batch.changes.assign(100, {.key = std::string(1000, 'k'), .value = "v"});
+    for (int i = 0; i < 100; ++i) one.chain.watcher({}, batch);
+    CHECK(one.talk().is_overrun());
+    CHECK(one.replies().size() < std::size_t{9} << 20U);
+  }
+  SECTION("since the changes are no longer kept") {
+    std::exchange(one.chain.watcher, {})(errc::compacted, {});
+    CHECK(one.replies().starts_with("-ERR notifications were lost"));
+    client next{one.chain};
+    next.say("SUBSCRIBE x");
+    CHECK(one.chain.watcher);
+  }
+  CHECK(one.talk().is_over());
+  CHECK_FALSE(one.talk().take_warning().empty());
 }

@@ -64,7 +64,7 @@ redis_server::redis_server(const std::vector<asio::any_io_executor>& threads, co
       acceptor_{listen(threads.front(), options.redis.value(), options.start_timeout), "clients of Redis", log,
                 [this](tcp::socket socket) { welcome(std::move(socket)); }},
       bound_{artillery::from_asio(acceptor_.bound())} {
-  for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, bound_.port(), clients_);
+  for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, bound_.port(), clients_, shared_);
 }
 
 redis_server::~redis_server() {

@@ -35,8 +35,8 @@ private:
   /// What only one thread uses.
   struct thread {
     thread(artillery::node& node, const asio::any_io_executor& executor, std::uint16_t port,
-           std::atomic<std::size_t>& clients)
-        : service{node, executor, port, clients} {}
+           std::atomic<std::size_t>& clients, redis::shared_state& shared)
+        : service{node, executor, port, clients, shared} {}
 
     redis_service service;
     std::vector<std::weak_ptr<redis_session>> sessions;
@@ -48,6 +48,7 @@ private:
   redis::request_reader::limits allowed_;
   std::size_t clients_max_;
   std::atomic<std::size_t> clients_{0};
+  redis::shared_state shared_;
   connection_acceptor<asio::ip::tcp> acceptor_;
   artillery::endpoint bound_;
   std::deque<thread> threads_;

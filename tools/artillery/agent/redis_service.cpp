@@ -22,6 +22,56 @@ void redis_service::write(artillery::replication::write what, write_done done) {
   node_.async_write(std::move(what), {}, asio::bind_executor(executor_, std::move(done)));
 }
 
+void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
+  node_.async_read(std::move(keys), artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::transact(artillery::replication::transaction what, transaction_done done) {
+  node_.async_transact(std::move(what), asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::scan(artillery::replication::key_range range, artillery::replication::scan_options page,
+                         objects_done done) {
+  node_.async_scan(std::move(range), artillery::replication::strong, std::move(page),
+                   asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::count_objects(handler<artillery::replication::count_result> done) {
+  node_.async_count({}, artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::erase_objects(handler<artillery::replication::erase_result> done) {
+  node_.async_erase_range({}, asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::begin_watch(handler<artillery::replication::change_batch> changed) {
+  watch_ = std::make_shared<running_watch>(running_watch{.changed = std::move(changed)});
+  const auto begun = [this, weak = std::weak_ptr{watch_}](std::error_code error, artillery::replication::watch made) {
+    if (const auto running = weak.lock()) running->changes = std::move(made);
+    report(weak, error, {});
+  };
+  node_.async_watch({}, asio::bind_executor(executor_, begun));
+}
+
+void redis_service::end_watch() {
+  watch_.reset();
+}
+
+/// Passes a batch on, and waits for the next one.
+void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_code error,
+                           const artillery::replication::change_batch& batch) {
+  const auto running = of.lock();
+  if (running == nullptr) return;
+  if (error) watch_.reset();
+  running->changed(error, batch);
+  if (running != watch_) return;
+  const auto arrived = [this, of](std::error_code failed, const artillery::replication::change_batch& next) {
+    // After a timeout the watch can go on without a gap.
+    report(of, failed == artillery::errc::timed_out ? std::error_code{} : failed, next);
+  };
+  running->changes.async_next(asio::bind_executor(executor_, arrived));
+}
+
 std::size_t redis_service::further_copies() const {
   const auto view = node_.chain();
   return view && !view->replicas.empty() ? view->replicas.size() - 1 : 0;

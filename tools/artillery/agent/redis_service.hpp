@@ -4,9 +4,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "artillery/node.hpp"
 #include "redis/service.hpp"
@@ -18,12 +20,20 @@ class redis_service final : public redis::service {
 public:
   /// `clients`: the number of clients of all threads.
   redis_service(artillery::node& node, asio::any_io_executor executor, std::uint16_t port,
-                std::atomic<std::size_t>& clients) noexcept
-      : node_{node}, executor_{std::move(executor)}, port_{port}, clients_{clients} {}
+                std::atomic<std::size_t>& clients, redis::shared_state& of_agent)
+      : service{of_agent}, node_{node}, executor_{std::move(executor)}, port_{port}, clients_{clients} {}
 
   [[nodiscard]] artillery::replication::local_read try_read(std::string_view key) const override;
   void read(artillery::bytes key, read_done done) override;
   void write(artillery::replication::write what, write_done done) override;
+  void read_together(std::vector<artillery::bytes> keys, objects_done done) override;
+  void transact(artillery::replication::transaction what, transaction_done done) override;
+  void scan(artillery::replication::key_range range, artillery::replication::scan_options page,
+            objects_done done) override;
+  void count_objects(handler<artillery::replication::count_result> done) override;
+  void erase_objects(handler<artillery::replication::erase_result> done) override;
+  void begin_watch(handler<artillery::replication::change_batch> changed) override;
+  void end_watch() override;
   [[nodiscard]] std::size_t further_copies() const override;
   [[nodiscard]] std::string info() const override;
 
@@ -31,10 +41,19 @@ public:
   void client_ended() noexcept { --clients_; }
 
 private:
+  struct running_watch {
+    handler<artillery::replication::change_batch> changed;
+    artillery::replication::watch changes{};
+  };
+
+  void report(const std::weak_ptr<running_watch>& of, std::error_code error,
+              const artillery::replication::change_batch& batch);
+
   artillery::node& node_;
   asio::any_io_executor executor_;
   std::uint16_t port_;
   std::atomic<std::size_t>& clients_;
+  std::shared_ptr<running_watch> watch_;  ///< null: there is none
 };
 
 }  // namespace tool::agent

@@ -32,6 +32,8 @@ void redis_session::start(std::uint64_t number) {
 void redis_session::stop() {
   if (!socket_.is_open()) return;
   service_.client_ended();
+  talk_->close();
+  if (const std::string warning = talk_->take_warning(); !warning.empty()) warn_(warning);
   std::error_code ignored;
   socket_.close(ignored);
   kept_.reset();
@@ -47,6 +49,7 @@ void redis_session::proceed_soon() {
 /// Handles what has arrived, sends what is ready, and reads on.
 void redis_session::proceed() {
   if (!socket_.is_open()) return;
+  if (talk_->is_overrun()) return stop();
   is_due_ = true;
   handle_requests();
   const bool has_more = talk_->is_full();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 
 #include "redis/conversation.hpp"
 
@@ -9,34 +10,101 @@ namespace tool::redis {
 namespace {
 
 constexpr std::array commands{
+    command{"append", 3, "write denyoom fast", 1, 1, "string", "2.0.0", "Appends to a value", nullptr, append_step},
     command{"auth", -2, "noscript fast", 0, 0, "connection", "1.0.0", "Refuses passwords, since the agent has none",
             authenticate},
     command{"client", -2, "noscript", 0, 0, "connection", "2.4.0", "Names this connection, or describes it", client},
     command{"command", -1, "loading stale", 0, 0, "server", "2.8.13", "Describes the commands", describe},
-    command{"config", -2, "admin noscript", 0, 0, "server", "2.0.0", "Returns no settings", config},
-    command{"del", -2, "write", 1, -1, "generic", "1.0.0", "Erases objects, and counts them", erase},
-    command{"echo", 2, "fast", 0, 0, "connection", "1.0.0", "Returns the given text", echo},
-    command{"exists", -2, "readonly fast", 1, -1, "generic", "1.0.0", "Counts the objects that exist", exists},
-    command{"get", 2, "readonly fast", 1, 1, "string", "1.0.0", "Returns the value of an object", get},
+    command{"config", -2, "admin noscript", 0, 0, "server", "2.0.0", "Reads or sets notify-keyspace-events", config},
+    command{"dbsize", 1, "readonly fast", 0, 0, "server", "1.0.0", "Counts all objects", count_keys},
+    command{"decr", 2, "write denyoom fast", 1, 1, "string", "1.0.0", "Subtracts 1 from a counter", nullptr, add_step},
+    command{"decrby", 3, "write denyoom fast", 1, 1, "string", "1.0.0", "Subtracts from a counter", nullptr, add_step},
+    command{"del", -2, "write", 1, -1, "generic", "1.0.0", "Erases objects, and counts them", erase, erase_step},
+    command{"discard", 1, "noscript fast", 0, 0, "transactions", "2.0.0", "Drops a transaction", discard},
+    command{"echo", 2, "fast", 0, 0, "connection", "1.0.0", "Returns the given text", echo, echo_step},
+    command{"exec", 1, "noscript", 0, 0, "transactions", "1.2.0", "Runs a transaction", exec},
+    command{"exists", -2, "readonly fast", 1, -1, "generic", "1.0.0", "Counts the objects that exist", exists,
+            exists_step},
+    command{"expire", -3, "write fast", 1, 1, "generic", "1.0.0", "Lets an object expire after seconds", nullptr,
+            expire_step},
+    command{"expireat", -3, "write fast", 1, 1, "generic", "1.2.0", "Lets an object expire at a Unix time", nullptr,
+            expire_step},
+    command{"flushall", -1, "write", 0, 0, "server", "1.0.0", "Erases all objects of the chain", flush_keys},
+    command{"flushdb", -1, "write", 0, 0, "server", "1.0.0", "Erases all objects of the chain", flush_keys},
+    command{"get", 2, "readonly fast", 1, 1, "string", "1.0.0", "Returns the value of an object", get, get_step},
+    command{"getdel", 2, "write fast", 1, 1, "string", "6.2.0", "Returns a value, and erases the object", nullptr,
+            get_and_erase_step},
+    command{"getex", -2, "write fast", 1, 1, "string", "6.2.0", "Returns a value, and sets its expiry", nullptr,
+            get_and_expire_step},
+    command{"getset", 3, "write denyoom fast", 1, 1, "string", "1.0.0", "Writes an object, and returns the old value",
+            nullptr, get_and_set_step},
     command{"hello", -1, "noscript fast", 0, 0, "connection", "6.0.0", "Selects the version of the protocol", hello},
+    command{"incr", 2, "write denyoom fast", 1, 1, "string", "1.0.0", "Adds 1 to a counter", nullptr, add_step},
+    command{"incrby", 3, "write denyoom fast", 1, 1, "string", "1.0.0", "Adds to a counter", nullptr, add_step},
+    command{"incrbyfloat", 3, "write denyoom fast", 1, 1, "string", "2.6.0", "Adds to a floating-point number", nullptr,
+            add_float_step},
     command{"info", -1, "loading stale", 0, 0, "server", "1.0.0", "Describes the agent", info},
-    command{"mget", -2, "readonly fast", 1, -1, "string", "1.0.0", "Returns the values of several objects", get_many},
-    command{"ping", -1, "fast", 0, 0, "connection", "1.0.0", "Returns PONG, or the given text", ping},
+    command{"keys", 2, "readonly", 0, 0, "generic", "1.0.0", "Returns all keys that match a pattern", list_keys},
+    command{"mget", -2, "readonly fast", 1, -1, "string", "1.0.0", "Returns the values of several objects", get_many,
+            get_many_step},
+    command{"mset", -3, "write denyoom", 1, -1, "string", "1.0.1", "Writes several objects", nullptr, set_many_step},
+    command{"msetnx", -3, "write denyoom", 1, -1, "string", "1.0.1", "Writes several objects if none exists", nullptr,
+            set_if_absent_step},
+    command{"multi", 1, "noscript fast", 0, 0, "transactions", "1.2.0", "Begins a transaction", multi},
+    command{"persist", 2, "write fast", 1, 1, "generic", "2.2.0", "Removes the expiry of an object", nullptr,
+            persist_step},
+    command{"pexpire", -3, "write fast", 1, 1, "generic", "2.6.0", "Lets an object expire after milliseconds", nullptr,
+            expire_step},
+    command{"pexpireat", -3, "write fast", 1, 1, "generic", "2.6.0",
+            "Lets an object expire at a Unix time in milliseconds", nullptr, expire_step},
+    command{"ping", -1, "fast", 0, 0, "connection", "1.0.0", "Returns PONG, or the given text", ping, echo_step},
+    command{"psetex", 4, "write denyoom", 1, 1, "string", "2.6.0", "Writes an object that expires after milliseconds",
+            nullptr, set_expiring_step},
+    command{"psubscribe", -2, "pubsub noscript", 0, 0, "pubsub", "2.0.0",
+            "Subscribes to keyspace notifications by patterns", subscribe},
+    command{"pttl", 2, "readonly fast", 1, 1, "generic", "2.6.0", "Returns the milliseconds until an object expires",
+            nullptr, time_to_live_step},
+    command{"punsubscribe", -1, "pubsub noscript", 0, 0, "pubsub", "2.0.0", "Ends subscriptions to patterns",
+            unsubscribe},
     command{"quit", -1, "noscript fast", 0, 0, "connection", "1.0.0", "Ends the connection", quit},
     command{"reset", 1, "noscript fast", 0, 0, "connection", "6.2.0", "Resets the connection", reset},
-    command{"select", 2, "fast", 0, 0, "connection", "1.0.0", "Accepts database 0, the only one", select},
-    command{"set", -3, "write denyoom", 1, 1, "string", "1.0.0", "Writes an object", set},
+    command{"scan", -2, "readonly", 0, 0, "generic", "2.8.0", "Returns the next keys", scan_keys},
+    command{"select", 2, "fast", 0, 0, "connection", "1.0.0", "Accepts database 0, the only one", select, select_step},
+    command{"set", -3, "write denyoom", 1, 1, "string", "1.0.0", "Writes an object", set, set_step},
+    command{"setex", 4, "write denyoom", 1, 1, "string", "2.0.0", "Writes an object that expires after seconds",
+            nullptr, set_expiring_step},
     command{"setnx", 3, "write denyoom fast", 1, 1, "string", "1.0.0", "Writes an object that does not exist",
-            set_if_absent},
-    command{"strlen", 2, "readonly fast", 1, 1, "string", "2.2.0", "Returns the size of a value", size_of},
-    command{"unlink", -2, "write fast", 1, -1, "generic", "4.0.0", "Erases objects, and counts them", erase},
+            set_if_absent, set_if_absent_step},
+    command{"strlen", 2, "readonly fast", 1, 1, "string", "2.2.0", "Returns the size of a value", size_of, size_step},
+    command{"subscribe", -2, "pubsub noscript", 0, 0, "pubsub", "2.0.0", "Subscribes to keyspace notifications",
+            subscribe},
+    command{"ttl", 2, "readonly fast", 1, 1, "generic", "1.0.0", "Returns the seconds until an object expires", nullptr,
+            time_to_live_step},
+    command{"type", 2, "readonly fast", 1, 1, "generic", "1.0.0", "Returns string, or none for an absent object",
+            type_of, type_step},
+    command{"unlink", -2, "write fast", 1, -1, "generic", "4.0.0", "Erases objects, and counts them", erase,
+            erase_step},
+    command{"unsubscribe", -1, "pubsub noscript", 0, 0, "pubsub", "2.0.0", "Ends subscriptions to channels",
+            unsubscribe},
+    command{"unwatch", 1, "noscript fast", 0, 0, "transactions", "2.2.0", "Forgets the watched objects", unwatch,
+            unwatch_step},
     command{"wait", 3, "blocking", 0, 0, "generic", "3.0.0",
             "Returns how many further replicas hold every acknowledged write", wait_for_replicas},
+    command{"watch", -2, "noscript fast", 1, -1, "transactions", "2.2.0", "Lets EXEC fail if these objects change",
+            watch_keys},
 };
 
-char lowered(char c) noexcept {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-}
+static_assert(std::is_sorted(commands.begin(), commands.end(),
+                             [](const command& a, const command& b) { return a.name < b.name; }));
+
+/// For each byte, the place of the first command whose name does not begin with a smaller one.
+constexpr auto first_with_letter = [] {
+  std::array<std::uint8_t, 257> places{};
+  for (const command& each : commands) {
+    for (std::size_t i = static_cast<std::size_t>(each.name.front()) + 1; i < places.size(); ++i) ++places[i];
+  }
+  return places;
+}();
 
 void describe_briefly(reply_writer& to, const command& one) {
   to.list(10).text(one.name).number(one.arity);
@@ -46,7 +114,8 @@ void describe_briefly(reply_writer& to, const command& one) {
     to.simple(rest.substr(0, size));
     rest.remove_prefix(std::min(size + 1, rest.size()));
   }
-  to.number(one.first_key).number(one.last_key).number(one.first_key == 0 ? 0 : 1);
+  const int key_step = one.first_key == 0 ? 0 : one.name.starts_with("mset") ? 2 : 1;
+  to.number(one.first_key).number(one.last_key).number(key_step);
   to.list(0).list(0).list(0).list(0);  // categories, tips, key specifications and subcommands
 }
 
@@ -57,15 +126,22 @@ void describe_fully(reply_writer& to, const command& one) {
 
 }  // namespace
 
-bool is_word(std::string_view given, std::string_view expected) noexcept {
-  return std::equal(given.begin(), given.end(), expected.begin(), expected.end(),
-                    [](char a, char b) { return lowered(a) == b; });
+bool command::is_never_queued() const noexcept {
+  return handle == multi || handle == exec || handle == discard || handle == watch_keys || handle == quit ||
+         handle == reset;
+}
+
+bool command::is_for_listeners() const noexcept {
+  return handle == subscribe || handle == unsubscribe || handle == ping || handle == quit || handle == reset;
 }
 
 const command* find_command(std::string_view name) noexcept {
-  const auto* const found =
-      std::find_if(commands.begin(), commands.end(), [&](const command& each) { return is_word(name, each.name); });
-  return found == commands.end() ? nullptr : &*found;
+  if (name.empty()) return nullptr;
+  const std::size_t letter = static_cast<unsigned char>(lowered(name.front()));
+  for (std::size_t i = first_with_letter[letter]; i < first_with_letter[letter + 1]; ++i) {
+    if (commands[i].name.size() == name.size() && is_word(name, commands[i].name)) return &commands[i];
+  }
+  return nullptr;
 }
 
 std::string unknown_command(std::string_view name) {

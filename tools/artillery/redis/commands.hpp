@@ -4,7 +4,9 @@
 #include <string>
 #include <string_view>
 
+#include "redis/evaluation.hpp"
 #include "redis/request_reader.hpp"
+#include "redis/words.hpp"
 
 namespace tool::redis {
 
@@ -20,8 +22,15 @@ struct command {
   std::string_view group;
   std::string_view since;  ///< version of Redis
   std::string_view summary;
+  /// Handles a request outside of a transaction. If null, the step is performed. Both may throw `command_error`.
   void (*handle)(conversation& in, const arguments& request);
+  /// Null if the command is not allowed between MULTI and EXEC.
+  step (*to_step)(const arguments& request) = nullptr;
 
+  /// Whether the command takes effect at once, even after MULTI.
+  [[nodiscard]] bool is_never_queued() const noexcept;
+  /// Whether a connection with subscriptions may use the command in RESP2.
+  [[nodiscard]] bool is_for_listeners() const noexcept;
   [[nodiscard]] bool takes(std::size_t words) const noexcept {
     return arity < 0 ? words >= static_cast<std::size_t>(-arity) : words == static_cast<std::size_t>(arity);
   }
@@ -31,8 +40,6 @@ struct command {
 [[nodiscard]] const command* find_command(std::string_view name) noexcept;
 /// The text of the error for a command that does not exist here.
 [[nodiscard]] std::string unknown_command(std::string_view name);
-/// Whether both are the same word. `expected` has only small letters.
-[[nodiscard]] bool is_word(std::string_view given, std::string_view expected) noexcept;
 
 // object_commands.cpp
 void get(conversation& in, const arguments& request);
@@ -42,12 +49,57 @@ void erase(conversation& in, const arguments& request);
 void exists(conversation& in, const arguments& request);
 void get_many(conversation& in, const arguments& request);
 void size_of(conversation& in, const arguments& request);
+void type_of(conversation& in, const arguments& request);
+
+// object_steps.cpp. A step that serves several commands tells them apart by the first word.
+[[nodiscard]] step get_step(const arguments& request);
+[[nodiscard]] step get_many_step(const arguments& request);
+[[nodiscard]] step exists_step(const arguments& request);
+[[nodiscard]] step size_step(const arguments& request);
+[[nodiscard]] step type_step(const arguments& request);
+[[nodiscard]] step time_to_live_step(const arguments& request);
+[[nodiscard]] step set_step(const arguments& request);
+[[nodiscard]] step set_expiring_step(const arguments& request);
+[[nodiscard]] step get_and_set_step(const arguments& request);
+[[nodiscard]] step set_many_step(const arguments& request);
+[[nodiscard]] step set_if_absent_step(const arguments& request);
+[[nodiscard]] step erase_step(const arguments& request);
+[[nodiscard]] step get_and_erase_step(const arguments& request);
+[[nodiscard]] step get_and_expire_step(const arguments& request);
+[[nodiscard]] step add_step(const arguments& request);
+[[nodiscard]] step add_float_step(const arguments& request);
+[[nodiscard]] step append_step(const arguments& request);
+[[nodiscard]] step expire_step(const arguments& request);
+[[nodiscard]] step persist_step(const arguments& request);
+
+// keyspace_commands.cpp
+void list_keys(conversation& in, const arguments& request);
+void scan_keys(conversation& in, const arguments& request);
+void count_keys(conversation& in, const arguments& request);
+void flush_keys(conversation& in, const arguments& request);
+
+// transaction_commands.cpp
+void multi(conversation& in, const arguments& request);
+void exec(conversation& in, const arguments& request);
+void discard(conversation& in, const arguments& request);
+void watch_keys(conversation& in, const arguments& request);
+void unwatch(conversation& in, const arguments& request);
+[[nodiscard]] step unwatch_step(const arguments& request);
+/// Handles a request after MULTI.
+void enqueue(conversation& in, const command& what, const arguments& request);
+
+// subscription_commands.cpp
+void subscribe(conversation& in, const arguments& request);
+void unsubscribe(conversation& in, const arguments& request);
 
 // connection_commands.cpp
 void ping(conversation& in, const arguments& request);
 void echo(conversation& in, const arguments& request);
+/// Of PING and ECHO.
+[[nodiscard]] step echo_step(const arguments& request);
 void hello(conversation& in, const arguments& request);
 void select(conversation& in, const arguments& request);
+[[nodiscard]] step select_step(const arguments& request);
 void authenticate(conversation& in, const arguments& request);
 void client(conversation& in, const arguments& request);
 void quit(conversation& in, const arguments& request);

@@ -1,18 +1,18 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "artillery/version.hpp"
 #include "redis/commands.hpp"
 #include "redis/conversation.hpp"
+#include "redis/glob.hpp"
 
 namespace tool::redis {
 namespace {
-
-void reply_ok(conversation& in) {
-  in.reply([](reply_writer to) { to.simple("OK"); });
-}
 
 void reply_error(conversation& in, const std::string& text) {
   in.reply([&](reply_writer to) { to.error(text); });
@@ -38,11 +38,53 @@ std::string take_hello_options(conversation& in, const arguments& request) {
   return {};
 }
 
+void require_database_0(std::string_view word) {
+  if (word != "0") throw command_error{"ERR DB index is out of range: artillery has only database 0"};
+}
+
+constexpr std::string_view events_setting = "notify-keyspace-events";
+
+void get_settings(conversation& in, const arguments& request) {
+  if (request.size() < 3) throw command_error{wrong_arity("config|get")};
+  // redis-benchmark asks for the last two.
+  std::vector<std::pair<std::string_view, std::string>> settings{
+      {events_setting, in.chain().shared().notified.load().text()}, {"save", ""}, {"appendonly", ""}};
+  std::erase_if(settings, [&](const auto& each) {
+    return std::none_of(request.begin() + 2, request.end(),
+                        [&](std::string_view pattern) { return glob_matches(lowered(pattern), each.first); });
+  });
+  in.reply([&](reply_writer to) {
+    to.map(settings.size());
+    for (const auto& [name, value] : settings) to.text(name).text(value);
+  });
+}
+
+void set_events(conversation& in, std::string_view letters) {
+  const auto wanted = event_classes::parse(letters);
+  if (!wanted)
+    throw command_error{
+        "ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class "
+        "character. Use 'Ag$lshzxeKEtmdn'."};
+  in.chain().shared().notified = *wanted;
+  in.reply_ok();
+}
+
 }  // namespace
 
 void ping(conversation& in, const arguments& request) {
-  if (request.size() > 2) return reply_error(in, "ERR wrong number of arguments for 'ping' command");
-  in.reply([&](reply_writer to) { request.size() == 2 ? to.text(request[1]) : to.simple("PONG"); });
+  if (request.size() > 2) throw command_error{wrong_arity("ping")};
+  in.reply([&](reply_writer to) {
+    if (in.only_listens())
+      return static_cast<void>(to.list(2).text("pong").text(request.size() == 2 ? request[1] : ""));
+    request.size() == 2 ? to.text(request[1]) : to.simple("PONG");
+  });
+}
+
+step echo_step(const arguments& request) {
+  if (request.size() > 2) throw command_error{wrong_arity("ping")};
+  const auto text = request.size() == 2 ? std::optional<std::string>{request[1]} : std::nullopt;
+  return {.run = [text](workspace&, reply_writer to) { text ? to.text(*text) : to.simple("PONG"); },
+          .only_reads = true};
 }
 
 void echo(conversation& in, const arguments& request) {
@@ -65,8 +107,13 @@ void hello(conversation& in, const arguments& request) {
 }
 
 void select(conversation& in, const arguments& request) {
-  if (request[1] != "0") return reply_error(in, "ERR DB index is out of range: artillery has only database 0");
-  reply_ok(in);
+  require_database_0(request[1]);
+  in.reply_ok();
+}
+
+step select_step(const arguments& request) {
+  require_database_0(request[1]);
+  return {.run = [](workspace&, reply_writer to) { to.simple("OK"); }, .only_reads = true};
 }
 
 void authenticate(conversation& in, const arguments& /*request*/) {
@@ -81,10 +128,10 @@ void client(conversation& in, const arguments& request) {
   if (is_word(what, "setname") && request.size() == 3) {
     if (!is_name(request[2])) return reply_error(in, bad_name);
     in.rename(request[2]);
-    return reply_ok(in);
+    return in.reply_ok();
   }
   // Client libraries send these at their start, and need no effect.
-  if (is_word(what, "setinfo") || is_word(what, "no-evict") || is_word(what, "no-touch")) return reply_ok(in);
+  if (is_word(what, "setinfo") || is_word(what, "no-evict") || is_word(what, "no-touch")) return in.reply_ok();
   if (is_word(what, "info") || is_word(what, "list")) {
     return in.reply([&](reply_writer to) {
       to.plain_text("id=" + std::to_string(in.number()) + " name=" + in.name() +
@@ -96,13 +143,15 @@ void client(conversation& in, const arguments& request) {
 }
 
 void quit(conversation& in, const arguments& /*request*/) {
-  reply_ok(in);
+  in.reply_ok();
   in.end();
 }
 
 void reset(conversation& in, const arguments& /*request*/) {
   in.speak(protocol::resp2);
   in.rename({});
+  in.transaction() = {};
+  in.chain().notifications().remove_all(in);
   in.reply([](reply_writer to) { to.simple("RESET"); });
 }
 
@@ -124,14 +173,12 @@ void info(conversation& in, const arguments& /*request*/) {
 }
 
 void config(conversation& in, const arguments& request) {
-  if (!is_word(request[1], "get"))
-    return reply_error(in, "ERR the settings of an agent are options of its command line");
-  // redis-benchmark asks for these two.
-  const bool is_known = request.size() == 3 && (is_word(request[2], "save") || is_word(request[2], "appendonly"));
-  in.reply([&](reply_writer to) {
-    to.map(is_known ? 1 : 0);
-    if (is_known) to.text(request[2]).text({});
-  });
+  if (is_word(request[1], "get")) return get_settings(in, request);
+  if (is_word(request[1], "set") && request.size() == 4 && is_word(request[2], events_setting))
+    return set_events(in, request[3]);
+  reply_error(in,
+              "ERR CONFIG can only set notify-keyspace-events: the other settings of an agent are options of its "
+              "command line");
 }
 
 }  // namespace tool::redis

@@ -18,38 +18,64 @@ void conversation::handle(const arguments& request) {
     end();
     return reply([](reply_writer to) { to.error("ERR this is not a web server, but a port for clients of Redis"); });
   }
-  if (refuse_transaction(request.front())) return;
-  const command* const found = find_command(request.front());
-  if (found == nullptr) return reply([&](reply_writer to) { to.error(unknown_command(request.front())); });
-  if (!found->takes(request.size())) {
-    return reply([&](reply_writer to) {
-      to.error("ERR wrong number of arguments for '" + std::string{found->name} + "' command");
-    });
+  try {
+    dispatch(request);
+  } catch (const command_error& why) {
+    reply([&](reply_writer to) { to.error(why.what()); });
   }
-  found->handle(*this, request);
 }
 
-/// Clients send the commands of a transaction without waiting for the reply to MULTI. So each of them is refused, as
-/// Redis refuses a command that it cannot queue. Returns whether the request has its reply.
-bool conversation::refuse_transaction(std::string_view name) {
-  if (!is_in_transaction_ && !is_word(name, "multi")) return false;
-  if (is_word(name, "reset") || is_word(name, "quit")) {
-    is_in_transaction_ = false;
-    return false;
+void conversation::dispatch(const arguments& request) {
+  const command* const found = find_command(request.front());
+  if (found == nullptr) return refuse_request(unknown_command(request.front()));
+  if (!found->takes(request.size())) {
+    if (found->handle != exec) return refuse_request(wrong_arity(found->name));
+    transaction_ = {};
+    return refuse_request("EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command");
   }
-  const bool is_accepted = !is_in_transaction_ || is_word(name, "discard");
-  is_in_transaction_ = !is_word(name, "exec") && !is_word(name, "discard");
-  const std::string refusal = std::string{is_in_transaction_ ? "ERR" : "EXECABORT"} +
-                              " artillery has no transactions, and nothing was changed: use a pipeline without MULTI "
-                              "(in Python: transaction=False)";
-  reply([&](reply_writer to) { is_accepted ? to.simple("OK") : to.error(refusal); });
-  return true;
+  if (only_listens() && !found->is_for_listeners())
+    return refuse_request(
+        "ERR Can't execute '" + std::string{found->name} +
+        "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+  if (transaction_.queued && !found->is_never_queued()) return enqueue(*this, *found, request);
+  found->handle != nullptr ? found->handle(*this, request) : perform(*this, found->to_step(request));
+}
+
+bool conversation::only_listens() {
+  return may_be_subscribed_ && spoken_ == protocol::resp2 && service_.notifications().count(*this) != 0;
+}
+
+void conversation::reply_ok() {
+  reply([](reply_writer to) { to.simple("OK"); });
+}
+
+void conversation::refuse_request(std::string_view text) {
+  if (transaction_.queued) transaction_.queued = queued_steps{.is_refused = true};
+  reply([&](reply_writer to) { to.error(text); });
 }
 
 void conversation::refuse_large() {
-  reply([](reply_writer to) {
-    to.error("ERR the request is too large; the agent's option --value-size-max sets the limit of a value");
+  refuse_request("ERR the request is too large; the agent's option --value-size-max sets the limit of a value");
+}
+
+void conversation::close() {
+  is_closed_ = true;
+  if (may_be_subscribed_) service_.notifications().remove_all(*this);
+}
+
+void conversation::overrun() {
+  warning_ = "a client of Redis has not read " + std::to_string(pushed_max >> 20U) +
+             " MiB of notifications, and was disconnected";
+  is_overrun_ = true;
+  end();
+}
+
+void conversation::lose_notifications(const std::string& cause) {
+  warning_ = "a client of Redis has missed notifications, and was disconnected: " + cause;
+  reply([&](reply_writer to) {
+    to.error("ERR notifications were lost: " + cause + ". Subscribe again, and read the keys again");
   });
+  end();
 }
 
 void conversation::refuse(const protocol_error& why) {
@@ -110,15 +136,20 @@ void conversation::ended(std::uint64_t number) {
     ready_ += places_.front().text;
     early_ -= places_.front().text.size();
   }
+  if (places_.empty()) is_paused_ = false;
   begin_tasks();
   if (was_first) on_reply_();
 }
 
-void explain(std::error_code why, reply_writer to) {
+void explain(std::error_code why, reply_writer to, std::string_view problem) {
   using artillery::errc;
-  if (why == errc::invalid_argument)
+  if (why == errc::not_a_number) return static_cast<void>(to.error(not_an_integer));
+  if (why == errc::number_overflow) return static_cast<void>(to.error(sum_overflows));
+  if (why == errc::unsupported_version)
     return static_cast<void>(
-        to.error("ERR invalid key: a key has 1 to " + std::to_string(artillery::replication::key_size_max) + " bytes"));
+        to.error("ERR a replica of the chain runs an older release, which lacks this command: upgrade all replicas"));
+  if (!problem.empty()) return static_cast<void>(to.error(std::string{"ERR "} += problem));
+  if (why == errc::invalid_argument) return static_cast<void>(to.error(invalid_key_error()));
   if (why == std::errc::message_size)
     return static_cast<void>(to.error("ERR the values have more than " + std::to_string(values_size_max >> 20U) +
                                       " MiB together: read fewer keys at once"));
@@ -129,6 +160,11 @@ void explain(std::error_code why, reply_writer to) {
         to.error("CLUSTERDOWN the chain does not answer, and nothing was changed: see `artillery "
                  "status`"));
   to.error("ERR " + why.message());
+}
+
+void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased) {
+  if (erased == 0) return explain(why, to);
+  to.error("ERR only a part of the keys was erased, at least " + std::to_string(erased) + ": " + why.message());
 }
 
 }  // namespace tool::redis

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "redis/evaluation.hpp"
 #include "redis/reply_writer.hpp"
 #include "redis/request_reader.hpp"
 #include "redis/service.hpp"
@@ -33,16 +34,37 @@ public:
   /// What the client sends does not follow the protocol. After the reply, the connection must end.
   void refuse(const protocol_error& why);
 
+  /// Ends the subscriptions. Call it when the connection has ended, while the service still exists.
+  void close();
+
   /// Whether the client has to read replies, or wait, before more of its requests are handled.
   [[nodiscard]] bool is_full() const noexcept {
-    return places_.size() >= unfinished_max || held_ >= held_max || has_many_replies();
+    return places_.size() >= unfinished_max || held_ >= held_max || has_many_replies() || is_paused_;
   }
   /// The connection must end when all replies are sent.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
+  /// The client has not read its notifications. The connection must end at once.
+  [[nodiscard]] bool is_overrun() const noexcept { return is_overrun_; }
+  /// Returns a text for the log once, if the conversation has ended since it missed notifications.
+  [[nodiscard]] std::string take_warning() { return std::exchange(warning_, {}); }
   [[nodiscard]] bool has_unfinished() const noexcept { return !places_.empty(); }
   [[nodiscard]] bool has_replies() const noexcept { return !ready_.empty(); }
   /// Moves the next replies to `out`, which must be empty.
   void take_replies(std::string& out);
+
+  // --- for the notifier ---
+
+  /// Adds a message that is no reply.
+  template <class Write>
+  void push(const Write& write) {
+    if (is_over_) return;
+    write(reply_writer{ready_, spoken_});
+    if (ready_.size() > pushed_max) overrun();
+  }
+  /// Ends the conversation with an error that says so.
+  void lose_notifications(const std::string& cause);
+  /// Lets the connection send what the two functions above have added.
+  void flush() { on_reply_(); }
 
   // --- for the commands ---
 
@@ -53,6 +75,18 @@ public:
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   void rename(std::string_view name) { name_ = name; }
   void end() noexcept { is_over_ = true; }
+  [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
+  [[nodiscard]] transaction_state& transaction() noexcept { return transaction_; }
+  /// Call it before the first subscription. Other conversations never ask the notifier.
+  void may_have_subscriptions() noexcept { may_be_subscribed_ = true; }
+  /// Whether the client can only subscribe and unsubscribe, since RESP2 does not mark messages as such.
+  [[nodiscard]] bool only_listens();
+  /// Counts further bytes that the task of this request holds.
+  void add_to_request_size(std::size_t size) noexcept { size_ += size; }
+
+  void reply_ok();
+  /// Replies with an error. After MULTI, EXEC will fail.
+  void refuse_request(std::string_view text);
 
   /// Replies at once to a request that needs no object.
   template <class Write>
@@ -84,6 +118,8 @@ public:
       in->fill(in->place_of(number_), write);
       in->ended(number_);
     }
+    /// Returns null if the conversation has ended.
+    [[nodiscard]] std::shared_ptr<conversation> owner() const noexcept { return in_.lock(); }
 
   private:
     std::weak_ptr<conversation> in_;
@@ -98,11 +134,19 @@ public:
     if (waiting_.empty() && try_begin(place_of(number))) return work(finish{*this, number});
     waiting_.push_back({number, std::move(work)});
   }
+  /// Runs `work` alone, and handles no further request meanwhile. So `work` may change how requests are handled.
+  template <class Work>
+  void run_and_pause(Work work) {
+    is_paused_ = true;
+    run(effect::both, {}, std::move(work));
+  }
 
 private:
   static constexpr std::size_t unfinished_max = 1024;
   static constexpr std::size_t held_max = std::size_t{1} << 20U;
   static constexpr std::size_t replies_max = std::size_t{1} << 20U;
+  /// Size of the messages and replies that may wait for a subscriber.
+  static constexpr std::size_t pushed_max = std::size_t{8} << 20U;
   /// The size of a reply is unknown until its read has ended.
   static constexpr std::size_t reading_max = 64;
 
@@ -128,7 +172,8 @@ private:
     return places_[static_cast<std::size_t>(number - first_place_)];
   }
   [[nodiscard]] bool has_many_replies() const noexcept { return ready_.size() + early_ >= replies_max; }
-  bool refuse_transaction(std::string_view name);
+  void dispatch(const arguments& request);
+  void overrun();
   std::uint64_t add_task(effect what, std::string_view key);
   [[nodiscard]] bool may_begin(const place& next) const;
   [[nodiscard]] bool try_begin(const place& next);
@@ -140,6 +185,8 @@ private:
   std::function<void()> on_reply_;
   protocol spoken_ = protocol::resp2;
   std::string name_;
+  transaction_state transaction_;
+  std::string warning_;
   std::string ready_;              ///< replies that can be sent
   std::deque<place> places_;       ///< of the replies after those
   std::uint64_t first_place_ = 0;  ///< its number
@@ -151,11 +198,16 @@ private:
   std::size_t held_ = 0;   ///< size of the requests that wait or run
   bool is_alone_ = false;  ///< a task with both effects runs
   bool is_beginning_ = false;
-  bool is_in_transaction_ = false;
+  bool is_paused_ = false;  ///< until all tasks have ended
+  bool may_be_subscribed_ = false;
   bool is_over_ = false;
+  bool is_overrun_ = false;
+  bool is_closed_ = false;
 };
 
-/// Replies with the reason why a call of the service failed.
-void explain(std::error_code why, reply_writer to);
+/// Replies with the reason why a call of the service failed. `problem`: the cause in the words of the library.
+void explain(std::error_code why, reply_writer to, std::string_view problem = {});
+/// Likewise, for a call that has erased some objects before it failed.
+void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased);
 
 }  // namespace tool::redis

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <optional>
@@ -20,11 +19,14 @@ std::vector<bytes> keys_of(const arguments& request) {
 }
 
 void write_value(reply_writer to, const std::optional<bytes>& value) {
-  value ? to.text(value->text()) : to.none();
+  if (!value) return static_cast<void>(to.none());
+  const auto size = large_size(*value);
+  size ? to.error(large_value_error(*size)) : to.text(value->text());
 }
 
 /// Reads the first key of the request, and replies with what `write` makes of the value.
 void read_one(conversation& in, const arguments& request, void (*write)(reply_writer, const std::optional<bytes>&)) {
+  if (!is_valid_key(request[1])) return in.reply([&](reply_writer to) { write(to, std::nullopt); });
   if (in.can_read_now()) {
     const auto here = in.chain().try_read(request[1]);
     if (here.found()) return in.reply([&](reply_writer to) { write(to, here.value); });
@@ -37,38 +39,8 @@ void read_one(conversation& in, const arguments& request, void (*write)(reply_wr
   });
 }
 
-/// Passes all keys of the request to `call`, and replies with the number that it returns.
-void count_with(conversation& in, const arguments& request, conversation::effect what, decltype(count_all)* call) {
-  in.run(what, {}, [&of = in.chain(), keys = keys_of(request), call](const auto& finish) {
-    call(of, keys, [finish](std::error_code error, std::size_t count) {
-      finish([&](reply_writer to) {
-        error ? explain(error, to) : static_cast<void>(to.number(static_cast<std::int64_t>(count)));
-      });
-    });
-  });
-}
-
-/// What the words after the value say. Nothing: they contradict each other, or are unknown.
-std::optional<set_rule> rule_of(const arguments& request) {
-  set_rule rule;
-  for (std::size_t i = 3; i < request.size(); ++i) {
-    const bool is_if_absent = is_word(request[i], "nx");
-    if (is_if_absent || is_word(request[i], "xx")) {
-      if (rule.what != set_rule::when::always) return std::nullopt;
-      rule.what = is_if_absent ? set_rule::when::if_absent : set_rule::when::if_present;
-    } else if (is_word(request[i], "get")) {
-      rule.returns_old = true;
-    } else if (!is_word(request[i], "keepttl")) {  // objects do not expire
-      return std::nullopt;
-    }
-  }
-  return rule;
-}
-
-bool wants_expiry(const arguments& request) {
-  return std::any_of(request.begin() + 3, request.end(), [](std::string_view word) {
-    return is_word(word, "ex") || is_word(word, "px") || is_word(word, "exat") || is_word(word, "pxat");
-  });
+void write_count(reply_writer to, std::uint64_t count) {
+  to.number(static_cast<std::int64_t>(count));
 }
 
 /// Returns the write of a request with a key and a value. Both share one block of memory.
@@ -82,23 +54,15 @@ artillery::replication::write put_of(const arguments& request) {
   return artillery::replication::write::put(std::move(both).freeze(key.size()), std::move(shared_value));
 }
 
-/// `reply` makes the reply of the outcome.
-void write_object(conversation& in, const arguments& request, const set_rule& rule,
-                  void (*reply)(reply_writer, const set_rule&, const set_outcome&)) {
+/// Writes with a plain write of the library, which is faster than a transaction.
+void write_object(conversation& in, const arguments& request, artillery::replication::condition when,
+                  void (*reply)(reply_writer, bool is_applied)) {
   auto put = put_of(request);
-  if (rule.returns_old || rule.what == set_rule::when::if_present) {
-    return in.run(conversation::effect::both, {}, [&of = in.chain(), put, rule, reply](const auto& finish) {
-      set_after_read(of, put.key, put.value, rule,
-                     [finish, rule, reply](std::error_code error, const set_outcome& done) {
-                       finish([&](reply_writer to) { error ? explain(error, to) : reply(to, rule, done); });
-                     });
-    });
-  }
-  if (rule.what == set_rule::when::if_absent) put.when = artillery::replication::condition::absent();
+  put.when = when;
   in.run(conversation::effect::writes, request[1],
-         [&of = in.chain(), put = std::move(put), rule, reply](conversation::finish finish) mutable {
-           of.write(std::move(put), [finish = std::move(finish), rule, reply](std::error_code error, const auto& done) {
-             finish([&](reply_writer to) { error ? explain(error, to) : reply(to, rule, {done.applied, {}}); });
+         [&of = in.chain(), put = std::move(put), reply](conversation::finish finish) mutable {
+           of.write(std::move(put), [finish = std::move(finish), reply](std::error_code error, const auto& done) {
+             finish([&](reply_writer to) { error ? explain(error, to) : reply(to, done.applied); });
            });
          });
 }
@@ -111,8 +75,13 @@ void get(conversation& in, const arguments& request) {
 
 void size_of(conversation& in, const arguments& request) {
   read_one(in, request, [](reply_writer to, const std::optional<bytes>& value) {
-    to.number(value ? static_cast<std::int64_t>(value->size()) : 0);
+    write_count(to, value ? large_size(*value).value_or(value->size()) : 0);
   });
+}
+
+void type_of(conversation& in, const arguments& request) {
+  read_one(in, request,
+           [](reply_writer to, const std::optional<bytes>& value) { to.simple(value ? "string" : "none"); });
 }
 
 /// Runs alone, so that a connection collects only one large reply at a time.
@@ -121,6 +90,9 @@ void get_many(conversation& in, const arguments& request) {
     read_all(of, keys, [finish](std::error_code error, const values& found) {
       finish([&](reply_writer to) {
         if (error) return explain(error, to);
+        for (const std::optional<bytes>& each : found) {
+          if (each && large_size(*each)) return write_value(to, each);
+        }
         to.list(found.size());
         for (const std::optional<bytes>& each : found) write_value(to, each);
       });
@@ -129,28 +101,33 @@ void get_many(conversation& in, const arguments& request) {
 }
 
 void exists(conversation& in, const arguments& request) {
-  count_with(in, request, conversation::effect::reads, count_all);
-}
-
-void set(conversation& in, const arguments& request) {
-  if (wants_expiry(request))
-    return in.reply(
-        [](reply_writer to) { to.error("ERR artillery has no expiry: objects stay until they are erased"); });
-  const auto rule = rule_of(request);
-  if (!rule) return in.reply([](reply_writer to) { to.error("ERR syntax error: SET key value [NX | XX] [GET]"); });
-  write_object(in, request, *rule, [](reply_writer to, const set_rule& wanted, const set_outcome& done) {
-    if (wanted.returns_old) return write_value(to, done.before);
-    done.is_applied ? to.simple("OK") : to.none();
+  in.run(conversation::effect::reads, {}, [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
+    count_all(of, keys, [finish](std::error_code error, std::size_t count) {
+      finish([&](reply_writer to) { error ? explain(error, to) : write_count(to, count); });
+    });
   });
 }
 
+void set(conversation& in, const arguments& request) {
+  using artillery::replication::condition;
+  const bool is_if_absent = request.size() == 4 && is_word(request[3], "nx");
+  if (request.size() > 3 && !is_if_absent) return perform(in, set_step(request));
+  write_object(in, request, is_if_absent ? condition::absent() : condition{},
+               [](reply_writer to, bool is_applied) { is_applied ? to.simple("OK") : to.none(); });
+}
+
 void set_if_absent(conversation& in, const arguments& request) {
-  write_object(in, request, {.what = set_rule::when::if_absent},
-               [](reply_writer to, const set_rule&, const set_outcome& done) { to.number(done.is_applied ? 1 : 0); });
+  write_object(in, request, artillery::replication::condition::absent(),
+               [](reply_writer to, bool is_applied) { to.number(is_applied ? 1 : 0); });
 }
 
 void erase(conversation& in, const arguments& request) {
-  count_with(in, request, conversation::effect::both, erase_all);
+  const auto what = request.size() == 2 ? conversation::effect::writes : conversation::effect::both;
+  in.run(what, request[1], [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
+    erase_all(of, keys, [finish](std::error_code error, std::size_t count) {
+      finish([&](reply_writer to) { error ? explain_partial(error, to, count) : write_count(to, count); });
+    });
+  });
 }
 
 }  // namespace tool::redis

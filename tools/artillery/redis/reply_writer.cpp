@@ -60,6 +60,20 @@ reply_writer& reply_writer::list(std::size_t count) {
   return head('*', count);
 }
 
+reply_writer& reply_writer::no_list() {
+  out_ += spoken_ == protocol::resp2 ? "*-1\r\n" : "_\r\n";
+  return *this;
+}
+
+reply_writer& reply_writer::push(std::size_t count) {
+  return head(spoken_ == protocol::resp2 ? '*' : '>', count);
+}
+
+reply_writer& reply_writer::encoded(std::string_view replies) {
+  out_ += replies;
+  return *this;
+}
+
 reply_writer& reply_writer::map(std::size_t count) {
   return spoken_ == protocol::resp2 ? head('*', 2 * count) : head('%', count);
 }

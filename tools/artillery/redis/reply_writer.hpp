@@ -26,6 +26,12 @@ public:
   reply_writer& none();
   /// `count` replies follow.
   reply_writer& list(std::size_t count);
+  /// Like `none`, where a list is expected.
+  reply_writer& no_list();
+  /// A list that is no reply to a request. `count` replies follow.
+  reply_writer& push(std::size_t count);
+  /// Replies that another writer has made.
+  reply_writer& encoded(std::string_view replies);
   /// `count` pairs of replies follow.
   reply_writer& map(std::size_t count);
 

@@ -1,33 +1,76 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "artillery/bytes.hpp"
+#include "artillery/replication/queries.hpp"
+#include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
+#include "redis/cursor_table.hpp"
+#include "redis/key_turns.hpp"
+#include "redis/notifier.hpp"
 
 namespace tool::redis {
 
-/// What conversations need of the agent. Everything happens on one thread.
+/// What the conversations of all threads of an agent share.
+struct shared_state {
+  cursor_table cursors;
+  std::atomic<event_classes> notified{};  ///< the setting notify-keyspace-events
+};
+
+/// What conversations need of the agent. Everything happens on one thread. All reads have strong consistency.
 class service {
 public:
-  using read_done = std::function<void(std::error_code, const artillery::replication::read_result&)>;
-  using write_done = std::function<void(std::error_code, const artillery::replication::write_result&)>;
+  template <class Result>
+  using handler = std::function<void(std::error_code, const Result&)>;
+  using read_done = handler<artillery::replication::read_result>;
+  using write_done = handler<artillery::replication::write_result>;
+  using objects_done = handler<artillery::replication::objects_result>;
+  using transaction_done = handler<artillery::replication::transaction_result>;
 
+  explicit service(shared_state& of_agent) noexcept : shared_{of_agent} {}
+  service(const service&) = delete;
+  service& operator=(const service&) = delete;
   virtual ~service() = default;
 
-  /// Reads with strong consistency from this process alone, if that is possible now.
+  /// Reads from this process alone, if that is possible now.
   [[nodiscard]] virtual artillery::replication::local_read try_read(std::string_view key) const = 0;
   virtual void read(artillery::bytes key, read_done done) = 0;
   virtual void write(artillery::replication::write what, write_done done) = 0;
+
+  // A chain with replicas of an older release answers the following calls with `errc::unsupported_version`.
+
+  /// Reads the objects at one moment.
+  virtual void read_together(std::vector<artillery::bytes> keys, objects_done done) = 0;
+  virtual void transact(artillery::replication::transaction what, transaction_done done) = 0;
+  virtual void scan(artillery::replication::key_range range, artillery::replication::scan_options page,
+                    objects_done done) = 0;
+  virtual void count_objects(handler<artillery::replication::count_result> done) = 0;
+  virtual void erase_objects(handler<artillery::replication::erase_result> done) = 0;
+  /// Watches all keys. Calls `changed` without changes when the watch has begun, and then for each batch, until an
+  /// error or `end_watch`. There is at most one watch at a time.
+  virtual void begin_watch(handler<artillery::replication::change_batch> changed) = 0;
+  virtual void end_watch() = 0;
 
   /// Number of replicas that hold each acknowledged write, besides the first.
   [[nodiscard]] virtual std::size_t further_copies() const = 0;
   /// The state of the agent, in the format of the command INFO.
   [[nodiscard]] virtual std::string info() const = 0;
+
+  [[nodiscard]] shared_state& shared() const noexcept { return shared_; }
+  [[nodiscard]] key_turns& turns() noexcept { return turns_; }
+  [[nodiscard]] notifier& notifications() noexcept { return notifier_; }
+
+private:
+  shared_state& shared_;
+  key_turns turns_;
+  notifier notifier_{*this};
 };
 
 }  // namespace tool::redis

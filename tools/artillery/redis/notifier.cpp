@@ -1,0 +1,163 @@
+#include "redis/notifier.hpp"
+
+#include <memory>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "redis/conversation.hpp"
+#include "redis/glob.hpp"
+
+namespace tool::redis {
+namespace {
+
+/// In the order in which Redis prints them. `A` stands for the first ten.
+constexpr std::string_view class_letters = "g$lshzxetdnKEm";
+constexpr std::size_t classes_of_a = 10;
+constexpr std::uint32_t bits_of_a = (1U << classes_of_a) - 1;
+
+constexpr std::size_t index_of(topic kind) noexcept {
+  return static_cast<std::size_t>(kind);
+}
+
+}  // namespace
+
+std::optional<event_classes> event_classes::parse(std::string_view letters) noexcept {
+  event_classes made;
+  for (const char letter : letters) {
+    const std::size_t place = class_letters.find(letter);
+    if (letter != 'A' && place == std::string_view::npos) return std::nullopt;
+    made.bits_ |= letter == 'A' ? bits_of_a : 1U << place;
+  }
+  return made;
+}
+
+std::string event_classes::text() const {
+  const bool has_all = (bits_ & bits_of_a) == bits_of_a;
+  std::string letters = has_all ? "A" : "";
+  for (const char letter : class_letters.substr(has_all ? classes_of_a : 0)) {
+    if (has(letter)) letters += letter;
+  }
+  return letters;
+}
+
+bool event_classes::has(char letter) const noexcept {
+  const std::size_t place = class_letters.find(letter);
+  return place != std::string_view::npos && (bits_ & (1U << place)) != 0;
+}
+
+void notifier::prepare(std::function<void(std::error_code)> ready) {
+  if (state_ == state::watching) return ready({});
+  preparing_.push_back(std::move(ready));
+  if (std::exchange(state_, state::beginning) == state::beginning) return;
+  service_.begin_watch([this](std::error_code error, const auto& batch) { changed(error, batch); });
+}
+
+void notifier::add(conversation& subscriber, topic kind, std::string_view name) {
+  subscribers_[&subscriber][index_of(kind)].emplace(name);
+  audiences_[index_of(kind)][std::string{name}].insert(&subscriber);
+}
+
+void notifier::remove(conversation& subscriber, topic kind, std::string_view name) {
+  audience& all = audiences_[index_of(kind)];
+  const auto listeners = all.find(name);
+  if (listeners == all.end() || listeners->second.erase(&subscriber) == 0) return;
+  subscribers_[&subscriber][index_of(kind)].erase(listeners->first);
+  if (listeners->second.empty()) all.erase(listeners);
+  if (count(subscriber) == 0) subscribers_.erase(&subscriber);
+  end_if_unused();
+}
+
+void notifier::remove_all(conversation& subscriber) {
+  for (const topic kind : {topic::channel, topic::pattern}) {
+    for (const std::string& name : subscriptions(subscriber, kind)) remove(subscriber, kind, name);
+  }
+}
+
+notifier::names notifier::subscriptions(conversation& subscriber, topic kind) const {
+  const auto found = subscribers_.find(&subscriber);
+  return found == subscribers_.end() ? names{} : found->second[index_of(kind)];
+}
+
+std::size_t notifier::count(conversation& subscriber) const {
+  const auto found = subscribers_.find(&subscriber);
+  return found == subscribers_.end() ? 0 : found->second[0].size() + found->second[1].size();
+}
+
+void notifier::end_if_unused() {
+  if (state_ != state::watching || !subscribers_.empty() || !preparing_.empty()) return;
+  state_ = state::idle;
+  service_.end_watch();
+}
+
+void notifier::begun(std::error_code error) {
+  state_ = error ? state::idle : state::watching;
+  // A conversation goes on inside its call. It may unsubscribe, or prepare again.
+  if (error) {
+    for (const auto& ready : std::exchange(preparing_, {})) ready(error);
+    return;
+  }
+  for (const auto& ready : preparing_) ready({});
+  preparing_.clear();
+  end_if_unused();
+}
+
+void notifier::changed(std::error_code error, const artillery::replication::change_batch& batch) {
+  if (state_ == state::beginning) return begun(error);
+  if (error) {
+    const std::string cause =
+        error == artillery::errc::compacted ? "the agent fell too far behind the writes of the chain" : error.message();
+    for (const auto& [each, topics] : std::exchange(subscribers_, {})) {
+      each->lose_notifications(cause);
+      reached_.insert(each);
+    }
+    audiences_ = {};
+    state_ = state::idle;
+  }
+  const event_classes wanted = service_.shared().notified.load();
+  for (const artillery::replication::change& each : batch.changes) report(each, wanted);
+  // Each connection sends the whole batch at once. While it does, subscriptions may change.
+  std::vector<std::shared_ptr<conversation>> reached;
+  for (conversation* each : std::exchange(reached_, {})) reached.push_back(each->shared_from_this());
+  for (const auto& each : reached) each->flush();
+}
+
+void notifier::report(const artillery::replication::change& what, event_classes wanted) {
+  using kind = artillery::replication::change::kind;
+  const auto notify = [&](char letter, std::string_view event) {
+    if (!wanted.has(letter)) return;
+    if (wanted.has('K')) publish(std::string{"__keyspace@0__:"} += what.key.text(), event);
+    if (wanted.has('E')) publish(std::string{"__keyevent@0__:"} += event, what.key.text());
+  };
+  if (what.former.is_none() && !what.value) return;  // an absent object was erased
+  if (what.former.is_none()) notify('n', "new");
+  switch (what.what) {
+    case kind::put:
+      notify('$', "set");
+      if (!what.is_endless) notify('g', "expire");
+      return;
+    case kind::erase: return notify('g', "del");
+    case kind::add: return notify('$', "incrby");
+    case kind::append: return notify('$', "append");
+    case kind::set_lifetime: return notify('g', what.is_endless ? "persist" : "expire");
+    case kind::expire: return notify('x', "expired");
+  }
+}
+
+void notifier::publish(const std::string& channel, std::string_view message) {
+  const auto send = [&](const std::set<conversation*>& listeners, const std::string* pattern) {
+    for (conversation* each : listeners) {
+      reached_.insert(each);
+      each->push([&](reply_writer to) {
+        pattern == nullptr ? to.push(3).text("message") : to.push(4).text("pmessage").text(*pattern);
+        to.text(channel).text(message);
+      });
+    }
+  };
+  const audience& by_name = audiences_[index_of(topic::channel)];
+  if (const auto found = by_name.find(channel); found != by_name.end()) send(found->second, nullptr);
+  for (const auto& [pattern, listeners] : audiences_[index_of(topic::pattern)]) {
+    if (glob_matches(pattern, channel)) send(listeners, &pattern);
+  }
+}
+
+}  // namespace tool::redis
