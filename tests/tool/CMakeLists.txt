@@ -12,7 +12,8 @@ artillery_test(tool_tests
 # Tests real agents and the demo as processes. The class that starts processes belongs to the demo.
 set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_test(tool_process_tests
-  SOURCES agent_test.cpp bench_test.cpp demo_test.cpp discovery_test.cpp processes.cpp talk_test.cpp
+  SOURCES agent_test.cpp bench_test.cpp demo_test.cpp discovery_test.cpp lock_test.cpp objects_test.cpp processes.cpp
+    talk_test.cpp
     "${demo}/child.cpp" "${demo}/files.cpp"
   LINKS artillery_command base
   LABELS tool WAITS)
@@ -41,6 +42,11 @@ if(NOT ARTILLERY_SANITIZE)
     set_tests_properties("${of_redis}" "${of_replica}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool RUN_SERIAL ON)
   endforeach()
 endif()
+
+add_test(NAME "tool: the agent answers as redis-server does"
+  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-comparison.sh" $<TARGET_FILE:artillery>
+    "${PROJECT_SOURCE_DIR}/build/redis-clients")
+set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
 
 # The completion scripts and the manual page.
 foreach(subject IN ITEMS bash zsh fish manual)

@@ -129,7 +129,7 @@ TEST_CASE("a value is not carried out as a request if the command has no standar
   CHECK(agent.command({"tags"}).out.find("a value") == std::string::npos);
 }
 
-TEST_CASE("a file of 1 MiB round-trips, and a larger one is rejected with the size limit", "[tool][agent]") {
+TEST_CASE("a file of 1 MiB round-trips, and cas rejects a larger one with the size limit", "[tool][agent]") {
   running_agent agent;
   const std::string path = agent.scratch().file("large");
   const std::string value = every_byte(std::size_t{1} << 20U);
@@ -139,7 +139,7 @@ TEST_CASE("a file of 1 MiB round-trips, and a larger one is rejected with the si
   CHECK(tests::content_of(path + ".back") == value);
 
   std::ofstream{path, std::ios::app} << 'x';
-  const finished refused = agent.command({"put", "large", "--file", path});
+  const finished refused = agent.command({"cas", "other", "--absent", "--file", path});
   CHECK(refused.code == 1);
   CHECK_THAT(refused.err, Catch::Contains("1048577 bytes; at most 1048576 are allowed"));
   CHECK(agent.command({"get", "large", "--raw"}).out == value);

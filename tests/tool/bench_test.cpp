@@ -52,7 +52,7 @@ private:
 TEST_CASE("a benchmark reports percentiles, can be repeated, and leaves the chain's objects as they were",
           "[tool][bench]") {
   const chain_of_three chain;
-  const finished first = chain.a.command({"bench", "--workload", "read=25,update=25,insert=25,read-update=25",
+  const finished first = chain.a.command({"bench", "--workload", "read=20,update=20,insert=20,read-update=20,scan=20",
                                           "--objects", "50", "--duration", "200ms", "-o", "json"});
   INFO(first.err);
   REQUIRE(first.code == 0);
@@ -69,6 +69,8 @@ TEST_CASE("a benchmark reports percentiles, can be repeated, and leaves the chai
   const finished second =
       chain.b.command({std::istream_iterator<std::string>{words}, std::istream_iterator<std::string>{}});
   CHECK_THAT(second.out, Catch::Contains("99.9 %") && Catch::Contains("\nread-update ") && Catch::Contains(line));
+
+  CHECK_THAT(second.out, Catch::Contains("\nscan "));
 
   const finished backup = chain.a.command({"backup", chain.a.scratch().file("backup"), "-o", "json"});
   CHECK(nlohmann::json::parse(backup.out).at("objects") == 1);

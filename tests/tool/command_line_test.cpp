@@ -245,6 +245,26 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
       {{"cas", "k", "v", "--version", "0.1"}, "--version", "1.42"},
       {{"cas", "k", "v", "--version", "1.2", "--absent"}, "--version", "--absent"},
       {{"del"}, "KEY", "artillery del --help"},
+      {{"del", "--prefix", ""}, "--prefix", "expected 1 byte or more"},
+      {{"del", "k", "--prefix", "p"}, "--prefix", "KEY"},
+      {{"get", "a", "b", "--raw"}, "--raw", "expected one KEY"},
+      {{"get", "a", ""}, "KEY", "expected 1 to 1024 bytes"},
+      {{"get", "k", "--route", "zone"}, "--route", "zone=a"},
+      {{"put", "k", "v", "--expires", "0s"}, "--expires", "1ms to 36500d"},
+      {{"put", "k", "v", "--ack", "tail"}, "--ack", "all or head"},
+      {{"scan", "--from", "b", "--to", "a"}, "--to", "ends before it begins"},
+      {{"scan", std::string(1025, 'k')}, "--prefix", "expected 1 to 1024 bytes"},
+      {{"scan", "--limit", "0"}, "--limit", "at least 1"},
+      {{"scan", "--cursor", "?"}, "--cursor", "an earlier scan"},
+      {{"changes", "--after", "7"}, "--after", "1.42"},
+      {{"add", "k", "1.5"}, "AMOUNT", "64-bit"},
+      {{"txn"}, "--put KEY VALUE", "artillery txn --help"},
+      {{"txn", "--put", "k"}, "--put", "KEY VALUE"},
+      {{"txn", "--put", "", "v"}, "--put", "expected 1 to 1024 bytes"},
+      {{"txn", "--del", "k", "--expires", "1s"}, "--expires", "--put KEY VALUE"},
+      {{"txn", "--del", "k", "--else", "--del", "k"}, "--else", "a condition"},
+      {{"txn", "--if-absent", "a", "--else", "--if-absent", "b"}, "--if-absent", "only operations"},
+      {{"lock", "k", "--ttl", "5ms"}, "--ttl", "100ms to 24h"},
       {{"event"}, "TOPIC", "--listen"},
       {{"event", std::string(65, 't')}, "TOPIC", "expected 1 to 64 bytes"},
       {{"event", "t", "--listen"}, "TOPIC", "--listen"},
@@ -282,7 +302,7 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
 TEST_CASE("options of get, put, cas and del are parsed", "[tool][command line]") {
   const auto get =
       parse<tool::get_options>({"get", "k", "--consistency", "bounded:50ms", "--timeout", "2s", "-o", "json"});
-  CHECK(get.key == "k");
+  CHECK(get.keys == std::vector<std::string>{"k"});
   CHECK(get.consistency == artillery::replication::bounded(50ms));
   CHECK(get.common.timeout == 2s);
   CHECK(get.common.format == tool::output_format::json);
@@ -414,9 +434,10 @@ TEST_CASE("the options --version and -V print the version", "[tool][command line
 }
 
 TEST_CASE("the help of each command contains an example", "[tool][command line]") {
-  for (const char* command : {"agent", "members", "tags",  "join",    "leave",    "watch",    "reachability",
-                              "event", "send",    "query", "answer",  "status",   "can-stop", "get",
-                              "put",   "cas",     "del",   "version", "discover", "announce", "seek"}) {
+  for (const char* command :
+       {"agent",    "members",  "tags",   "join",     "leave",   "watch", "reachability", "event",  "send",
+        "query",    "answer",   "status", "can-stop", "get",     "put",   "cas",          "del",    "version",
+        "discover", "announce", "seek",   "scan",     "changes", "txn",   "add",          "append", "lock"}) {
     INFO(command);
     try {
       (void)tool::parse_command_line({command, "--help"});

@@ -37,11 +37,18 @@ TEST_CASE("versions and consistency levels are parsed, and malformed ones are re
     CHECK_FALSE(tool::parse_consistency(wrong));
 }
 
+TEST_CASE("a lifetime may be longer than a day, up to 100 years", "[tool][notation]") {
+  CHECK(tool::parse_lifetime("30d") == artillery::duration{720h});
+  CHECK(tool::parse_lifetime("48h") == artillery::duration{48h});
+  for (const char* wrong : {"0s", "5us", "36501d", "5", "-1s", ""}) CHECK_FALSE(tool::parse_lifetime(wrong));
+}
+
 TEST_CASE("sizes are parsed and formatted in binary units", "[tool][notation]") {
   CHECK(tool::parse_size("4096") == 4096U);
   CHECK(tool::parse_size("64K") == 65536U);
   CHECK(tool::parse_size("1MiB") == 1048576U);
-  CHECK_FALSE(tool::parse_size("1G"));
+  CHECK(tool::parse_size("2G") == 2147483648U);
+  CHECK_FALSE(tool::parse_size("1T"));
   CHECK_FALSE(tool::parse_size("99999999999999999999"));
   CHECK(tool::to_size_text(512) == "512 B");
   CHECK(tool::to_size_text(17'920) == "17.5 KiB");

@@ -14,13 +14,13 @@ namespace tool::bench {
 TEST_CASE("a workload is a name or shares, as people type them", "[bench]") {
   CHECK(shares_text(parse_workload("B")) == "read=95,update=5");
   CHECK(shares_text(parse_workload("insert=10%, read=90%")) == "read=90,insert=10");
-  for (const char* name : {"a", "b", "c", "d", "f", "read-mostly"})
+  CHECK(shares_text(parse_workload("read-mostly")) == "read=60,update=25,insert=10,scan=5");
+  for (const char* name : {"a", "b", "c", "d", "e", "f", "read-mostly"})
     CHECK(parse_workload(shares_text(parse_workload(name))).shares == parse_workload(name).shares);
 }
 
 TEST_CASE("a wrong workload is refused with the reason", "[bench]") {
   CHECK_THROWS_WITH(parse_workload("g"), Catch::Contains("no workload 'g': expected a, b"));
-  CHECK_THROWS_WITH(parse_workload("e"), Catch::Contains("needs scans"));
   CHECK_THROWS_WITH(parse_workload("read=60,update=25,insert=10"), Catch::Contains("add up to 95"));
   CHECK_THROWS_WITH(parse_workload("read=50,read=50"), Catch::Contains("given twice"));
   for (const char* text : {"write=100", "read=0.5,update=0.5", "read=", "=100", "read=110,update=-10", "read=100,a"})
@@ -38,7 +38,7 @@ TEST_CASE("requests follow the shares of their workload, and Zipf's law", "[benc
     ++by_object.at(next.object);
   }
   CHECK(by_operation.front() == Approx(0.7 * draws).epsilon(0.01));
-  CHECK(by_operation.front() + by_operation.back() == draws);
+  CHECK(by_operation.front() + by_operation.at(static_cast<std::size_t>(operation::read_update)) == draws);
   const auto weight = [](std::size_t object) { return std::pow(static_cast<double>(object + 1), -0.99); };
   double weights = 0;
   for (std::size_t i = 0; i < by_object.size(); ++i) weights += weight(i);

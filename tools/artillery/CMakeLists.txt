@@ -1,12 +1,6 @@
 # The whole command except the agent and main(). Tests and the demo use the same code.
 add_library(artillery_command STATIC
-  backup_json.cpp
-  bench/latencies.cpp
-  bench/load.cpp
-  bench/request_source.cpp
-  bench/summary.cpp
-  bench/workload.cpp
-  byte_json.cpp
+  # The files that include CLI11 come first, so that they share one unit of the unity build.
   command_line.cpp
   command_line_agent.cpp
   command_line_backup.cpp
@@ -16,7 +10,18 @@ add_library(artillery_command STATIC
   command_line_discovery.cpp
   command_line_key.cpp
   command_line_objects.cpp
+  command_line_ranges.cpp
   command_line_talk.cpp
+  command_line_transactions.cpp
+  help_format.cpp
+  object_options.cpp
+  backup_json.cpp
+  bench/latencies.cpp
+  bench/load.cpp
+  bench/request_source.cpp
+  bench/summary.cpp
+  bench/workload.cpp
+  byte_json.cpp
   commands/announce.cpp
   commands/announced_program.cpp
   commands/backup.cpp
@@ -28,13 +33,18 @@ add_library(artillery_command STATIC
   commands/discovery_run.cpp
   commands/file_content.cpp
   commands/follow.cpp
+  commands/get.cpp
   commands/inquiry.cpp
   commands/key.cpp
   commands/leave.cpp
+  commands/lock.cpp
+  commands/locked_program.cpp
   commands/member_text.cpp
   commands/metrics.cpp
+  commands/object_messages.cpp
   commands/objects.cpp
   commands/progress_line.cpp
+  commands/ranges.cpp
   commands/reachability.cpp
   commands/replica_text.cpp
   commands/seek.cpp
@@ -49,7 +59,6 @@ add_library(artillery_command STATIC
   control/reply.cpp
   control/socket_path.cpp
   discovery_json.cpp
-  help_format.cpp
   key_support.cpp
   local_address.cpp
   notation.cpp
@@ -62,10 +71,20 @@ add_library(artillery_command STATIC
   redis/commands.cpp
   redis/connection_commands.cpp
   redis/conversation.cpp
+  redis/cursor_table.cpp
+  redis/evaluation.cpp
+  redis/glob.cpp
+  redis/keyspace_commands.cpp
+  redis/notifier.cpp
   redis/object_calls.cpp
   redis/object_commands.cpp
+  redis/object_steps.cpp
   redis/reply_writer.cpp
   redis/request_reader.cpp
+  redis/subscription_commands.cpp
+  redis/transaction_commands.cpp
+  redis/words.cpp
+  redis/workspace.cpp
 )
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -97,7 +116,11 @@ artillery_program(artillery
     agent/key_request.cpp
     agent/line_printer.cpp
     agent/line_writer.cpp
+    agent/lock_request.cpp
+    agent/long_request.cpp
     agent/member_lookup.cpp
+    agent/object_replies.cpp
+    agent/object_request.cpp
     agent/question.cpp
     agent/redis_server.cpp
     agent/redis_service.cpp

@@ -24,6 +24,9 @@ constexpr const char* program_footer = R"(Examples:
   artillery agent --name a --expect 3          run one of three agents that form a chain; call the others b and c
   artillery put greeting hello                 write an object; done when every replica holds it
   artillery get greeting --raw                 read the object (linearizable), and print only its value
+  artillery scan jobs/                         list objects by prefix; `artillery changes` follows them
+  artillery txn --if-absent a --put a 1        change objects together, if conditions hold
+  artillery lock nightly -- ./report.sh        run a program at one machine at a time
   artillery members -o json                    list the members; `artillery watch` shows them live
   artillery query load --timeout 2s            send a query to all members; `artillery answer load 0.7` answers it
   artillery chain status                       show the replicas of the chain, in order
@@ -40,8 +43,10 @@ Exit codes:
   4  no answer in time, or no service was found
   5  outcome unknown: a write or message may or may not have taken effect
   6  get: there is no such object
-  7  cas: the condition did not hold; nothing changed
+  7  cas: the condition did not hold; nothing changed. txn: likewise, but its --else list was applied
   8  a chain command without --yes: nothing was done
+  9  changes: the next changes are no longer kept
+  10  lock: the lock was lost
 
 `artillery <command> --help` shows the options of a command.)";
 
@@ -202,6 +207,18 @@ void add_stream_options(CLI::App& app, stream_options& options, CLI::Option* fla
   timeout->needs(flag);
 }
 
+CLI::Option* add_words(CLI::App& app, const std::string& name, const std::string& description) {
+  // With "extra arguments", CLI11 would split a word such as `[a,b]`. It also takes words until it has the minimum
+  // number, which `take_all` does not enforce.
+  constexpr int words_max = 1 << 20;
+  return app.add_option(name)
+      ->description(description)
+      ->type_name("TEXT")
+      ->take_all()
+      ->expected(words_max, -1)
+      ->allow_extra_args(false);
+}
+
 CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& description) {
   const auto take = [&tags](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
@@ -231,6 +248,8 @@ std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen) {
   add_chain_commands(*app, chosen);
   add_key_commands(*app, chosen);
   add_object_commands(*app, chosen);
+  add_range_commands(*app, chosen);
+  add_transaction_commands(*app, chosen);
   add_backup_commands(*app, chosen);
   add_bench_command(*app, chosen);
   add_discovery_commands(*app, chosen);

@@ -41,6 +41,8 @@ void add_talk_commands(CLI::App& app, std::optional<command>& chosen);
 void add_chain_commands(CLI::App& app, std::optional<command>& chosen);
 void add_key_commands(CLI::App& app, std::optional<command>& chosen);
 void add_object_commands(CLI::App& app, std::optional<command>& chosen);
+void add_range_commands(CLI::App& app, std::optional<command>& chosen);
+void add_transaction_commands(CLI::App& app, std::optional<command>& chosen);
 void add_backup_commands(CLI::App& app, std::optional<command>& chosen);
 void add_bench_command(CLI::App& app, std::optional<command>& chosen);
 void add_discovery_commands(CLI::App& app, std::optional<command>& chosen);
@@ -65,6 +67,8 @@ void add_timeout_option(CLI::App& app, common_options& options);
 void add_query_timeout_option(CLI::App& app, common_options& options);
 /// Adds --count and --timeout for commands that print events. If `flag` is not null, both options require it.
 void add_stream_options(CLI::App& app, stream_options& options, CLI::Option* flag);
+/// Adds an argument that takes all remaining words as they are. They are the `results` of the option.
+CLI::Option* add_words(CLI::App& app, const std::string& name, const std::string& description);
 /// Adds --tag KEY[=VALUE], which may be given several times.
 CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& description);
 

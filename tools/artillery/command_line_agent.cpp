@@ -226,9 +226,17 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       "the default is local on loopback, otherwise lan")
       ->type_name("local|lan|wan");
   add_parsed_option(app, "--value-size-max", options.value_size_max, parse_value_size,
-                    "1 to 64M, such as 4096, 512K, 16M", "Largest allowed value, the same at all agents")
+                    "1 to 64M, such as 4096, 512K, 16M", "Largest value of one write, the same at all agents")
       ->type_name("SIZE")
       ->default_str("1M");
+  add_parsed_option(app, "--large-value-size-max", options.large_value_size_max, parse_memory,
+                    "1K or more, such as 100M, 4G", "Largest value that is written in pieces, the same at all agents")
+      ->type_name("SIZE")
+      ->default_str("1G");
+  add_parsed_option(app, "--history-bytes-max", options.history_bytes_max, parse_size, "0 or more, such as 512K, 64M",
+                    "Size of the newest changes that are kept for `artillery changes`; with 0, all watches fail")
+      ->type_name("SIZE")
+      ->default_str("16M");
   add_parsed_option(
       app, "--memory-max", options.memory_max, parse_memory, "1K or more, such as 500M, 8000M",
       "Refuse writes when all keys and values together have this size, the same at all agents; by default "

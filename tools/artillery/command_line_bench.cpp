@@ -17,8 +17,9 @@ Workloads (a to f are the mixes of YCSB):
   b            95 % read, 5 % update
   c            100 % read
   d            95 % read, 5 % insert; the latest objects are read most
+  e            95 % scan of 1 to 100 objects, 5 % insert
   f            50 % read, 50 % read and then update
-  read-mostly  65 % read, 25 % update, 10 % insert
+  read-mostly  60 % read, 25 % update, 10 % insert, 5 % scan
 
 Examples:
   artillery bench
@@ -85,7 +86,8 @@ void add_bench_command(CLI::App& app, std::optional<command>& chosen) {
   };
   measure
       ->add_option_function<std::string>(
-          "--workload", take_workload, "A name from the list below, or shares of read, update, insert and read-update")
+          "--workload", take_workload,
+          "A name from the list below, or shares of read, update, insert, read-update and scan")
       ->type_name("WORKLOAD")
       ->default_str(std::string{bench::default_workload});
   add_parsed_option(

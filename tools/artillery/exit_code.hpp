@@ -14,8 +14,10 @@ enum class exit_code : int {
   timed_out = 4,          ///< no answer in time, or a write that was refused until then; nothing changed
   outcome_unknown = 5,    ///< a write or message may or may not have taken effect
   absent = 6,             ///< `get`: there is no such object
-  condition_not_met = 7,  ///< `cas`: the condition did not hold; nothing changed
+  condition_not_met = 7,  ///< `cas`, `txn`: a condition did not hold
   not_confirmed = 8,      ///< `chain restart` or `repair --force` without --yes: nothing was done
+  compacted = 9,          ///< `changes`: the next changes are no longer kept
+  lock_lost = 10,         ///< `lock`: the lock was lost while it was held
 };
 
 /// Ends the command with an error text and an exit code.

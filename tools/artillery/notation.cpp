@@ -8,6 +8,8 @@
 #include <limits>
 #include <utility>
 
+#include "artillery/replication/transaction.hpp"
+
 namespace tool {
 
 namespace {
@@ -35,6 +37,13 @@ std::pair<std::string_view, std::string_view> split_number(std::string_view text
   return {text.substr(0, digits), text.substr(digits)};
 }
 
+std::optional<artillery::duration> parse_in_unit(std::string_view text, const unit& in, std::uint64_t most) noexcept {
+  const auto [digits, name] = split_number(text);
+  const auto number = parse_number(digits);
+  if (!number || name != in.name || *number > most / in.nanoseconds) return std::nullopt;
+  return artillery::duration{static_cast<artillery::duration::rep>(*number * in.nanoseconds)};
+}
+
 /// `tenths` as a number with one decimal.
 std::string with_one_decimal(std::uint64_t tenths) {
   return std::to_string(tenths / 10) + '.' + std::to_string(tenths % 10);
@@ -49,16 +58,27 @@ std::optional<std::uint64_t> parse_number(std::string_view text) noexcept {
   return value;
 }
 
+std::optional<std::int64_t> parse_amount(std::string_view text) noexcept {
+  std::int64_t value = 0;
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
 std::optional<artillery::duration> parse_duration(std::string_view text) noexcept {
-  auto [digits, name] = split_number(text);
-  auto number = parse_number(digits);
-  if (!number) return std::nullopt;
   for (const unit& one : units) {
-    if (one.name != name) continue;
-    if (*number > duration_max / one.nanoseconds) return std::nullopt;
-    return artillery::duration{static_cast<artillery::duration::rep>(*number * one.nanoseconds)};
+    if (const auto value = parse_in_unit(text, one, duration_max)) return value;
   }
   return std::nullopt;
+}
+
+std::optional<artillery::duration> parse_lifetime(std::string_view text) noexcept {
+  constexpr auto most = static_cast<std::uint64_t>(artillery::replication::lifetime::time_max.count());
+  auto value = parse_in_unit(text, {"d", 24 * units[0].nanoseconds}, most);
+  for (const unit& one : units) {
+    if (!value) value = parse_in_unit(text, one, most);
+  }
+  return value && *value >= std::chrono::milliseconds{1} ? value : std::nullopt;
 }
 
 std::string to_text(artillery::duration value) {
@@ -112,6 +132,7 @@ std::optional<std::size_t> parse_size(std::string_view text) noexcept {
   if (name.empty() || name == "B") factor = 1;
   if (name == "K" || name == "KiB") factor = kib;
   if (name == "M" || name == "MiB") factor = mib;
+  if (name == "G" || name == "GiB") factor = kib * mib;
   if (!number || factor == 0 || *number > std::numeric_limits<std::size_t>::max() / factor) return std::nullopt;
   return static_cast<std::size_t>(*number * factor);
 }
@@ -123,16 +144,31 @@ std::string to_size_text(std::uint64_t bytes) {
 }
 
 std::optional<artillery::replication::version> parse_version(std::string_view text) noexcept {
+  const auto value = parse_position(text);
+  return value && value->epoch != 0 && value->seq != 0 ? value : std::nullopt;
+}
+
+std::optional<artillery::replication::version> parse_position(std::string_view text) noexcept {
+  if (text == "0") return artillery::replication::version{};
   std::size_t point = text.find('.');
   if (point == std::string_view::npos) return std::nullopt;
   auto epoch = parse_number(text.substr(0, point));
   auto seq = parse_number(text.substr(point + 1));
-  if (!epoch || !seq || *epoch == 0 || *seq == 0) return std::nullopt;
+  if (!epoch || !seq) return std::nullopt;
   return artillery::replication::version{*epoch, *seq};
 }
 
 std::string to_text(const artillery::replication::version& value) {
   return std::to_string(value.epoch) + '.' + std::to_string(value.seq);
+}
+
+std::optional<artillery::replication::routing> parse_route(std::string_view text) noexcept {
+  using artillery::replication::routing;
+  if (text == "any") return routing::any();
+  if (text == "nearest") return routing::nearest();
+  const std::size_t equals = text.find('=');
+  if (equals == std::string_view::npos || equals == 0) return std::nullopt;
+  return routing::tagged(text.substr(0, equals), text.substr(equals + 1));
 }
 
 std::optional<artillery::replication::consistency> parse_consistency(std::string_view text) noexcept {

@@ -17,8 +17,13 @@ namespace tool {
 /// Parses a decimal number without sign. Returns nothing for other texts, or if the number does not fit.
 [[nodiscard]] std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
+/// Parses a signed 64-bit number in decimal digits.
+[[nodiscard]] std::optional<std::int64_t> parse_amount(std::string_view text) noexcept;
+
 /// Parses a whole number with a unit: `50ms`, `2s`, `5m`, `1h`, `250us`. At most 24 hours.
 [[nodiscard]] std::optional<artillery::duration> parse_duration(std::string_view text) noexcept;
+/// Parses the time until an object expires: a duration from 1 ms to 100 years, also in days (`30d`).
+[[nodiscard]] std::optional<artillery::duration> parse_lifetime(std::string_view text) noexcept;
 /// Writes a duration for `parse_duration`, in the largest unit that is exact.
 [[nodiscard]] std::string to_text(artillery::duration value);
 /// Writes an age in its two largest units: `4s`, `3m 12s`, `2h 0m`, `5d 7h`.
@@ -31,7 +36,7 @@ namespace tool {
 /// Writes a UTC time in whole seconds, as in RFC 3339.
 [[nodiscard]] std::string time_text(std::chrono::sys_seconds at);
 
-/// Parses a whole number of bytes, KiB or MiB: `4096`, `64K`, `8M`.
+/// Parses a whole number of bytes, KiB, MiB or GiB: `4096`, `64K`, `8M`, `2G`.
 [[nodiscard]] std::optional<std::size_t> parse_size(std::string_view text) noexcept;
 /// Writes a size: `512 B`, `17.5 KiB`, `1.0 MiB`.
 [[nodiscard]] std::string to_size_text(std::uint64_t bytes);
@@ -39,6 +44,12 @@ namespace tool {
 /// Parses the version of an object, epoch and place in the log: `1.42`.
 [[nodiscard]] std::optional<artillery::replication::version> parse_version(std::string_view text) noexcept;
 [[nodiscard]] std::string to_text(const artillery::replication::version& value);
+
+/// Parses a position in the chain's log. Unlike in a version, the numbers may be 0. `0` is the beginning of the log.
+[[nodiscard]] std::optional<artillery::replication::version> parse_position(std::string_view text) noexcept;
+
+/// Parses `any`, `nearest`, or a tag such as `zone=a`.
+[[nodiscard]] std::optional<artillery::replication::routing> parse_route(std::string_view text) noexcept;
 
 /// Parses `strong`, `eventual`, `bounded:50ms` (age) or `bounded:3` (writes that may be missing).
 [[nodiscard]] std::optional<artillery::replication::consistency> parse_consistency(std::string_view text) noexcept;

@@ -13,6 +13,8 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/logging.hpp"
 #include "artillery/node/types.hpp"
+#include "artillery/replication/key_range.hpp"
+#include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
 #include "bench/workload.hpp"
 #include "providers.hpp"
@@ -75,6 +77,8 @@ struct agent_options {
   std::string key_file;  ///< empty: nothing is encrypted
   artillery::timing_preset preset = artillery::timing_preset::local;
   std::size_t value_size_max = std::size_t{1} << 20U;
+  std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
+  std::size_t history_bytes_max = std::size_t{16} << 20U;
   artillery::log_level log_level = artillery::log_level::warning;
   artillery::duration start_timeout = std::chrono::seconds{10};
   bool uses_leases = true;
@@ -192,8 +196,9 @@ struct metrics_options {
 
 struct get_options {
   common_options common;
-  std::string key;
+  std::vector<std::string> keys;
   artillery::replication::consistency consistency = artillery::replication::strong;
+  std::string route;  ///< for `parse_route`; empty: the agent chooses
   bool raw = false;
   std::string output;
 };
@@ -207,7 +212,53 @@ struct write_options {
   std::string key;
   std::optional<std::string> value;
   std::string file;
-  artillery::replication::version expected;  ///< for cas; none: the object must be absent
+  artillery::replication::version expected;    ///< for cas; none: the object must be absent
+  std::optional<artillery::duration> expires;  ///< for put
+  bool head_acknowledges = false;              ///< for put
+};
+
+/// txn, add and append.
+struct transaction_options {
+  common_options common;
+  artillery::replication::transaction what;
+  bool head_acknowledges = false;
+  bool is_single = false;  ///< add and append: the output is that of the one operation
+};
+
+struct scan_options {
+  common_options common;
+  artillery::replication::key_range range;
+  artillery::replication::consistency consistency = artillery::replication::strong;
+  std::string route;  ///< for `parse_route`; empty: the agent chooses
+  std::optional<std::uint64_t> limit;
+  std::string cursor;  ///< in base64; empty: from the beginning
+  bool reverse = false;
+  bool keys_only = false;
+  bool counts = false;
+};
+
+/// del with a prefix or a range.
+struct erase_range_options {
+  common_options common;
+  artillery::replication::key_range range;
+};
+
+/// Prints the changes of objects.
+struct changes_options {
+  common_options common;
+  artillery::replication::key_range range;
+  std::optional<artillery::replication::version> after;  ///< not set: from now on
+  stream_options stream;
+};
+
+/// Holds a lock until the command is interrupted, or `program` has ended.
+struct lock_options {
+  common_options common;
+  std::string key;
+  std::string value;
+  artillery::duration time_to_live = std::chrono::seconds{10};
+  std::optional<artillery::duration> wait;  ///< not set: no limit
+  std::vector<std::string> program;         ///< empty: none
 };
 
 /// Whether a node can be stopped without loss.
@@ -300,7 +351,8 @@ using command =
     std::variant<agent_options, members_options, tags_options, join_options, advertise_options, forget_options,
                  leave_options, watch_options, reachability_options, event_options, send_options, query_options,
                  answer_options, status_options, metrics_options, can_stop_options, chain_options, key_options,
-                 get_options, write_options, backup_options, restore_options, discover_options, announce_options,
-                 seek_options, bench_options, version_options>;
+                 get_options, write_options, transaction_options, scan_options, erase_range_options, changes_options,
+                 lock_options, backup_options, restore_options, discover_options, announce_options, seek_options,
+                 bench_options, version_options>;
 
 }  // namespace tool

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
-#include "artillery/node/types.hpp"
 #include "byte_json.hpp"
+#include "notation.hpp"
 
 namespace tool::agent {
 
@@ -56,6 +56,65 @@ artillery::duration timeout_field(const nlohmann::json& head) {
                           found->get<std::uint64_t>() <= static_cast<std::uint64_t>(most.count());
   if (!is_allowed) refuse("timeout_ms", "a whole number from 1 to 86400000");
   return std::chrono::milliseconds{found->get<std::int64_t>()};
+}
+
+bool flag_field(const nlohmann::json& head, const char* name) {
+  const auto* found = find(head, name);
+  if (found != nullptr && !found->is_boolean()) refuse(name, "true or false");
+  return found != nullptr && found->get<bool>();
+}
+
+std::optional<std::uint64_t> number_field(const nlohmann::json& head, const char* name, std::uint64_t least,
+                                          std::uint64_t most) {
+  const auto* found = find(head, name);
+  if (found == nullptr) return std::nullopt;
+  if (!found->is_number_unsigned() || found->get<std::uint64_t>() < least || found->get<std::uint64_t>() > most)
+    refuse(name, ("a whole number from " + std::to_string(least) + " to " + std::to_string(most)).c_str());
+  return found->get<std::uint64_t>();
+}
+
+std::optional<artillery::duration> time_field(const nlohmann::json& head, const char* name, artillery::duration least,
+                                              artillery::duration most) {
+  constexpr std::chrono::milliseconds unit{1};
+  const auto number =
+      number_field(head, name, static_cast<std::uint64_t>(least / unit), static_cast<std::uint64_t>(most / unit));
+  if (!number) return std::nullopt;
+  return static_cast<std::int64_t>(*number) * unit;
+}
+
+artillery::replication::consistency consistency_field(const nlohmann::json& head) {
+  if (!head.contains("consistency")) return artillery::replication::strong;
+  const auto level = parse_consistency(text_field(head, "consistency"));
+  if (!level) refuse("consistency", "strong, eventual, bounded:<duration> or bounded:<writes>");
+  return *level;
+}
+
+artillery::replication::key_range range_field(const nlohmann::json& head) {
+  const auto bound = [&head](const char* name) {
+    return head.contains(name) ? artillery::bytes{bytes_field(head, name)} : artillery::bytes{};
+  };
+  if (!head.contains("prefix")) return {bound("from"), bound("to")};
+  if (head.contains("from") || head.contains("to")) refuse("prefix", "given without 'from' and 'to'");
+  return artillery::replication::key_range::prefix(bound("prefix"));
+}
+
+artillery::replication::lifetime lifetime_field(const nlohmann::json& head) {
+  using artillery::replication::lifetime;
+  const auto time = time_field(head, "expires_ms", std::chrono::milliseconds{1}, lifetime::time_max);
+  return time ? artillery::replication::expires_after(*time) : lifetime{};
+}
+
+artillery::call_options call_fields(const nlohmann::json& head) {
+  artillery::call_options options{timeout_field(head)};
+  if (head.contains("route")) {
+    const auto route = parse_route(bytes_field(head, "route"));
+    if (!route) refuse("route", "any, nearest, or a tag such as zone=a");
+    options.where(*route);
+  }
+  const std::string ack = head.contains("ack") ? text_field(head, "ack") : "all";
+  if (ack != "all" && ack != "head") refuse("ack", "all or head");
+  if (ack == "head") options.ack(artillery::replication::acknowledgement::head);
+  return options;
 }
 
 std::vector<std::string> texts_field(const nlohmann::json& head, const char* name) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "agent/member_lookup.hpp"
+#include "agent/object_replies.hpp"
 #include "agent/request_fields.hpp"
 #include "artillery/version.hpp"
 #include "byte_json.hpp"
@@ -21,10 +22,6 @@ namespace {
 
 using artillery::bytes;
 using nlohmann::json;
-
-json version_json(const artillery::replication::version& version) {
-  return version.is_none() ? json(nullptr) : json(to_text(version));
-}
 
 /// The reply to a value that is too large. Names the limit, unlike the library's error.
 json too_large_reply(std::size_t size, std::size_t limit, std::string_view where) {
@@ -54,24 +51,17 @@ void request_handler::handle(const control::message& request, const answer& done
     std::string_view name;
     void (request_handler::*run)(const control::message&, const answer&);
   };
-  static constexpr std::array<operation, 18> operations{{{"members", &request_handler::members},
-                                                         {"tags", &request_handler::tags},
-                                                         {"join", &request_handler::join},
-                                                         {"advertise", &request_handler::advertise},
-                                                         {"forget", &request_handler::forget},
-                                                         {"leave", &request_handler::leave},
-                                                         {"send", &request_handler::send},
-                                                         {"answer", &request_handler::answer_query},
-                                                         {"status", &request_handler::status},
-                                                         {"metrics", &request_handler::metrics},
-                                                         {"can_stop", &request_handler::can_stop},
-                                                         {"event", &request_handler::event},
-                                                         {"get", &request_handler::get},
-                                                         {"put", &request_handler::put},
-                                                         {"cas", &request_handler::cas},
-                                                         {"del", &request_handler::del},
-                                                         {"chain", &request_handler::chain},
-                                                         {"key", &request_handler::key}}};
+  static constexpr std::array<operation, 20> operations{
+      {{"members", &request_handler::members},   {"tags", &request_handler::tags},
+       {"join", &request_handler::join},         {"advertise", &request_handler::advertise},
+       {"forget", &request_handler::forget},     {"leave", &request_handler::leave},
+       {"send", &request_handler::send},         {"answer", &request_handler::answer_query},
+       {"status", &request_handler::status},     {"metrics", &request_handler::metrics},
+       {"can_stop", &request_handler::can_stop}, {"event", &request_handler::event},
+       {"get", &request_handler::get},           {"put", &request_handler::put},
+       {"cas", &request_handler::cas},           {"del", &request_handler::del},
+       {"txn", &request_handler::transact},      {"limits", &request_handler::limits},
+       {"chain", &request_handler::chain},       {"key", &request_handler::key}}};
   try {
     const std::string name = text_field(request.head, "op");
     for (const operation& one : operations) {
@@ -79,8 +69,8 @@ void request_handler::handle(const control::message& request, const answer& done
     }
     throw bad_field{
         "'op' must be one of members, tags, join, advertise, forget, leave, status, metrics, can_stop, event, send, "
-        "query, "
-        "answer, watch, get, put, cas, del, chain and key"};
+        "query, answer, watch, get, put, cas, del, txn, read, scan, count, del_range, changes, lock, put_stream, "
+        "get_stream, limits, backup, chain and key"};
   } catch (const bad_field& wrong) {
     done(control::error_reply(control::bad_request, wrong.what()), std::nullopt);
   }
@@ -225,32 +215,6 @@ void request_handler::can_stop(const control::message& request, const answer& do
   });
 }
 
-json request_handler::refusal(std::error_code error) const {
-  const artillery::node_status status = of_.node.status();
-  const bool is_explained = status.chain != artillery::chain_state::formed && !status.chain_remark.empty();
-  json reply = control::error_reply(error);
-  if (is_explained) reply["error"]["message"] = error.message() + ": " + status.chain_remark;
-  return reply;
-}
-
-void request_handler::get(const control::message& request, const answer& done) {
-  bytes key{bytes_field(request.head, "key")};
-  auto level = std::optional{artillery::replication::strong};
-  if (request.head.contains("consistency")) level = parse_consistency(text_field(request.head, "consistency"));
-  if (!level) throw bad_field{"'consistency' must be strong, eventual, bounded:<duration> or bounded:<writes>"};
-  const artillery::call_options options{timeout_field(request.head)};
-  of_.node.async_read(std::move(key), *level, options,
-                      [this, done](std::error_code error, const artillery::replication::read_result& result) {
-                        if (error) return done(refusal(error), std::nullopt);
-                        json reply{{"ok", true},
-                                   {"found", result.found()},
-                                   {"version", version_json(result.version)},
-                                   {"as_of", version_json(result.as_of)},
-                                   {"local", result.local}};
-                        done(std::move(reply), result.value);
-                      });
-}
-
 template <class Call>
 void request_handler::write(std::size_t size, const answer& done, Call call) {
   const std::size_t limit = of_.value_size_max;
@@ -258,7 +222,7 @@ void request_handler::write(std::size_t size, const answer& done, Call call) {
   call([this, done, size](std::error_code error, const artillery::replication::write_result& result) {
     if (error == artillery::errc::too_large)
       return done(refused_by_chain(size, of_.node.status().replica), std::nullopt);
-    if (error) return done(refusal(error), std::nullopt);
+    if (error) return done(object_refusal(of_.node, error), std::nullopt);
     done({{"ok", true}, {"applied", result.applied}, {"version", version_json(result.version)}}, std::nullopt);
   });
 }

@@ -50,6 +50,9 @@ public:
   void query(const control::message& request, const asked& done);  // talk_request.cpp
   /// Passes a backup to `to`, and then replies.
   void back_up(artillery::replication::backup_sink to, const answer& done);  // backup_request.cpp
+  /// Handles `read` and `scan`. `done` receives the encoded messages of the reply.
+  void list(const control::message& request, const std::function<void(std::string)>& done);  // object_request.cpp
+  [[nodiscard]] artillery::node& node() const noexcept { return of_.node; }
 
 private:
   void members(const control::message& request, const answer& done);
@@ -61,10 +64,12 @@ private:
   void status(const control::message& request, const answer& done);
   void can_stop(const control::message& request, const answer& done);
   void leave(const control::message& request, const answer& done);
-  void get(const control::message& request, const answer& done);
   void put(const control::message& request, const answer& done);
   void cas(const control::message& request, const answer& done);
   void del(const control::message& request, const answer& done);
+  void get(const control::message& request, const answer& done);           // object_request.cpp
+  void transact(const control::message& request, const answer& done);      // likewise
+  void limits(const control::message& request, const answer& done);        // likewise
   void event(const control::message& request, const answer& done);         // talk_request.cpp
   void send(const control::message& request, const answer& done);          // likewise
   void answer_query(const control::message& request, const answer& done);  // likewise
@@ -73,8 +78,6 @@ private:
   [[nodiscard]] std::string change_keys(const control::message& request, artillery::cluster_keys& keys);  // likewise
   void force_chain(const answer& done);                                                                   // likewise
   void replace_node(const control::message& request, const answer& done);                                 // likewise
-  /// The reply to a read or write that failed. If no chain is in force, it says why.
-  [[nodiscard]] nlohmann::json refusal(std::error_code error) const;
 
   template <class Call>
   void write(std::size_t size, const answer& done, Call call);

@@ -4,22 +4,72 @@
 #include <asio/write.hpp>
 #include <utility>
 
+#include "agent/long_request.hpp"
 #include "agent/request_fields.hpp"
 #include "control/reply.hpp"
 
 namespace tool::agent {
 
+namespace {
+
+/// Returns the limits of requests. The body of most requests is one value.
+control::decoder::limits request_limits(std::size_t value_size_max) {
+  const auto body_max_of = [value_size_max](const nlohmann::json& head) {
+    constexpr std::size_t list_bytes_max = std::size_t{8} << 20U;  // 4,096 of the longest keys in base64
+    const auto op = head.find("op");
+    if (op == head.end()) return value_size_max;
+    if (*op == "piece") return control::piece_size_max;
+    return *op == "txn" || *op == "read" ? value_size_max + list_bytes_max : value_size_max;
+  };
+  return {control::request_line_max, value_size_max, body_max_of};
+}
+
+}  // namespace
+
 session::session(socket_type socket, request_handler& handler, feed& events, std::size_t value_size_max)
-    : socket_{std::move(socket)},
-      handler_{handler},
-      events_{events},
-      decoder_{control::decoder::limits{control::request_line_max, value_size_max}} {}
+    : socket_{std::move(socket)}, handler_{handler}, events_{events}, decoder_{request_limits(value_size_max)} {}
 
 void session::stop() {
   std::error_code ignored;
   socket_.close(ignored);
   subscription_.reset();
   question_.reset();
+  take_ = nullptr;
+  if (const auto ended = std::exchange(long_request_, nullptr)) ended->cancel();
+}
+
+void session::send(std::string messages, std::function<void()> then) {
+  queued_.emplace_back(std::move(messages), std::move(then));
+  if (queued_.size() == 1) send_queued();
+}
+
+void session::send_queued() {
+  asio::async_write(socket_, asio::buffer(queued_.front().first),
+                    [self = shared_from_this()](std::error_code error, std::size_t) {
+                      if (error || !self->socket_.is_open()) {
+                        self->queued_.clear();
+                        return self->stop();
+                      }
+                      const auto then = std::move(self->queued_.front().second);
+                      self->queued_.pop_front();
+                      if (!self->queued_.empty()) self->send_queued();
+                      if (then) then();
+                    });
+}
+
+void session::receive(std::function<void(const control::message&)> take) {
+  take_ = std::move(take);
+  proceed();
+}
+
+void session::begin_long(const control::message& request) {
+  try {
+    const auto begun = make_long_request(request.head, shared_from_this(), handler_.node());
+    long_request_ = begun;
+    begun->start(request);
+  } catch (const bad_field& wrong) {
+    finish_with(control::bad_request, wrong.what());
+  }
 }
 
 void session::read() {
@@ -34,6 +84,7 @@ void session::proceed() {
   try {
     const auto request = decoder_.next();
     if (!request) return read();
+    if (take_) return std::exchange(take_, nullptr)(*request);
     handle(*request);
   } catch (const control::malformed& wrong) {
     finish_with(control::bad_request, wrong.what());
@@ -55,6 +106,12 @@ void session::handle(const control::message& request) {
   if (op != request.head.end() && *op == "watch") return watch(request);
   if (op != request.head.end() && *op == "query") return ask(request);
   if (op != request.head.end() && *op == "backup") return back_up();
+  if (is_named && is_long_request(op->get_ref<const std::string&>())) return begin_long(request);
+  if (is_named && (*op == "read" || *op == "scan")) {
+    return handler_.list(request, [self = shared_from_this()](std::string messages) {
+      self->send(std::move(messages), [self] { self->proceed(); });
+    });
+  }
   handler_.handle(request, [self = shared_from_this()](nlohmann::json reply, std::optional<artillery::bytes> body) {
     self->answer(std::move(reply), std::move(body));
   });
@@ -175,9 +232,7 @@ void session::send_events() {
 }
 
 void session::finish_with(std::string_view code, const std::string& text) {
-  outgoing_ = control::encode(control::error_reply(code, text));
-  asio::async_write(socket_, asio::buffer(outgoing_),
-                    [self = shared_from_this()](std::error_code, std::size_t) { self->stop(); });
+  send(control::encode(control::error_reply(code, text)), [self = shared_from_this()] { self->stop(); });
 }
 
 }  // namespace tool::agent

@@ -3,9 +3,11 @@
 #include <array>
 #include <asio/local/stream_protocol.hpp>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "agent/feed.hpp"
 #include "agent/request_handler.hpp"
@@ -13,9 +15,11 @@
 
 namespace tool::agent {
 
+class long_request;
+
 /// One connection at the agent's socket. Answers requests one after the other. After a `watch` request it sends events
 /// until the client disconnects; after a `query` request it sends the answers of the members. A `backup` request has
-/// many replies.
+/// many replies. A `long_request` uses the connection until it is closed.
 class session : public std::enable_shared_from_this<session> {
 public:
   using socket_type = asio::local::stream_protocol::socket;
@@ -25,6 +29,13 @@ public:
   void start() { proceed(); }
   /// Closes the connection.
   void stop();
+
+  /// Sends encoded messages after all earlier ones. Calls `then`, which may be empty, unless the connection has ended.
+  void send(std::string messages, std::function<void()> then);
+  /// Passes the next request to `take`, which then has to handle it.
+  void receive(std::function<void(const control::message&)> take);
+  /// Discards all further input, and stops the session at its end.
+  void listen_for_end();
 
 private:
   void read();
@@ -37,7 +48,8 @@ private:
   void watch(const control::message& request);
   void ask(const control::message& request);
   void send_answer();
-  void listen_for_end();
+  void begin_long(const control::message& request);
+  void send_queued();
   void send_events();
   void finish_with(std::string_view code, const std::string& text);
 
@@ -50,6 +62,9 @@ private:
   artillery::bytes outgoing_body_;
   std::shared_ptr<subscription> subscription_;
   std::shared_ptr<question> question_;
+  std::shared_ptr<long_request> long_request_;
+  std::function<void(const control::message&)> take_;
+  std::deque<std::pair<std::string, std::function<void()>>> queued_;  ///< the first one is being sent
   bool sending_ = false;
 };
 

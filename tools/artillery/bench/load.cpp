@@ -90,7 +90,13 @@ std::error_code load::measure(figures& into) {
     const time_point now = clock::now();
     if (now - began_ >= wanted_.length) return false;
     const request next = source_.next();
-    next.what == operation::read || next.what == operation::read_update ? read(at, next, now) : write(at, next, now);
+    switch (next.what) {
+      case operation::read:
+      case operation::read_update: read(at, next, now); break;
+      case operation::update:
+      case operation::insert: write(at, next, now); break;
+      case operation::scan: scan(at, next, now); break;
+    }
     return true;
   };
   const auto progress = [&] {
@@ -156,16 +162,35 @@ void load::follow_view() {
   }
 }
 
-void load::read(client& at, const request& what, time_point since) {
+replication::read_options load::reading() const {
   replication::read_options options{wanted_.common.timeout};
   if (wanted_.read_at != read_place::any) {
     const auto& replica = wanted_.read_at == read_place::head ? chain_.replicas.front() : chain_.replicas.back();
     options.where(replication::routing::to(replica.id.node)).timeout(std::min(options.timeout(), place_timeout));
   }
-  at.async_read(key_of(what.object), wanted_.consistency, options,
+  return options;
+}
+
+bool load::is_repeated(std::error_code error, time_point since) const {
+  return error == artillery::errc::timed_out && !error_ && clock::now() - since < wanted_.common.timeout;
+}
+
+void load::scan(client& at, const request& what, time_point since) {
+  replication::key_range range{key_of(what.object), replication::key_range::prefix(prefix_).to()};
+  at.async_scan(std::move(range), wanted_.consistency, replication::scan_options{}.limit(what.length), reading(),
+                [this, &at, what, since](std::error_code error, const replication::objects_result& result) {
+                  if (is_repeated(error, since)) return scan(at, what, since);
+                  if (error) return ended(at, error);
+                  if (result.objects.empty()) ++figures_->absent;
+                  count(what, since);
+                  ended(at, {});
+                });
+}
+
+void load::read(client& at, const request& what, time_point since) {
+  at.async_read(key_of(what.object), wanted_.consistency, reading(),
                 [this, &at, what, since](std::error_code error, const replication::read_result& result) {
-                  if (error == artillery::errc::timed_out && !error_ && clock::now() - since < wanted_.common.timeout)
-                    return read(at, what, since);
+                  if (is_repeated(error, since)) return read(at, what, since);
                   if (error) return ended(at, error);
                   if (!result.found()) ++figures_->absent;
                   if (what.what == operation::read_update) return write(at, what, since);

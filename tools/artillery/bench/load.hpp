@@ -50,8 +50,12 @@ private:
   void follow_view();
   [[nodiscard]] std::uint64_t bulk_depth() const noexcept;
   [[nodiscard]] artillery::bytes key_of(std::uint64_t object) const { return prefix_ + std::to_string(object); }
+  [[nodiscard]] artillery::replication::read_options reading() const;
+  /// Whether a read at the head or the tail is sent again after this error.
+  [[nodiscard]] bool is_repeated(std::error_code error, artillery::time_point since) const;
 
   void read(client& at, const request& what, artillery::time_point since);
+  void scan(client& at, const request& what, artillery::time_point since);
   void write(client& at, const request& what, artillery::time_point since);
   void count(const request& what, artillery::time_point since);
 

@@ -8,6 +8,8 @@ namespace {
 
 /// The object of rank r is used in proportion to 1 / r^skew. This is the default of YCSB.
 constexpr double skew = 0.99;
+/// All lengths of a scan up to this one are equally likely, as in YCSB.
+constexpr std::size_t scan_length_max = 100;
 
 /// An integral of 1 / x^skew, and its inverse.
 double area_up_to(double x) {
@@ -27,6 +29,10 @@ request request_source::next() {
   for (std::uint64_t percent = random_() % 100; percent >= wanted_.shares.at(kind); ++kind)
     percent -= wanted_.shares.at(kind);
   const auto what = static_cast<operation>(kind);
+  if (what == operation::scan) {
+    const std::size_t length = 1 + random_() % scan_length_max;
+    return {what, next_object(), length};
+  }
   if (what != operation::insert) return {what, next_object()};
   inserting_.insert(objects_);
   return {what, objects_++};

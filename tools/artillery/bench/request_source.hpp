@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <random>
 #include <set>
@@ -11,6 +12,7 @@ namespace tool::bench {
 struct request {
   operation what = operation::read;
   std::uint64_t object = 0;
+  std::size_t length = 0;  ///< of a scan: the most objects that it reads, from `object` on
 };
 
 /// Draws the requests of a workload. Objects have numbers from 0 on.

@@ -15,11 +15,11 @@ workload named_workload(const std::string& name) {
   if (name == "b") return {{95, 5, 0, 0}};
   if (name == "c") return {{100, 0, 0, 0}};
   if (name == "d") return {{95, 0, 5, 0}, distribution::latest};
+  if (name == "e") return {{0, 0, 5, 0, 95}};
   if (name == "f") return {{50, 0, 0, 50}};
-  if (name == default_workload) return {{65, 25, 10, 0}};
-  const std::string fault =
-      name == "e" ? "the workload e needs scans, which a chain does not have" : "there is no workload '" + name + "'";
-  throw std::invalid_argument{fault + ": expected a, b, c, d, f, read-mostly, or shares such as read=90,update=10"};
+  if (name == default_workload) return {{60, 25, 10, 0, 5}};
+  throw std::invalid_argument{"there is no workload '" + name +
+                              "': expected a, b, c, d, e, f, read-mostly, or shares such as read=90,update=10"};
 }
 
 void add_share(workload& to, std::string_view text) {
@@ -30,7 +30,7 @@ void add_share(workload& to, std::string_view text) {
   if (!what || !percent || *percent > 100)
     throw std::invalid_argument{
         "invalid share '" + std::string{text} +
-        "': expected read, update, insert or read-update, then = and a whole number from 0 to 100"};
+        "': expected read, update, insert, read-update or scan, then = and a whole number from 0 to 100"};
   std::uint64_t& share = to.shares.at(static_cast<std::size_t>(*what));
   if (share != 0) throw std::invalid_argument{"the share of " + words->first + " is given twice"};
   share = *percent;

@@ -10,8 +10,8 @@
 /// The parts of `artillery bench`.
 namespace tool::bench {
 
-enum class operation : std::uint8_t { read, update, insert, read_update };
-inline constexpr std::array<std::string_view, 4> operation_names{"read", "update", "insert", "read-update"};
+enum class operation : std::uint8_t { read, update, insert, read_update, scan };
+inline constexpr std::array<std::string_view, 5> operation_names{"read", "update", "insert", "read-update", "scan"};
 
 /// Which objects are used how often.
 enum class distribution : std::uint8_t { zipfian, uniform, latest, sequential };

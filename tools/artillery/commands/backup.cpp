@@ -1,4 +1,3 @@
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -7,6 +6,7 @@
 
 #include "artillery/node/backup.hpp"
 #include "backup_json.hpp"
+#include "commands/caught_signals.hpp"
 #include "commands/commands.hpp"
 #include "commands/progress_line.hpp"
 #include "control/client.hpp"
@@ -22,16 +22,6 @@ namespace {
 
 using artillery::replication::backup_result;
 using nlohmann::json;
-
-/// Makes SIGINT and SIGTERM readable, so that an interrupted command can remove its file.
-control::file_descriptor catch_interrupts() {
-  sigset_t caught;
-  ::sigemptyset(&caught);
-  ::sigaddset(&caught, SIGINT);
-  ::sigaddset(&caught, SIGTERM);
-  ::sigprocmask(SIG_BLOCK, &caught, nullptr);
-  return control::file_descriptor{::signalfd(-1, &caught, SFD_CLOEXEC)};
-}
 
 /// Prints what is in a backup, and then `advice`.
 void print_backup(output_format format, const json& backup, const std::string& advice) {
@@ -58,7 +48,8 @@ exit_code run(const backup_options& options) {
   const bool is_output = options.file == "-";
   if (is_output && ::isatty(STDOUT_FILENO) == 1)
     throw failure{exit_code::wrong_use, "a backup is not text: redirect standard output to a file or another program"};
-  const control::file_descriptor interrupts = catch_interrupts();
+  // An interrupted command removes its file.
+  const control::file_descriptor interrupts = catch_signals({SIGINT, SIGTERM});
   control::client client{options.common.socket_path()};
   client.interrupt_on(interrupts.number());
   artillery::replication::backup_file file{options.file};

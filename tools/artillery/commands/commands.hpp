@@ -25,6 +25,11 @@ namespace tool {
 [[nodiscard]] exit_code run(const key_options& options);
 [[nodiscard]] exit_code run(const get_options& options);
 [[nodiscard]] exit_code run(const write_options& options);
+[[nodiscard]] exit_code run(const transaction_options& options);
+[[nodiscard]] exit_code run(const scan_options& options);
+[[nodiscard]] exit_code run(const erase_range_options& options);
+[[nodiscard]] exit_code run(const changes_options& options);
+[[nodiscard]] exit_code run(const lock_options& options);
 [[nodiscard]] exit_code run(const backup_options& options);
 [[nodiscard]] exit_code run(const restore_options& options);
 [[nodiscard]] exit_code run(const discover_options& options);

@@ -16,5 +16,8 @@ namespace tool {
 /// or when the reader of standard output has ended.
 exit_code follow(control::client& events, const stream_options& stream,
                  const std::function<bool(const nlohmann::json&)>& take);
+/// Likewise, for events with a body.
+exit_code follow_messages(control::client& events, const stream_options& stream,
+                          const std::function<bool(const control::message&)>& take);
 
 }  // namespace tool

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <cstdio>
 
+#include "notation.hpp"
+
 namespace tool {
 
 progress_line::progress_line()
@@ -20,6 +22,13 @@ void progress_line::show(const std::string& text) {
   std::fprintf(stderr, "\r%s\033[K", text.c_str());
   next_ = now + std::chrono::milliseconds{200};
   is_shown_ = true;
+}
+
+void progress_line::show(const char* verb, std::uint64_t bytes_done, std::optional<std::uint64_t> bytes_in_all) {
+  std::string text = std::string{verb} + ' ' + to_size_text(bytes_done);
+  if (const std::uint64_t all = bytes_in_all.value_or(0); all > 0)
+    text += " of " + to_size_text(all) + " (" + std::to_string(100 * bytes_done / all) + " %)";
+  show(text);
 }
 
 }  // namespace tool

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "artillery/clock.hpp"
@@ -17,6 +19,8 @@ public:
 
   /// Replaces the text, a few times in a second at most.
   void show(const std::string& text);
+  /// Shows how much of a transfer is done, such as `sent 1.0 MiB of 4.0 MiB (25 %)`.
+  void show(const char* verb, std::uint64_t bytes_done, std::optional<std::uint64_t> bytes_in_all);
 
 private:
   bool is_shown_ = false;

@@ -106,7 +106,7 @@ void client::wait_for(int descriptor, short events, artillery::time_point deadli
     std::array<pollfd, 3> all{{{descriptor, events, 0}, {interrupt_, POLLIN, 0}, {output_, 0, 0}}};
     const int ready =
         ::poll(all.data(), all.size(), static_cast<int>(std::clamp(left, milliseconds{0}, wait_max).count()));
-    if (all[1].revents != 0) throw failure{exit_code::failed, "interrupted"};
+    if (all[1].revents != 0) throw interrupted{};
     if (all[2].revents != 0) throw reader_ended{exit_code::done, "nobody reads the output any more"};
     if (ready > 0) return;
     if (ready < 0 && errno != EINTR)
@@ -152,6 +152,27 @@ message client::receive(artillery::time_point deadline) {
       throw failure{exit_code::unreachable, "the agent at " + path_ + " closed the connection without an answer"};
     }
   }
+}
+
+std::optional<message> client::receive_unless(int descriptor, artillery::time_point deadline) {
+  const int former = std::exchange(interrupt_, descriptor);
+  std::optional<message> next;
+  try {
+    next = receive(deadline);
+  } catch (const interrupted&) {
+    next.reset();
+  } catch (...) {
+    interrupt_ = former;
+    throw;
+  }
+  interrupt_ = former;
+  return next;
+}
+
+message client::next_part(artillery::duration timeout) {
+  message part = receive(artillery::clock::now() + timeout + grace);
+  require_ok(part.head);
+  return part;
 }
 
 void client::wait_for_news(artillery::time_point deadline) {

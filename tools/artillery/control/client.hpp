@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,12 @@ namespace tool::control {
 class nobody_listens : public failure {
 public:
   using failure::failure;
+};
+
+/// The descriptor of `client::interrupt_on` has become readable.
+class interrupted : public failure {
+public:
+  interrupted() : failure{exit_code::failed, "interrupted"} {}
 };
 
 /// The reader of standard output has ended, as `head -1` does.
@@ -47,6 +54,11 @@ public:
   /// Waits for an event of a connection that watches, at most half a second: some changes cause no event at this agent,
   /// and others show in its status only after their event.
   void wait_for_news(artillery::time_point deadline);
+
+  /// Like `receive`, but returns nothing when `descriptor` becomes readable first.
+  [[nodiscard]] std::optional<message> receive_unless(int descriptor, artillery::time_point deadline);
+  /// Receives the next message of a reply that has several. Throws an error reply as `request` does.
+  [[nodiscard]] message next_part(artillery::duration timeout);
 
   /// Makes every wait fail when this descriptor becomes readable, for example a signalfd. The caller keeps ownership.
   void interrupt_on(int descriptor) noexcept { interrupt_ = descriptor; }

@@ -19,6 +19,22 @@ std::string encode(nlohmann::json head, std::string_view body) {
   return out;
 }
 
+std::vector<message> decode_list(std::string_view body, std::size_t count_max) {
+  std::vector<message> list;
+  decoder parts;
+  // Feeds small pieces, since the decoder moves its unread input after each message.
+  for (std::size_t at = 0; at < body.size(); at += request_line_max) {
+    parts.feed(body.substr(at, request_line_max));
+    while (auto one = parts.next()) {
+      if (list.size() == count_max)
+        throw malformed{"the list is too long: expected at most " + std::to_string(count_max) + " items"};
+      list.push_back(std::move(*one));
+    }
+  }
+  if (!parts.between_messages()) throw malformed{"the body ends within an item of its list"};
+  return list;
+}
+
 std::optional<message> decoder::next() {
   if (!awaits_body_ && !read_line()) return std::nullopt;
   if (awaits_body_ && !read_body()) return std::nullopt;
@@ -44,7 +60,7 @@ bool decoder::read_line() {
     throw malformed{"body must be a number of bytes from 0 to " + std::to_string(control::body_max)};
   body_left_ = body->get<std::size_t>();
   pending_.body_size = body_left_;
-  pending_.body_dropped = body_left_ > allowed_.body_max;
+  pending_.body_dropped = body_left_ > (allowed_.body_max_of ? allowed_.body_max_of(pending_.head) : allowed_.body_max);
   awaits_body_ = true;
   return true;
 }

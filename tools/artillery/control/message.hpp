@@ -1,16 +1,20 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 /// The control protocol between the command and its agent, over a Unix socket. Described in docs/command.md.
 namespace tool::control {
 
-/// Increased when an older agent would misunderstand a newer command.
+/// Increased when an older agent would misunderstand a newer command. A new `op` needs no new version: an older agent
+/// refuses it. But that agent ignores a new member of a request.
 inline constexpr unsigned protocol_version = 1;
 
 /// Longest line of a request: several times a key of maximum length in base64 with all options.
@@ -19,6 +23,8 @@ inline constexpr std::size_t request_line_max = std::size_t{16} << 10U;
 inline constexpr std::size_t reply_line_max = std::size_t{16} << 20U;
 /// Largest body: the largest value that a chain can hold.
 inline constexpr std::size_t body_max = std::size_t{64} << 20U;
+/// Largest piece of a large value.
+inline constexpr std::size_t piece_size_max = std::size_t{256} << 10U;
 
 /// A JSON object, followed by raw bytes if it has a member `body`, their number.
 struct message {
@@ -39,6 +45,9 @@ public:
 [[nodiscard]] std::string encode(nlohmann::json head);
 [[nodiscard]] std::string encode(nlohmann::json head, std::string_view body);
 
+/// Decodes a body that consists of at most `count_max` messages. Throws `malformed`.
+[[nodiscard]] std::vector<message> decode_list(std::string_view body, std::size_t count_max);
+
 /// Splits input, in pieces of any size, into messages. Its memory is bounded by the received bytes of one message plus
 /// one piece, whatever length a message claims.
 class decoder {
@@ -47,10 +56,12 @@ public:
     std::size_t line_max = request_line_max;
     /// Larger bodies, up to control::body_max, are discarded. A length beyond that is malformed.
     std::size_t body_max = control::body_max;
+    /// If set, returns the limit for the message with this head, in place of `body_max`.
+    std::function<std::size_t(const nlohmann::json& head)> body_max_of{};
   };
 
   decoder() noexcept = default;
-  explicit decoder(const limits& allowed) noexcept : allowed_{allowed} {}
+  explicit decoder(limits allowed) noexcept : allowed_{std::move(allowed)} {}
 
   void feed(std::string_view piece) { buffer_.append(piece); }
 

@@ -19,7 +19,7 @@ struct known_error {
   exit_code exit = exit_code::failed;
 };
 
-constexpr std::array<known_error, 35> known_errors{{
+constexpr std::array<known_error, 44> known_errors{{
     {errc::invalid_configuration, "invalid_configuration"},
     {errc::invalid_argument, "invalid_argument"},
     {errc::too_large, "too_large"},
@@ -55,6 +55,15 @@ constexpr std::array<known_error, 35> known_errors{{
     {errc::store_failed, "store_failed"},
     {errc::last_copy, "last_copy"},
     {errc::unknown_key, "unknown_key"},
+    {errc::invalid_range, "invalid_range"},
+    {errc::invalid_cursor, "invalid_cursor"},
+    {errc::duplicate_key, "duplicate_key"},
+    {errc::not_a_number, "not_a_number"},
+    {errc::number_overflow, "number_overflow"},
+    {errc::compacted, "compacted", exit_code::compacted},
+    {errc::future_version, "future_version"},
+    {errc::session_ended, "session_ended"},
+    {errc::value_replaced, "value_replaced"},
 }};
 
 std::string_view word_for(const std::error_code& error) {
@@ -95,7 +104,9 @@ void require_ok(const nlohmann::json& reply) {
                          error->at("code").is_string() && error->contains("message") &&
                          error->at("message").is_string();
   if (!is_report) throw failure{exit_code::failed, "invalid reply from the agent: " + to_line(reply)};
-  throw failure{exit_for(error->at("code").get<std::string>()), error->at("message").get<std::string>()};
+  const auto text = error->at("message").get<std::string>();
+  if (text.starts_with("'op' must be one of")) throw older_agent{};
+  throw failure{exit_for(error->at("code").get<std::string>()), text};
 }
 
 }  // namespace tool::control

@@ -10,6 +10,15 @@
 
 namespace tool::control {
 
+/// The agent does not know the `op` of a request, or has ignored a member of it.
+class older_agent : public failure {
+public:
+  older_agent()
+      : failure{exit_code::failed,
+                "the agent is of an older release, which cannot do this; nothing was changed. Restart the agent with "
+                "this release"} {}
+};
+
 /// Adds the protocol version and the timeout, after which the agent gives up, to a request.
 [[nodiscard]] nlohmann::json with_deadline(nlohmann::json head, artillery::duration timeout);
 
@@ -23,5 +32,6 @@ void require_ok(const nlohmann::json& reply);
 // Error codes that the library does not have.
 inline constexpr std::string_view bad_request = "bad_request";
 inline constexpr std::string_view other_protocol = "other_protocol";
+inline constexpr std::string_view lock_lost = "lock_lost";
 
 }  // namespace tool::control

@@ -1,0 +1,101 @@
+#include "commands/locked_program.hpp"
+
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <fstream>
+#include <system_error>
+
+#include "exit_code.hpp"
+#include "output/table.hpp"
+
+namespace tool {
+
+namespace {
+
+std::vector<pid_t> own_children() {
+  std::ifstream list{"/proc/self/task/" + std::to_string(::getpid()) + "/children"};
+  std::vector<pid_t> children;
+  for (pid_t one = 0; list >> one;) children.push_back(one);
+  return children;
+}
+
+[[noreturn]] void become_program(const std::vector<std::string>& words, const sigset_t& mask, pid_t parent) {
+  constexpr int not_found = 127;
+  constexpr int not_started = 126;
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent) ::_exit(not_started);
+  ::sigprocmask(SIG_SETMASK, &mask, nullptr);
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (const std::string& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
+  arguments.push_back(nullptr);
+  ::execvp(arguments[0], arguments.data());
+  const int error = errno;
+  std::fprintf(stderr, "artillery: cannot run '%s': %s\n", output::printable(words.front()).c_str(),
+               std::generic_category().message(error).c_str());
+  ::_exit(error == ENOENT ? not_found : not_started);
+}
+
+}  // namespace
+
+locked_program::locked_program(const std::vector<std::string>& words, const sigset_t& mask)
+    : inherited_{own_children()} {
+  // Orphans of the program become children of this process, so that `kill_descendants` finds them.
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the kernel discards the exit code
+  const pid_t parent = ::getpid();
+  pid_ = ::fork();
+  if (pid_ == 0) become_program(words, mask, parent);
+  if (pid_ < 0) throw failure{exit_code::failed, "cannot start a process: " + std::generic_category().message(errno)};
+}
+
+locked_program::~locked_program() {
+  signal(SIGKILL);
+}
+
+std::optional<int> locked_program::result() {
+  constexpr int signal_base = 128;
+  int status = 0;
+  for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+    if (ended == pid_) result_ = WIFEXITED(status) ? WEXITSTATUS(status) : signal_base + WTERMSIG(status);
+  }
+  return result_;
+}
+
+void locked_program::signal(int number) const {
+  if (!result_) ::kill(pid_, number);
+}
+
+void locked_program::end(artillery::duration patience) {
+  sigset_t ends;
+  ::sigemptyset(&ends);
+  ::sigaddset(&ends, SIGCHLD);
+  signal(SIGTERM);
+  const artillery::time_point deadline = artillery::clock::now() + patience;
+  for (artillery::duration left = patience; !result() && left.count() > 0; left = deadline - artillery::clock::now()) {
+    constexpr std::chrono::seconds second{1};
+    const timespec longest{.tv_sec = left / second, .tv_nsec = (left % second).count()};
+    ::sigtimedwait(&ends, nullptr, &longest);
+  }
+  if (!result_ && ::kill(pid_, SIGKILL) == 0) ::waitpid(pid_, nullptr, 0);
+  result_ = result_.value_or(0);
+  kill_descendants();
+}
+
+void locked_program::kill_descendants() {
+  for (bool has_killed = true; has_killed;) {
+    has_killed = false;
+    for (const pid_t child : own_children()) {
+      if (std::count(inherited_.begin(), inherited_.end(), child) != 0 || ::kill(child, SIGKILL) != 0) continue;
+      ::waitpid(child, nullptr, 0);
+      has_killed = true;
+    }
+  }
+}
+
+}  // namespace tool
