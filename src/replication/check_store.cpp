@@ -10,6 +10,8 @@
 #include "base/crc32c.hpp"
 #include "base/random.hpp"
 #include "replication/check_readers_binding.hpp"
+#include "replication/key_list.hpp"
+#include "replication/model/object_walk.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -200,6 +202,26 @@ private:
     }
     about_to("read_range");
     compare_ranges();
+    about_to("read_backwards");
+    compare_backwards();
+  }
+
+  void compare_backwards() {
+    const std::string from = key_of(random_.below(100));
+    const key_range whole{from, random_.chance(1, 2) ? std::string{} : std::max(from, key_of(random_.below(200)))};
+    std::vector<bytes> wanted;
+    visit_range(expected_, whole, key_order::descending, [&](const auto& each) {
+      wanted.emplace_back(each.first);
+      return true;
+    });
+    std::vector<bytes> found;
+    for (key_range range = whole; !is_empty(range) && found.size() <= wanted.size();) {
+      const std::vector<object> some = engine_->read_backwards(range, 20'000);
+      if (some.empty()) break;
+      for (const object& each : some) found.push_back(each.key);
+      range = {from, found.back()};
+    }
+    if (found != wanted) wrong("read_backwards does not return the keys of the range in descending order");
   }
 
   void compare_ranges() {
@@ -262,6 +284,28 @@ private:
     if (random_.chance(1, 3)) commit_to(committed_ + random_.below(last_ - committed_ + 1));
     read(key_of(random_.below(keys)));
     if (random_.chance(1, 50)) copy();
+    if (store_.is_ordered() && random_.chance(1, 10)) scan();
+  }
+
+  void scan() {
+    const std::string from = key_of(random_.below(15));
+    const key_range range{from, random_.chance(1, 2) ? std::string{} : std::max(from, key_of(random_.below(30)))};
+    const key_order order = random_.chance(1, 2) ? key_order::ascending : key_order::descending;
+    std::vector<std::pair<bytes, version>> wanted;
+    const auto counts = [this](const stored& newest) { return newest.value || newest.version.seq > committed_; };
+    visit_range(versions_, range, order, [&](const auto& each) {
+      if (!each.second.empty() && counts(each.second.back()))
+        wanted.emplace_back(each.first, each.second.back().version);
+      return true;
+    });
+    std::vector<std::pair<bytes, version>> found;
+    std::size_t seen = 0;
+    walk_all(store_, range, order, 3, [&](const object& each) {
+      if (counts(each.newest)) found.emplace_back(each.key, each.newest.version);
+      return ++seen <= versions_.size();
+    });
+    if (found != wanted)
+      fault("scan does not return the newest versions of the range in order, with uncommitted erases");
   }
 
   /// As a replica does it: in the order of the log, and only the newest version of each object.
@@ -313,7 +357,7 @@ private:
 
   store& store_;
   detail::random random_;
-  std::map<std::string, std::vector<stored>> versions_;
+  std::map<std::string, std::vector<stored>, std::less<>> versions_;
   std::uint64_t last_ = 0;
   std::uint64_t committed_ = 0;
 };

@@ -128,6 +128,7 @@ bool core::lacks_records() const noexcept {
 void core::count_what_was_brought() {
   if (!lacks_records() || !log_.empty()) return;
   log_.restart({view_.epoch, read_back_});
+  restart_history(read_back_);
   commit_ = read_back_;
 }
 

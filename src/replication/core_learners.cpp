@@ -17,6 +17,20 @@ constexpr std::size_t candidates_max = 32;
 /// The tail stops committing to promote a learner only if the learner lags by fewer records than this.
 constexpr std::uint64_t lag_max = 256;
 
+/// Whether a record after `seq` has more effects than a replica of an older release takes.
+bool has_large_record(const log& records, std::uint64_t seq) {
+  const auto is_large = [](const record& each) { return each.effects.size() > effects_of_older_max; };
+  while (seq < records.committed().seq) {
+    const std::vector<record> some = records.committed_after(seq);
+    if (std::any_of(some.begin(), some.end(), is_large)) return true;
+    seq += some.size();
+  }
+  while (seq < records.last_seq()) {
+    if (is_large(records.at(++seq).record)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 // --- which nodes join ---
@@ -99,7 +113,8 @@ void core::handle_position(const connection& from, const bytes& frame, const ste
 /// Decides how a learner that has just connected continues. If all that it lacks is in memory here, these records
 /// follow. Otherwise the learner begins anew.
 void core::place(learner_feed& feed, const learner_position& stands) const {
-  if (!log_.can_continue(stands.last)) {
+  const bool is_older = feed.version < stream_version_with_plans;
+  if (!log_.can_continue(stands.last) || (is_older && has_large_record(log_, stands.last.seq))) {
     feed.state = learner_feed::phase::waits;
     feed.position = 0;
     return;

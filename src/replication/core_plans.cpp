@@ -88,7 +88,7 @@ void core::tend_expiry(const step_context& at) {
   if (!window_takes(next)) return;
   try {
     evaluate_expiry(newest_state(at), next);
-    if (!window_takes(next)) return;
+    if (next.effects.empty() || !window_takes(next)) return;
     const auto expired = std::count_if(next.effects.begin(), next.effects.end(),
                                        [](const object_effect& each) { return each.cause() == change::kind::expire; });
     take(std::move(next), {}, at);

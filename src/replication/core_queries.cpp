@@ -63,7 +63,9 @@ void core::serve_query_at(const waiting_read& read, std::uint64_t watermark, con
 /// Like `settle_read`.
 void core::settle_query(const asker& who, query_result result, const step_context& at) {
   if (view_.leases != lease_mode::none) return answer_query(who, std::move(result), at);
-  if (stills_.size() >= config_.waiting_reads_max) return refuse_busy_read(who, at);
+  // A large page waits only beside a few others.
+  const bool fits = stills_.size() * result.weight() <= 8 * config_.answer_bytes_max;
+  if (stills_.size() >= config_.waiting_reads_max || !fits) return refuse_busy_read(who, at);
   count_answer(who.stream, result.weight());
   stills_.join({.who = who, .found = {}, .counted = {}, .page = std::make_shared<query_result>(std::move(result))});
 }

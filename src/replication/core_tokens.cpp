@@ -42,7 +42,8 @@ bool core::is_covered(const waiting_read& read, const consistency& level, const 
     case token_state::coming:
       if (is_cut_off(at.now)) {
         refuse_read(read.who, reply_status::not_serving, at);
-      } else if (waiting_reads() >= config_.waiting_reads_max) {
+      } else if (waiting_reads() >= config_.waiting_reads_max ||
+                 !read.fits_beside(waiting_reads(), config_.answer_bytes_max)) {
         refuse_busy_read(read.who, at);
       } else {
         ++counters_.held_back_reads;

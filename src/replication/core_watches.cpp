@@ -8,7 +8,8 @@
 
 namespace artillery::replication {
 
-/// Notes the version that each effect replaces. Call this before the record is applied.
+/// Notes the version that each effect replaces. Call this before the record is applied. If the store cannot tell, an
+/// effect gets its own version. The history restarts only when that record is committed, since it may never be.
 void core::note_former(record& next, const step_context& at) {
   if (config_.history_bytes_max == 0 || position_ == nowhere) return;
   try {
@@ -17,22 +18,25 @@ void core::note_former(record& next, const step_context& at) {
       const stored before = mutant(mutation::former_is_committed) ? at.objects.fetch_at(effect.key.text(), commit_)
                                                                   : at.objects.fetch(effect.key.text());
       // The store may have this very record from an earlier attempt, which failed.
-      if (before.version.seq >= next.seq) return restart_history(next.seq);
-      effect.former = before.value ? before.version : version{};
+      const bool is_applied = before.version.seq >= next.seq;
+      effect.former = is_applied ? next.version() : before.value ? before.version : version{};
     }
   } catch (const store_failure&) {
-    restart_history(next.seq);
+    next.effects.front().former = next.version();
   }
 }
 
 void core::restart_history(std::uint64_t seq) {
   history_.restart(seq);
-  watches_.wake_all(commit_);
+  watches_.wake_all(seq - 1);
 }
 
 void core::note_committed(const record& next, const step_context& at) {
   if (backup_) back_up_committed(next, at);
   if (config_.history_bytes_max == 0 || position_ == nowhere) return;
+  const auto lacks_former = [&](const object_effect& each) { return each.former == next.version(); };
+  if (next.seq > history_.start() && std::any_of(next.effects.begin(), next.effects.end(), lacks_former))
+    return restart_history(next.seq);
   history_.add(next);
   if (watches_.empty()) return;
   for (const object_effect& effect : next.effects) {
@@ -48,7 +52,7 @@ std::error_code core::objection_to_watch(const version& position, std::uint64_t 
   // The position is that of a record that was lost, or of an earlier life of the chain.
   const bool is_foreign =
       has_epoch && position.seq != 0 &&
-      (log_.was_assigned_by(position.seq, position.epoch) == false || (!follows_views() && position.epoch > epoch()));
+      (log_.was_assigned_by(position.seq, position.epoch) != true || (!follows_views() && position.epoch > epoch()));
   const bool is_kept =
       config_.history_bytes_max != 0 && (seq >= history_.start() || mutant(mutation::watch_ignores_gap));
   return is_foreign || !is_kept ? make_error_code(errc::compacted) : std::error_code{};

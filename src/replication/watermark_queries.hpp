@@ -20,6 +20,14 @@ struct waiting_read {
   bytes key;
   std::optional<time_point> deadline;    // for calls of this process; clients keep their own deadlines
   std::shared_ptr<const query> asked{};  // instead of `key`
+
+  /// Whether it may wait beside this many others. A long list of keys may do so only beside a few.
+  [[nodiscard]] bool fits_beside(std::size_t others, std::size_t bytes_max) const noexcept {
+    if (!asked) return true;
+    std::size_t size = 0;
+    for (const bytes& each : asked->keys) size += each.size();
+    return size <= key_size_max || others * size <= bytes_max;
+  }
 };
 
 /// Queries to the tail, each for many reads (section 2.3 of the CRAQ paper). At most one is in flight. Reads that

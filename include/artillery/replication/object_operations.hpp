@@ -79,10 +79,8 @@ public:
                           std::forward<Token>(token));
   }
 
-  /// Erases all objects of a range, in ascending order. Each batch of `transaction::operations_max` objects is one
-  /// write, with its own timeout.
-  /// Signature: void(std::error_code, erase_result).
-  /// Errors: `errc::invalid_range`.
+  /// Erases all objects of a range, in ascending order. Each batch of up to `transaction::operations_max` objects is
+  /// one write, with its own timeout. Signature: void(std::error_code, erase_result). Errors: `errc::invalid_range`.
   template <class Token>
   auto async_erase_range(key_range range, const write_options& options, Token&& token) {
     return begin<erase_signature>(std::forward<Token>(token), start_erase_range, std::move(range), options);
@@ -110,7 +108,7 @@ public:
 
   /// Reads several objects at one moment. The result has an entry for each key, in the same order.
   /// Signature: void(std::error_code, objects_result).
-  /// Errors: `errc::too_large` (more than `keys_per_read_max` keys, or several values that together exceed
+  /// Errors: `errc::too_large` (more than `keys_per_read_max` keys, or several objects that together exceed
   /// `replica_config::answer_bytes_max`).
   template <class Keys, class Token>
     requires std::same_as<std::remove_cvref_t<Keys>, std::vector<bytes>>

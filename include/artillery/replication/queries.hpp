@@ -87,7 +87,7 @@ private:
 struct count_result {
   std::uint64_t count = 0;
   version as_of{};  ///< position in the chain's log at which the first objects were counted
-  /// All objects were counted at `as_of`. That is always so for up to `scan_options::limit_max` objects.
+  /// All objects were counted at `as_of`. That is so for up to 10,000 objects with 16 MiB of values.
   bool is_atomic = true;
 };
 

@@ -284,7 +284,7 @@ struct replica_config {
 
   /// Maximum size in bytes of the newest changes that the replica keeps for watches (default: 16 MiB). A watch that
   /// falls further behind fails with `errc::compacted`. To know the former version, the replica reads each object
-  /// before it is written. With 0, it spares these reads, and all watches fail.
+  /// before it is written. With 0, it spares these reads, and all watches fail. The newest 16 KiB are always kept.
   std::size_t history_bytes_max = std::size_t{16} << 20U;
   /// Maximum number of watches that wait at this replica. Further ones wait at another replica, or try again later.
   std::size_t watches_max = 65'536;

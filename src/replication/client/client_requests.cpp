@@ -128,7 +128,7 @@ void client_core::pump_writes(time_point now, client_effects& out) {
   while (!write_queue_.empty() && writer()->link.can_send() && next_number_ - lowest_ < writes_at_once()) {
     operation* op = operations_.find(write_queue_.front());
     const bool waits = op != nullptr && op->state == phase::queued;
-    if (waits && op->is_encoded && writer() == head() && head()->here.version < stream_version_with_plans) {
+    if (waits && op->is_encoded && writer()->here.version < stream_version_with_plans) {
       refuse(*op, errc::unsupported_version, out);
       continue;
     }
@@ -152,9 +152,9 @@ void client_core::send_read(operation& op, time_point now, client_effects& out) 
   if (op.where.what() == routing::kind::nearest || op.where.what() == routing::kind::tagged)
     measure_round_trips(now, out);
   peer* to = route(op);
-  if (to == nullptr && is_unsupported(op)) return refuse(op, errc::unsupported_version, out);
   if (to == nullptr) {
-    op.state = phase::parked;
+    op.state = phase::parked;  // also if it is refused: it no longer counts as queued
+    if (is_unsupported(op)) return refuse(op, errc::unsupported_version, out);
     if (!is_unlisted(op)) return;
     // The replica may have joined since. A client without other requests would not learn of that, so ask.
     doubt_view(now, out);

@@ -97,6 +97,11 @@ std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, st
   std::size_t examined = 0;
   if (mutant(mutation::watch_repeats_position) && seq != 0) --seq;
   std::uint64_t reached = seq;
+  struct {
+    std::uint64_t seq = 0;
+    std::size_t changes = 0;
+    std::size_t checksums = 0;
+  } whole;  // the reply before the present record
   const auto is_past = [seq](const place& each) { return each.seq <= seq; };
   auto from = std::partition_point(blocks_.begin(), blocks_.end(),
                                    [&](const block& each) { return is_past(each.changes.back()); });
@@ -104,8 +109,14 @@ std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, st
     auto next = std::partition_point(from->changes.begin(), from->changes.end(), is_past);
     for (; next != from->changes.end(); ++next, ++examined) {
       if (next->seq != reached && (size >= reply_bytes_max || examined >= examined_max)) return reached;
+      if (next->seq != reached) whole = {reached, into.changes.size(), into.checksums.size()};
       reached = next->seq;
       size += take(*from, *next, range, into);
+      if (size <= 4 * reply_bytes_max || whole.changes == 0) continue;
+      // A record with large values needs a frame of its own.
+      into.changes.resize(whole.changes);
+      into.checksums.resize(whole.checksums);
+      return whole.seq;
     }
   }
   return commit;

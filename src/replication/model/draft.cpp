@@ -41,10 +41,11 @@ object_terms draft::terms_of(const bytes& key) const {
   return object.value && object.version.seq == known->seq ? known->terms : object_terms{};
 }
 
+/// A session whose deadline has passed is open until a record ends it. The clock of a later head may be behind this
+/// one, and that head must not renew a session that was reported as ended.
 const session_terms& draft::open_session(session_id session) const {
   const lifetimes::known_session* const known = on_.lifetimes.find(session);
-  if (known == nullptr || known->has_lost_member || known->terms->time_to_live == duration{0} ||
-      known->terms->deadline <= time()) {
+  if (known == nullptr || known->terms->time_to_live == duration{0}) {
     throw plan_refused{
         {errc::session_ended, "the session " + std::to_string(static_cast<std::uint64_t>(session)) + " has ended"}};
   }
@@ -128,12 +129,13 @@ void draft::put_piece(session_id upload, std::uint64_t index, bytes data) {
 
 void draft::end_session(session_id session) {
   const lifetimes::known_session& known = *on_.lifetimes.find(session);
-  std::size_t room = objects_max();
+  std::size_t room = objects_max() - size();
+  const bool ends_all_objects = known.keys.size() <= room;
   for (auto key = known.keys.begin(); key != known.keys.end() && room != 0; ++key, --room) expire(*key);
   std::uint64_t pieces = known.terms->pieces;
   for (; pieces != 0 && room != 0; --room) erase_reserved(piece_key(session, --pieces));
   if (mutant(mutation::session_row_stays)) return put_session(session, {});
-  if (pieces == 0 && known.keys.size() <= objects_max()) return erase_reserved(session_key(session));
+  if (pieces == 0 && ends_all_objects) return erase_reserved(session_key(session));
   put_session(session, {.deadline = at_once, .piece_size = known.terms->piece_size, .pieces = pieces});
 }
 

@@ -54,6 +54,8 @@ public:
   [[nodiscard]] duration time() const noexcept { return on_.lifetimes.clock.time(on_.now); }
   /// Number of objects that surely fit into one record.
   [[nodiscard]] std::size_t objects_max() const noexcept;
+  /// Number of objects that are changed so far, including reserved ones.
+  [[nodiscard]] std::size_t size() const noexcept { return changes_.size() + reserved_.size(); }
   [[nodiscard]] const std::vector<changed>& changes() const noexcept { return changes_; }
 
   /// Returns the object with the changes so far.

@@ -7,6 +7,7 @@
 
 #include "replication/model/object_walk.hpp"
 #include "replication/mutant.hpp"
+#include "replication/store_failure.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -16,6 +17,11 @@ constexpr std::size_t piece_size_max = std::size_t{128} << 10U;
 constexpr duration session_time_to_live_min = std::chrono::milliseconds{100};
 /// Number of expired objects in one record. Other requests are handled between two records.
 constexpr std::size_t expired_at_once_max = 64;
+
+/// Number of objects or sessions that the store cannot read, and that one record passes over.
+constexpr std::size_t unreadable_max = 64;
+/// Size of the values that one record of a range erases. An engine reads each of them from its disk.
+constexpr std::size_t erased_bytes_max = std::size_t{16} << 20U;
 
 bool is_met(const transaction::test& condition, const stored& newest) noexcept {
   switch (condition.what) {
@@ -59,9 +65,11 @@ public:
   void operator()(const range_erasure& plan) {
     expect_no(check_range(plan.range));
     const std::size_t count_max = changes_.objects_max();
+    std::size_t visited = 0;
     walk(on().objects, plan.range, key_order::ascending, count_max + 1, [&](const object& each) {
       if (!each.newest.value) return true;
-      if (changes_.changes().size() < count_max) {
+      if (changes_.changes().size() < count_max && visited < erased_bytes_max) {
+        visited += each.newest.value->size();
         changes_.erase(each.key);
         return true;
       }
@@ -220,16 +228,21 @@ void refuse_plan(objection why, record& into) {
 void evaluate_expiry(const head_state& on, record& into) {
   draft changes{on};
   const duration time = changes.time();
-  const auto& sessions = on.lifetimes.session_deadlines();
-  if (!sessions.empty() && sessions.begin()->first <= time) {
-    changes.end_session(sessions.begin()->second);
-  } else {
-    std::size_t room = std::min(expired_at_once_max, changes.objects_max());
-    for (const auto& [deadline, key] : on.lifetimes.object_deadlines()) {
-      if (deadline > time || room-- == 0) break;
-      changes.expire(key);
+  const std::size_t count_max = std::min(expired_at_once_max, changes.objects_max());
+  // An object that the store cannot read must not keep the others from expiring.
+  const auto end_due = [&](const auto& deadlines, const auto& end) {
+    std::size_t unreadable = 0;
+    for (const auto& [deadline, which] : deadlines) {
+      if (deadline > time || changes.size() >= count_max || unreadable == unreadable_max) return;
+      try {
+        end(which);
+      } catch (const store_failure&) {
+        ++unreadable;
+      }
     }
-  }
+  };
+  end_due(on.lifetimes.session_deadlines(), [&](session_id session) { changes.end_session(session); });
+  end_due(on.lifetimes.object_deadlines(), [&](const bytes& key) { changes.expire(key); });
   changes.tell_time();
   changes.finish(into);
   into.result = {true, on.next};

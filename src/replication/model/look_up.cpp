@@ -11,6 +11,10 @@
 namespace artillery::replication {
 namespace {
 
+/// A page ends when the objects that were read for it have this size, even if their values are left out. An engine
+/// reads each of them from its disk.
+constexpr std::size_t visited_bytes_max = std::size_t{16} << 20U;
+
 /// A cursor is the last key of a page, after a checksum of that key, the chain, the range and the order.
 bytes cursor_after(const bytes& key, const query& asked, std::uint32_t chain_tag) {
   std::vector<std::byte> text;
@@ -46,12 +50,12 @@ void look_up_keys(const query& asked, const look_up_context& in, looked_up& into
   for (const bytes& key : asked.keys) {
     stored found = at_watermark(key, in.objects.fetch(key.text()), in, into);
     entry& next = into.result.found.objects.emplace_back(entry{key});
-    if (!found.value) continue;
-    size += found.value->size();
-    if (size > in.bytes_max && !into.result.checksums.empty()) {
+    size += key.size() + (found.value ? found.value->size() : 0);
+    if (size > in.bytes_max && asked.keys.size() > 1) {
       into.result = {.refusal = errc::too_large};
       return;
     }
+    if (!found.value) continue;
     next.value = std::move(found.value);
     next.version = found.version;
     into.result.checksums.push_back(found.checksum);
@@ -75,13 +79,16 @@ void look_up_range(const query& asked, const look_up_context& in, looked_up& int
   constexpr std::size_t usual_page = 128;
   if (lists) result.found.objects.reserve(std::min(page.limit(), usual_page));
   std::size_t size = 0;
+  std::size_t visited = 0;
   // One more object shows whether the page is the last one.
   walk(in.objects, range, page.order(), page.limit() + 1, [&](object& each) {
     stored found = at_watermark(each.key, std::move(each.newest), in, into);
     if (!found.value) return true;
+    visited += found.value->size();
     if (!page.has_values()) found = {found.version, bytes{}, 0};
     if (lists) size += each.key.size() + found.value->size();
-    if (result.count == page.limit() || (size > scan_options::page_bytes_max && result.count != 0)) {
+    const bool is_full = size > scan_options::page_bytes_max || visited > visited_bytes_max;
+    if (result.count == page.limit() || (is_full && result.count != 0)) {
       result.found.cursor = cursor_after(lists ? result.found.objects.back().key : last, asked, in.chain_tag);
       return false;
     }

@@ -120,6 +120,7 @@ void take_change(reader& in, const bytes& whole, value_reader& values, change& i
 std::size_t query_result::weight() const noexcept {
   constexpr std::size_t overhead = 32;
   std::size_t sum = overhead;
+  if (found.objects.empty()) sum += 4 * overhead * static_cast<std::size_t>(count);  // for the work of counting
   for (const entry& each : found.objects) sum += overhead + each.key.size() + (each.value ? each.value->size() : 0);
   for (const change& each : changes) sum += overhead + each.key.size() + (each.value ? each.value->size() : 0);
   return sum;

@@ -84,7 +84,7 @@ void session_binding::renew() {
          const bool is_final =
              error == errc::session_ended || error == errc::not_running || error == asio::error::operation_aborted;
          if (is_final || !is_open()) return end(errc::session_ended);
-         renew_in(renewal_retry_pause);
+         renew_in(std::min(renewal_retry_pause, open_until_.load() - clock::now()));
        });
 }
 

@@ -25,6 +25,7 @@ public:
       done_ = std::move(done);
       waiting_call_ = number;
       is_cancelled_ = false;
+      has_timed_out_ = false;
       poll(where_);
     });
   }
@@ -49,6 +50,9 @@ private:
   }
 
   void polled(std::error_code error, query_result result) {
+    // A query that was sent again after a lost link is held anew, and may time out on a healthy chain.
+    if (error == errc::timed_out && !is_cancelled_ && !std::exchange(has_timed_out_, true)) return poll(where_);
+    if (!error) has_timed_out_ = false;
     // The selected replica lacks these changes. The head may have them.
     const bool asks_head = error == errc::not_head;
     if (error && !asks_head) return done_(error, {{}, error == errc::compacted ? result.found.as_of : position()});
@@ -70,6 +74,7 @@ private:
   detail::completion<changes_signature> done_;
   std::uint64_t waiting_call_ = 0;
   bool is_cancelled_ = false;
+  bool has_timed_out_ = false;  // the last query
   asio::cancellation_signal cancellation_;
 };
 
