@@ -42,17 +42,17 @@ struct latencies {
 class probed_replica {
 public:
   explicit probed_replica(const std::string& directory)
-      : process{directory, 1, {}}, user{io.get_executor(), client_of({address_when_serving()})} {
+      : process{directory, 1, {}}, user{io.get_executor(), client_of({address_when_serving()})}, name_{directory} {
     user.async_run(asio::detached);
     put("probe", std::string(100, 'v'));
   }
 
   /// Starts a call with a completion handler, and returns its result.
   template <class Result, class Start>
-  Result wait_for(const Start& start) {
+  Result wait_for(const char* what, const Start& start) {
     std::optional<Result> result;
-    start([&result](std::error_code error, Result answer) {
-      require_success(error, "a call of the well-behaved client failed");
+    start([&](std::error_code error, Result answer) {
+      if (error) throw std::system_error{error, std::string{what} + " at " + name_ + " failed"};
       result = std::move(answer);
     });
     io.restart();
@@ -61,7 +61,7 @@ public:
   }
 
   version put(const bytes& key, const bytes& value) {
-    return wait_for<write_result>([&](auto done) { user.async_put(key, value, done); }).version;
+    return wait_for<write_result>("a write", [&](auto done) { user.async_put(key, value, done); }).version;
   }
 
   /// Reads and writes in turn for a while. Keeps the percentiles if they are the best so far, since other programs
@@ -72,7 +72,7 @@ public:
     std::vector<duration> writes;
     for (const time_point ends = clock::now() + 150ms; clock::now() < ends || reads.size() < 200;) {
       const time_point began = clock::now();
-      wait_for<read_result>([&](auto done) { user.async_read("probe", strong, done); });
+      wait_for<read_result>("a read", [&](auto done) { user.async_read("probe", strong, done); });
       const time_point between = clock::now();
       put("probe", value);
       writes.push_back(clock::now() - between);
@@ -95,6 +95,8 @@ private:
     std::ranges::sort(times);
     return seconds_of(times[times.size() * 99 / 100]);
   }
+
+  std::string name_;
 };
 
 /// Watches of one object each. Their clients run only while this class waits for something.
@@ -136,15 +138,14 @@ public:
   explicit crowd_check(const std::string& directory) : calm_{directory + "/calm"}, crowded_{directory + "/crowded"} {}
 
   bool run() {
-    const bytes large{std::string(500'000, 'v')};
-    const version before_large = crowded_.put("large/0", large);
-    const version after_large = crowded_.put("large/1", large);
+    const version before_large = crowded_.put("before", "");
+    const version after_large = write_large_change(0);
     memory_before_ = crowded_.process.peak_mebibytes();
 
     watches_.emplace(crowded_.process, after_large);
     check_memory("10,000 watches", 20);
 
-    // Each kind of query asks for at least 500 MB. Those of `waits` are answered at once when an object changes.
+    // Each kind of query asks for at least 100 MB. Those of `waits` are answered at once when an object changes.
     const std::string address = crowded_.process.report().replication;
     const key_range range = key_range::prefix("large/");
     rude_client waits{crowded_.io, address};
@@ -154,7 +155,7 @@ public:
     waits.ask({.what = query::kind::changes, .range = range, .after = after_large}, 1000);
     run_until(crowded_.io, "the watches of the client that never reads",
               [this] { return crowded_.process.report().watches >= crowd_watches + 1000; });
-    crowded_.put("large/2", large);
+    write_large_change(1);
     catches_up.ask({.what = query::kind::changes, .range = range, .after = before_large}, 1000);
     scans.ask({.what = query::kind::scan, .range = range}, 1000);
     hesitates.send_half(1'000'000);
@@ -170,6 +171,16 @@ public:
   }
 
 private:
+  /// Writes 125 KB together. An answer would share the memory of a large value, but copies small ones.
+  version write_large_change(std::size_t number) {
+    constexpr std::size_t objects = 250;
+    transaction all;
+    for (std::size_t i = 0; i < objects; ++i) all.put(numbered("large/", number * objects + i), std::string(500, 'v'));
+    return crowded_
+        .wait_for<transaction_result>("a transaction", [&](auto done) { crowded_.user.async_transact(all, done); })
+        .version;
+  }
+
   void expect(bool holds, const char* what) {
     if (!holds) std::printf("FAILED: %s\n", what);
     has_passed_ = has_passed_ && holds;
@@ -255,7 +266,7 @@ private:
   /// remains.
   bool look_at_oldest() {
     const time_point asked = clock::now();
-    const auto page = crowded_.wait_for<objects_result>([this](auto done) {
+    const auto page = crowded_.wait_for<objects_result>("a scan", [this](auto done) {
       crowded_.user.async_scan(key_range::prefix("expiring/"), strong, scan_options{}.limit(1), done);
     });
     std::size_t oldest = crowd_objects;
