@@ -37,7 +37,10 @@ add_library(artillery_sim_chain STATIC EXCLUDE_FROM_ALL
   history/linearizability.cpp chain/older_release.cpp history/order_search.cpp history/session_checks.cpp
   authority/plain_authority.cpp authority/simulated_authority.cpp history/version_witness.cpp views/view_checks.cpp
   views/view_forcing.cpp views/view_histories.cpp views/staged_faults.cpp views/view_rest.cpp views/view_swarm.cpp
-  views/view_world.cpp authority/voted_authority.cpp authority/voted_force.cpp)
+  views/view_world.cpp authority/voted_authority.cpp authority/voted_force.cpp views/view_users.cpp
+  history/lifetime_checks.cpp history/objects_history.cpp history/objects_model.cpp history/watch_checks.cpp
+  objects/objects_calls.cpp objects/objects_load.cpp objects/objects_swarm.cpp objects/objects_watchers.cpp
+  objects/objects_world.cpp objects/piece_checks.cpp)
 target_include_directories(artillery_sim_chain PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src>")
 target_link_libraries(artillery_sim_chain
   PUBLIC artillery_sim artillery_sim_register artillery_replication PRIVATE artillery_warnings)

@@ -261,6 +261,7 @@ std::string replication_words::request_text(const write_request& what) {
   switch (what.what) {
     case write_request::kind::open_session: return "a session, please";
     case write_request::kind::close_session: return "session " + session(what.session) + " ends";
+    case write_request::kind::plan: return "plan (" + session(what.session) + ", number " + number(what.number) + ")";
     case write_request::kind::put:
     case write_request::kind::erase: break;
   }

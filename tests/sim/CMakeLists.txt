@@ -13,6 +13,7 @@ if(ARTILLERY_SANITIZE)
 endif()
 
 add_subdirectory(study)
+artillery_test(watch_failover_tests SOURCES watch_failover_test.cpp LINKS artillery_sim_chain)
 artillery_test(explore_tests SOURCES explore_scopes_test.cpp explore_search_test.cpp LINKS artillery_sim_explore)
 
 # `./dev sim explore`: tries every run of small set-ups.

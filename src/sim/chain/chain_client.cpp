@@ -25,6 +25,10 @@ public:
   void answer(request_id request, std::error_code error, const write_result& result) override {
     client_.on_write_(request, error, result);
   }
+  void answer_query(request_id request, query_result&& result) override { client_.on_query(request, result); }
+  void answer_plan(request_id request, const write_result& result, const bytes& outcome) override {
+    client_.on_plan(request, result, outcome);
+  }
 
 private:
   network_effects& out_;
@@ -76,6 +80,17 @@ void client_program::write(request_id request, const replication::write& what, s
                            time_point now, network_effects& out) {
   sink effects{out, *this};
   core_.write(request, what, deadline, now, effects);
+}
+void client_program::query(request_id request, const replication::query& asked, const consistency& level,
+                           const routing& where, std::optional<time_point> deadline, time_point now,
+                           network_effects& out) {
+  sink effects{out, *this};
+  core_.query(request, asked, level, where, {}, deadline, now, effects);
+}
+void client_program::execute(request_id request, bytes plan, std::optional<time_point> deadline, time_point now,
+                             network_effects& out) {
+  sink effects{out, *this};
+  core_.execute(request, std::move(plan), acknowledgement{}, deadline, now, effects);
 }
 
 }  // namespace artillery::sim

@@ -4,6 +4,7 @@
 
 #include "artillery/sim.hpp"
 #include "replication/client/client_core.hpp"
+#include "replication/model/query.hpp"
 
 namespace artillery::sim {
 
@@ -33,6 +34,16 @@ public:
             std::optional<time_point> deadline, time_point now, network_effects& out);
   void write(replication::request_id request, const replication::write& what, std::optional<time_point> deadline,
              time_point now, network_effects& out);
+
+  void query(replication::request_id request, const replication::query& asked, const replication::consistency& level,
+             const replication::routing& where, std::optional<time_point> deadline, time_point now,
+             network_effects& out);
+  void execute(replication::request_id request, bytes plan, std::optional<time_point> deadline, time_point now,
+               network_effects& out);
+
+  // Receive the results of `query` and `execute`. Errors go to the handlers of reads and writes.
+  std::function<void(replication::request_id, const replication::query_result&)> on_query;
+  std::function<void(replication::request_id, const replication::write_result&, const bytes& outcome)> on_plan;
 
   [[nodiscard]] const replication::client_core& core() const noexcept { return core_; }
 

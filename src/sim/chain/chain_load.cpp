@@ -7,7 +7,7 @@ namespace artillery::sim {
 
 using namespace std::chrono_literals;
 using replication::request_id;
-using outcome = history_operation::outcome;
+using call_outcome = history_operation::outcome;
 
 namespace {
 
@@ -315,7 +315,7 @@ void chain_load::cancel(std::size_t index, request_id request) {
     ++cancelled_;
     history_operation& op = history_[static_cast<std::size_t>(request)];
     --open_[place_of(op)];
-    op.came_to = outcome::void_;
+    op.came_to = call_outcome::void_;
     op.completed = ++order_;
     op.completed_at = world_.now();
     static_cast<replica_program&>(p).cancel(request, now, out);
@@ -344,7 +344,7 @@ history_operation* chain_load::complete(request_id request, std::error_code erro
   --open_[place_of(op)];
   op.completed = ++order_;
   op.completed_at = world_.now();
-  op.came_to = error ? outcome::void_ : outcome::done;
+  op.came_to = error ? call_outcome::void_ : call_outcome::done;
   if (error == make_error_code(errc::token_void)) {
     ++void_tokens_;
     users_[op.client].session = {};

@@ -29,6 +29,17 @@ std::vector<replication::object> chain_store::copy_part(std::size_t part, std::u
   return copied;
 }
 
+std::vector<replication::object> chain_store::scan(const replication::key_range& range, replication::key_order order,
+                                                   std::size_t count_max) const {
+  std::vector<replication::object> found;
+  for (auto at = objects_.lower_bound(range.from().text()); at != objects_.end() && range.contains(at->first); ++at) {
+    found.push_back({bytes{at->first}, at->second.back()});
+  }
+  if (order == replication::key_order::descending) std::reverse(found.begin(), found.end());
+  found.resize(std::min(found.size(), count_max));
+  return found;
+}
+
 void chain_store::clear() {
   objects_.clear();
   journal_.clear();

@@ -27,6 +27,9 @@ public:
   [[nodiscard]] std::vector<replication::object> copy_part(std::size_t part, std::uint64_t watermark) const override;
   /// Also clears the journal. No reader has seen what a learner erases.
   void clear() override;
+  [[nodiscard]] bool is_ordered() const override { return true; }
+  [[nodiscard]] std::vector<replication::object> scan(const replication::key_range& range, replication::key_order order,
+                                                      std::size_t count_max) const override;
   [[nodiscard]] std::size_t size() const override { return objects_.size(); }
 
   [[nodiscard]] const journal& applied() const noexcept { return journal_; }

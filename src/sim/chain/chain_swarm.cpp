@@ -85,6 +85,7 @@ void draw_limits(chain_swarm& s, detail::random random) {
   s.replica.silence_max = one_of(random, std::array<duration, 2>{200ms, 1s});
   s.replica.client_silence_max = one_of(random, std::array<duration, 2>{200ms, 3s});
   s.replica.stopped_after = 500ms;
+  s.replica.history_bytes_max = 0;  // nobody watches
   s.replica.reconnect_min = one_of(random, std::array<duration, 2>{300us, 5ms});
   s.replica.reconnect_max = 100ms;
 }

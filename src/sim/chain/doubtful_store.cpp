@@ -52,6 +52,11 @@ public:
   void clear() override {
     held_.clear();  // never throws: a replica does not start with a store that cannot be cleared
   }
+  [[nodiscard]] bool is_ordered() const override { return doubts_.is_ordered; }
+  [[nodiscard]] std::vector<object> scan(const replication::key_range& range, replication::key_order order,
+                                         std::size_t count_max) const override {
+    return doubt([&] { return held_.scan(range, order, count_max); });
+  }
   [[nodiscard]] std::size_t size() const override { return held_.size(); }
 
   time_point now{};

@@ -20,6 +20,7 @@ struct store_doubts {
   std::uint32_t throws =
       0;             ///< calls that throw, in thousandths, either before or after they have done their work; 0: none
   duration until{};  ///< time in the run after which nothing throws
+  bool is_ordered = false;  ///< the store can scan; otherwise the guard sorts its keys
 
   [[nodiscard]] bool is_any() const noexcept { return throws != 0; }
 };
@@ -41,6 +42,11 @@ public:
   [[nodiscard]] std::size_t parts() const override;
   [[nodiscard]] std::vector<replication::object> copy_part(std::size_t part, std::uint64_t watermark) const override;
   void clear() override;
+  [[nodiscard]] bool is_ordered() const override { return true; }
+  [[nodiscard]] std::vector<replication::object> scan(const replication::key_range& range, replication::key_order order,
+                                                      std::size_t count_max) const override {
+    return guard_.scan(range, order, count_max);
+  }
   [[nodiscard]] std::size_t size() const override { return sound_->size(); }
 
   /// See `turn::for_new_writes`.
@@ -76,6 +82,12 @@ private:
       return all_.copy_part(part, at);
     }
     void clear() override { all_.clear(); }
+    [[nodiscard]] bool is_ordered() const override { return true; }
+    [[nodiscard]] std::vector<replication::object> scan(const replication::key_range& range,
+                                                        replication::key_order order,
+                                                        std::size_t count_max) const override {
+      return all_.scan(range, order, count_max);
+    }
     [[nodiscard]] std::size_t size() const override { return all_.size(); }
 
   private:

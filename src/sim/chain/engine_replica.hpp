@@ -35,6 +35,11 @@ public:
   [[nodiscard]] replication::copied_range copy_range(std::size_t part, std::string_view from,
                                                      std::uint64_t watermark) const override;
   void clear() override;
+  [[nodiscard]] bool is_ordered() const override { return true; }
+  [[nodiscard]] std::vector<replication::object> scan(const replication::key_range& range, replication::key_order order,
+                                                      std::size_t count_max) const override {
+    return objects_.scan(range, order, count_max);
+  }
   [[nodiscard]] std::size_t size() const override { return model_->size(); }
 
   // --- as the driver ---

@@ -104,6 +104,7 @@ std::shared_ptr<chain_setup::replica_actor> chain_setup::make_replica(std::size_
   replica_config config;
   config.self = {{1, position + 1}, incarnation};
   config.value_size_max = 64;
+  config.history_bytes_max = 0;
   config.silence_max = 1h;
   config.stopped_after = 1h;
   config.reconnect_min = config.reconnect_max = pause;

@@ -95,6 +95,7 @@ std::shared_ptr<views_setup::actor> views_setup::make(std::size_t node) const {
   replica_config config;
   config.self = first_life(node);
   config.value_size_max = 64;
+  config.history_bytes_max = 0;
   config.silence_max = config.client_silence_max = far_away;
   config.stopped_after = config.failed_after = far_away;
   config.authority_timeout = far_away;

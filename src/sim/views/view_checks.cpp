@@ -187,19 +187,25 @@ void view_observer::for_each_life(Function&& function) const {
 }
 
 std::optional<std::string> view_observer::committed_log(journal& into) const {
-  std::map<std::uint64_t, applied_effect> by_place;
+  std::map<std::pair<std::uint64_t, std::string_view>, applied_effect> by_place;  // by seq and key
   std::optional<std::string> fault;
   for_each_life([&](const replica_id& who, const replica_life& life) {
     for (const applied_effect& effect : life.objects->applied()) {
       if (effect.version.seq > life.commit) continue;
-      const auto [place, is_new] = by_place.emplace(effect.version.seq, effect);
+      const auto [place, is_new] =
+          by_place.emplace(std::pair{effect.version.seq, std::string_view{effect.key}}, effect);
       if (!is_new && !(place->second == effect)) {
         fault = "I4: " + life_text(who) + " committed something else at " + place_text(effect.version);
       }
     }
   });
   if (fault) return fault;
-  for (auto& [seq, effect] : by_place) into.push_back(std::move(effect));
+  for (auto& [place, effect] : by_place) {
+    if (!into.empty() && into.back().version.seq == effect.version.seq && into.back().version != effect.version) {
+      return "I4: two records are committed at " + std::to_string(effect.version.seq);
+    }
+    into.push_back(std::move(effect));
+  }
   return std::nullopt;
 }
 

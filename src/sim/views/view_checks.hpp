@@ -59,7 +59,7 @@ public:
   /// Checks eventual reads. What they return may be lost later, but some replica must have held it.
   [[nodiscard]] std::optional<std::string> check_eventual_reads(const history& seen) const;
 
-  /// Checks that each version stands for one change, wherever it was applied.
+  /// Checks that each version stands for one change, wherever it was applied. Only for writes of single objects.
   [[nodiscard]] std::optional<std::string> check_versions() const;
 
   /// The last life of each replica. A replica with a disk can have several.

@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::uint64_t order_steps_max = 200'000;
 
-/// A backup has the effects of all records up to its last one, of no later ones, and all that was acknowledged before
-/// it was requested.
+}  // namespace
+
 std::optional<std::string> check_backup(const made_backup& made, const history& seen, const journal& committed) {
   const replication::version& last = made.whole.last;
   chain_store expected;
@@ -28,8 +28,6 @@ std::optional<std::string> check_backup(const made_backup& made, const history& 
   }
   return std::nullopt;
 }
-
-}  // namespace
 
 std::optional<std::string> check_view_histories(const view_observer& observer, const chain_load& users,
                                                 std::size_t searched, chain_figures& figures) {

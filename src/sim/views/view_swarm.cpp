@@ -212,6 +212,7 @@ std::optional<fault_family> family_of_view_fault(view_fault::kind what) noexcept
     case kind::crash_replica:
     case kind::crash_replica_midway:
     case kind::power_cut:
+    case kind::fail_over:
     case kind::power_off_replica: return fault_family::crash;
     case kind::pause_replica: return fault_family::pause;
     case kind::isolate_replica: return fault_family::partition;

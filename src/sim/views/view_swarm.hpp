@@ -31,9 +31,10 @@ struct view_fault {
     strand_frozen_tail,
     say_failed,  ///< a replica is notified that another one has failed, true or false
     ask_change,  ///< an operator requests another view
-    power_cut    ///< all replicas crash at once, and return one by one
+    power_cut,   ///< all replicas crash at once, and return one by one
+    fail_over    ///< the replica at place `draw` of a complete chain crashes
   };
-  static constexpr std::array<std::string_view, 15> kind_names{
+  static constexpr std::array<std::string_view, 16> kind_names{
       "(left out)",
       "crash a replica",
       "crash a replica during an input",
@@ -48,7 +49,8 @@ struct view_fault {
       "hide the outcome of the tail's proposal while commits are suspended",
       "report a replica as failed",
       "request another view",
-      "power failure of all replicas"};
+      "power failure of all replicas",
+      "crash a replica of the complete chain"};
 
   duration at{};
   kind what = kind::none;

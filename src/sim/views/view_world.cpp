@@ -13,13 +13,11 @@
 #include "sim/authority/voted_authority.hpp"
 #include "sim/chain/chain_checks.hpp"
 #include "sim/chain/chain_figures.hpp"
-#include "sim/chain/chain_load.hpp"
 #include "sim/chain/chain_stranger.hpp"
 #include "sim/views/staged_faults.hpp"
 #include "sim/views/view_checks.hpp"
 #include "sim/views/view_disks.hpp"
 #include "sim/views/view_forcing.hpp"
-#include "sim/views/view_histories.hpp"
 #include "sim/views/view_rest.hpp"
 #include "sim/views/view_swarm.hpp"
 
@@ -31,16 +29,14 @@ using replication::request_id;
 
 constexpr duration settling_patience = 120s;
 constexpr duration forcing_patience = 10s;
-constexpr std::uint64_t order_searched_one_in = 4;
 
 class view_run {
 public:
-  view_run(std::uint64_t seed, const run_options& options)
+  view_run(std::uint64_t seed, const run_options& options, view_swarm swarm, const view_users_maker& make_users)
       : options_{options},
-        swarm_{draw_view_swarm(seed, options)},
+        swarm_{std::move(swarm)},
         seeds_{detail::random{seed}.fork("view programs")},
         disks_{swarm_.sync_takes_max, detail::random{seed}.fork("view disks").next()},
-        is_searched_{seed % order_searched_one_in == 0},
         world_{seed, swarm_.chain.faults},
         whole_authority_{make_authority(detail::random{seed}.fork("authority").next())},
         authority_{*whole_authority_},
@@ -51,8 +47,7 @@ public:
                 .say_failed = [this](std::size_t at, std::size_t of) { say_failed(at, of); },
                 .isolate = [this](std::size_t index, duration length) { isolate(index, length); }}},
         observer_{authority_.chosen(), [this](const replication::replica_id& who) { return disks_.of(who); }},
-        load_{world_,       swarm_.chain, options_, swarm_.chain.fault_events.size() + swarm_.faults.size(),
-              is_searched_, seed} {
+        load_{make_users(world_, swarm_, options_, swarm_.chain.fault_events.size() + swarm_.faults.size(), seed)} {
     world_.watch(options.watch);
     world_.set_stream_timeout(swarm_.chain.stream_timeout);
     world_.set_stream_limits(swarm_.chain.streams);
@@ -64,12 +59,12 @@ public:
 
   run_result run() {
     build();
-    load_.begin(hosts_, clients_);
+    load_->begin(hosts_, clients_);
     schedule_faults();
     go(swarm_.chain.fault_phase, [] { return false; });
     force_chain();
     heal();
-    go(settling_patience, [this] { return is_lost() || (load_.ended() && has_settled()); });
+    go(settling_patience, [this] { return is_lost() || (load_->ended() && has_settled()); });
     if (result_.violations.empty()) check_end();
     if (result_.violations.empty()) check_histories();
     count();
@@ -110,7 +105,7 @@ private:
     const std::uint64_t given = swarm_.same_names && incarnations_[index] != 0 ? 1 : ++incarnations_[index];
     config.self = {{1, index + 1}, former ? *former : given};
     if (!former) disks_.begin_anew(index, config.self.incarnation);
-    replica_callers callers = load_.callers();
+    replica_callers callers = load_->callers();
     const std::uint64_t process = ++processes_;
     running_[index] = process;
     callers.on_change = [this](request_id, std::error_code error) {
@@ -149,7 +144,7 @@ private:
   }
 
   std::unique_ptr<client_program> client(std::size_t index) {
-    return load_.client(index, seeds_.next(), [this](const client_program& ended) {
+    return load_->client(index, seeds_.next(), [this](const client_program& ended) {
       if (!is_over_) figures_.count(ended);
     });
   }
@@ -271,7 +266,7 @@ private:
     if (!world_.is_up(clients_[index])) return;
     world_.crash(clients_[index]);
     ++figures_.client_crashes;
-    load_.client_crashed(index);
+    load_->client_crashed(index);
     world_.restart(clients_[index], client(index));
   }
 
@@ -314,7 +309,18 @@ private:
       case kind::say_failed: return hint(fault.draw, replication::peer_hint::failed);
       case kind::ask_change: return ask_change(fault.draw);
       case kind::power_cut: return power_cut(fault.length, fault.draw);
+      case kind::fail_over: return fail_over(fault.length, fault.draw);
     }
+  }
+
+  /// Crashes the replica at a place in the chain, if the chain is complete.
+  void fail_over(duration length, std::uint64_t place) {
+    const auto& replicas = authority_.newest().replicas;
+    if (replicas.size() < swarm_.chain.replicas) return;
+    const auto index = static_cast<std::size_t>(replicas[place % replicas.size()].id.node.low - 1);
+    if (!world_.is_up(hosts_[index])) return;
+    world_.crash(hosts_[index]);
+    replica_is_gone(index, length, !disks_.there_are());
   }
 
   void power_cut(duration length, std::uint64_t draw) {
@@ -393,7 +399,7 @@ private:
     disks_.crash(index, loses_disk);
     running_[index] = 0;
     authority_.went_down(index);
-    if (has_readers(index)) load_.replica_crashed(index);
+    if (has_readers(index)) load_->replica_crashed(index);
   }
 
   void replica_is_gone(std::size_t index, duration comes_back_after, bool loses_disk) {
@@ -406,7 +412,7 @@ private:
     if (world_.is_up(hosts_[index]) || stays_down_ == index) return;
     authority_.is_back(index);
     world_.restart(hosts_[index], replica(index));
-    if (has_readers(index)) load_.replica_is_back(index);
+    if (has_readers(index)) load_->replica_is_back(index);
   }
 
   /// The forced chain runs beside the rest of the lost one for a while.
@@ -456,11 +462,14 @@ private:
     world_.run_until(
         [&] {
           for (std::size_t i = 0; i < hosts_.size(); ++i) {
-            if (const replica_program* running = program_at(i)) observer_.observe(hosts_[i], *running);
+            const replica_program* const running = program_at(i);
+            if (running == nullptr) continue;
+            observer_.observe(hosts_[i], *running);
+            load_->observe(*running);
           }
           if (auto fault = observer_.check(world_)) violated(*fault);
           if (authority_.fault()) violated(*authority_.fault());
-          if (load_.fault()) violated(*load_.fault());
+          if (load_->fault()) violated(*load_->fault());
           return !result_.violations.empty() || done();
         },
         length);
@@ -495,41 +504,23 @@ private:
       ++chains_lost_;
       return;
     }
-    if (!load_.ended() || !has_settled()) {
+    if (!load_->ended() || !has_settled()) {
       return violated("healed, and the chain does not come to rest as it should: " +
-                      std::string{load_.ended() ? "" : "operations are open; "} + unrest(view_of_hosts()));
+                      std::string{load_->ended() ? "" : "operations are open; "} + unrest(view_of_hosts()));
     }
     if (const auto fault = difference_at_rest(view_of_hosts())) return violated(*fault);
-    write_once_more();
+    const healed_chain healed{.run = [this](duration length, const auto& done) { return run_healed(length, done); },
+                              .next_seed = [this] { return seeds_.next(); }};
+    if (const auto fault = load_->finish(healed)) violated(*fault);
   }
 
-  /// A healed chain must serve a client that knows only the addresses of its nodes. If others end the client's session,
-  /// as happens where few sessions are allowed, the outcome of its write is unknown, and it writes again.
-  void write_once_more() {
-    std::optional<std::error_code> ended;
-    const host writer = world_.add(
-        endpoint::v4(10, 0, 2, 0, 9000),
-        std::make_unique<client_program>(
-            swarm_.chain.client, seeds_.next(), [](request_id, std::error_code, const replication::read_result&) {},
-            [&](request_id, std::error_code error, const replication::write_result&) { ended = error; }));
-    const time_point until = world_.now() + 20s;
-    request_id request = 0;
-    do {
-      ended.reset();
-      call<client_program>(
-          writer, [until, number = ++request](client_program& p, time_point now, network_effects& out) {
-            p.write(number, replication::write::put(bytes{"z"}, bytes{"the last one"}), until, now, out);
-          });
-      go(25s, [&] { return ended || is_lost(); });
-    } while (ended == errc::outcome_unknown && world_.now() < until && !is_lost());
-    const bool is_written = ended && !*ended;
-    if (!is_written && result_.violations.empty() && !is_lost()) violated("a healed chain takes no writes");
-    world_.crash(writer);
+  bool run_healed(duration length, const std::function<bool()>& done) {
+    go(length, [&] { return done() || is_lost(); });
+    return result_.violations.empty() && !is_lost();
   }
 
   void check_histories() {
-    const std::size_t searched = is_searched_ ? static_cast<std::size_t>(swarm_.chain.keys) : 0;
-    if (auto fault = check_view_histories(observer_, load_, searched, figures_)) violated(*fault);
+    if (auto fault = load_->check(observer_, figures_)) violated(*fault);
   }
 
   void count() {
@@ -539,16 +530,11 @@ private:
     for (const host each : clients_) {
       if (world_.is_up(each)) figures_.count(static_cast<const client_program&>(*world_.running(each)));
     }
-    figures_.reads_cancelled = load_.cancelled();
-    figures_.tries_sent_on = load_.asked_after_try();
-    figures_.void_tokens = load_.void_tokens();
-    figures_.values_refused = load_.values_refused();
     figures_.view_changes = authority_.chosen().size() - 1;
-    result_.counters = figures_.all(load_.seen(), world_.counters());
+    result_.counters = load_->count(figures_);
     result_.counters.emplace_back("chains_lost", chains_lost_);
     result_.counters.emplace_back("runs_with_disks", disks_.there_are() ? 1 : 0);
     result_.counters.emplace_back("power_cuts", power_cuts_);
-    result_.counters.emplace_back("backups", load_.backups().size());
     result_.counters.emplace_back("restarts_from_disk", disks_.restarts());
     result_.counters.emplace_back("changes_done", changes_done_);
     result_.counters.emplace_back("left_down", left_down_);
@@ -559,14 +545,13 @@ private:
     result_.counters.emplace_back("chains_forced", forced.forced);
     for (auto& each : authority_.figures()) result_.counters.push_back(std::move(each));
     result_.trace_hash = world_.trace_hash();
-    result_.choices = swarm_.chain.fault_events.size() + swarm_.faults.size() + load_.blocks();
+    result_.choices = swarm_.chain.fault_events.size() + swarm_.faults.size() + load_->blocks();
   }
 
   run_options options_;
   view_swarm swarm_;
   detail::random seeds_;
   view_disks disks_;
-  bool is_searched_;
   std::vector<host> hosts_;
   std::vector<host> clients_;
   host stranger_ = 0;
@@ -588,13 +573,18 @@ private:
   simulated_authority& authority_;
   staged_faults plots_;
   view_observer observer_;
-  chain_load load_;
+  std::unique_ptr<view_users> load_;
 };
 
 }  // namespace
 
 run_result run_view_seed(std::uint64_t seed, const run_options& options) {
-  return view_run{seed, options}.run();
+  return run_views(seed, options, draw_view_swarm(seed, options), make_plain_users);
+}
+
+run_result run_views(std::uint64_t seed, const run_options& options, view_swarm swarm,
+                     const view_users_maker& make_users) {
+  return view_run{seed, options, std::move(swarm), make_users}.run();
 }
 
 }  // namespace artillery::sim

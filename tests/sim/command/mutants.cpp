@@ -39,7 +39,9 @@ std::vector<room> rooms_with_mutants() {
   namespace replication = artillery::replication;
   const auto any = [](auto) { return true; };
   const auto of_views = [](replication::mutation which) { return replication::concerns_views(which); };
-  const auto of_one_view = [](replication::mutation which) { return !replication::concerns_views(which); };
+  const auto of_one_view = [](replication::mutation which) {
+    return !replication::concerns_views(which) && !replication::concerns_objects(which);
+  };
   const auto in_a_chain = [](replication::register_mutation which) { return replication::shows_in_a_chain(which); };
   const auto by_seeds = [](auto which) { return replication::is_found_by_seeds(which); };
   std::vector<room> all = rooms();
@@ -49,6 +51,8 @@ std::vector<room> rooms_with_mutants() {
     } else if (one.name == "views") {
       add_mutants<replication::mutation>(one, replication::mutation_names, of_views, by_seeds);
       add_mutants<replication::register_mutation>(one, replication::register_mutation_names, in_a_chain, any);
+    } else if (one.name == "objects") {
+      add_mutants<replication::mutation>(one, replication::mutation_names, replication::concerns_objects, by_seeds);
     } else if (one.name == "register") {
       add_mutants<replication::register_mutation>(one, replication::register_mutation_names, any, by_seeds);
     } else if (one.name == "membership") {

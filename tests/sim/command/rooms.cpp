@@ -6,6 +6,7 @@
 #include "sim/discovery/discovery_world.hpp"
 #include "sim/discovery/relay_world.hpp"
 #include "sim/membership/membership_run.hpp"
+#include "sim/objects/objects_world.hpp"
 #include "sim/register/register_world.hpp"
 #include "sim/views/view_world.hpp"
 
@@ -73,6 +74,36 @@ room views() {
                      {"chains_forced", 14},
                      {"crashes", 1'100}},
           .describe = views_drawn,
+          .words = views_words};
+}
+
+room objects() {
+  return {.name = "objects",
+          .run = sim::run_objects_seed,
+          .operations = {"operations"},
+          .head = {{"transactions"},
+                   {"commands"},
+                   {"pages"},
+                   {"expired"},
+                   {"changes_watched"},
+                   {"crashes", {"client_crashes", "replica_crashes"}},
+                   {"view_changes"}},
+          .floors = {{"operations", 125'000},
+                     {"transactions", 38'000},
+                     {"commands", 8'500},
+                     {"range_erasures", 2'200},
+                     {"later_pages", 8'500},
+                     {"refusals", 6'500},
+                     {"sessions", 2'700},
+                     {"uploads", 250},
+                     {"expired", 2'400},
+                     {"unknown_applied", 750},
+                     {"changes_watched", 130'000},
+                     {"view_changes", 3'400},
+                     {"learners_promoted", 750},
+                     {"restarts_from_disk", 350},
+                     {"crashes", 1'100}},
+          .describe = objects_drawn,
           .words = views_words};
 }
 
@@ -184,7 +215,7 @@ room the_register() {
 }  // namespace
 
 std::vector<room> rooms() {
-  return {chain(), views(), the_register(), membership(), discovery(), relays()};
+  return {chain(), views(), objects(), the_register(), membership(), discovery(), relays()};
 }
 
 }  // namespace simulator

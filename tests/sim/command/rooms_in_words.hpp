@@ -12,6 +12,7 @@ namespace simulator {
 
 [[nodiscard]] drawn chain_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn views_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
+[[nodiscard]] drawn objects_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn membership_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn discovery_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn relays_drawn(std::uint64_t seed, const artillery::sim::run_options& options);

@@ -1,12 +1,17 @@
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "artillery/replication/types.hpp"
 #include "chain_in_words.hpp"
 #include "notation.hpp"
+#include "replication/model/query.hpp"
 #include "rooms_in_words.hpp"
 #include "run_words.hpp"
 #include "scenarios/register_words.hpp"
 #include "scenarios/replication_words.hpp"
+#include "sim/history/objects_model.hpp"
+#include "sim/objects/objects_swarm.hpp"
 #include "sim/views/view_swarm.hpp"
 
 namespace simulator {
@@ -77,10 +82,27 @@ void add_view_choices(drawn& to, const sim::view_swarm& s) {
   }
 }
 
-}  // namespace
+/// Returns nothing for other frames than queries and their replies.
+std::optional<std::string> query_frame_text(const artillery::bytes& frame) {
+  const auto header = replication::decode_header(frame);
+  if (header && header->kind == replication::frame_kind::query) {
+    const auto request = replication::decode_read_request(frame);
+    const auto asked = request ? replication::decode_query(request->key) : std::nullopt;
+    if (!asked) return std::nullopt;
+    if (asked->what == replication::query::kind::changes) return "changes after " + sim::position_text(asked->after);
+    return "query " + std::to_string(request->request) + " (" + artillery::scenarios::level_text(request->level) + ")";
+  }
+  if (!header || header->kind != replication::frame_kind::query_reply) return std::nullopt;
+  const auto reply = replication::decode_query_reply(frame);
+  if (!reply) return std::nullopt;
+  const replication::query_result& result = reply->result;
+  if (result.refusal) return "refused: " + result.refusal.message();
+  const std::string found = result.changes.empty() ? counted(result.found.objects.size(), "object")
+                                                   : counted(result.changes.size(), "change");
+  return found + " as of " + sim::position_text(result.found.as_of);
+}
 
-drawn views_drawn(std::uint64_t seed, const sim::run_options& options) {
-  const sim::view_swarm s = sim::draw_view_swarm(seed, options);
+drawn view_swarm_drawn(const sim::view_swarm& s, const std::string& load) {
   const replication::replica_config& replica = s.chain.replica;
   drawn lines{
       {"faults", families_text(s.chain.families)},
@@ -92,7 +114,7 @@ drawn views_drawn(std::uint64_t seed, const sim::run_options& options) {
       {"timeouts", "a neighbour counts as failed after " + tool::to_text(replica.failed_after) +
                        "; the tail suspends commits for up to " + tool::to_text(replica.freeze_max) +
                        "; requests to the authority are repeated after " + tool::to_text(replica.authority_timeout)},
-      {"load", chain_load_text(s.chain)},
+      {"load", load},
       {"limits", chain_limits_text(s.chain) + "; a backlog of " + std::to_string(replica.backlog_bytes_max) +
                      " bytes for new replicas"},
       {"network", faults_text(s.chain.faults)},
@@ -105,6 +127,28 @@ drawn views_drawn(std::uint64_t seed, const sim::run_options& options) {
   return lines;
 }
 
+std::string objects_load_text(const sim::objects_swarm& s) {
+  const sim::chain_swarm& chain = s.views.chain;
+  const bool expires = s.mix.lifetime_max > artillery::duration{0};
+  return counted(chain.operations, "call") + " of each client, with pauses of up to " + time_text(chain.think_max) +
+         "; watches: " + std::to_string(s.mix.watches) + ", with a history of " +
+         std::to_string(chain.replica.history_bytes_max) + " bytes; " +
+         (expires ? "lifetimes of up to " + time_text(s.mix.lifetime_max) : "no lifetimes") +
+         (s.mix.has_sessions ? "; sessions" : "") + (s.mix.has_uploads ? "; uploads" : "");
+}
+
+}  // namespace
+
+drawn views_drawn(std::uint64_t seed, const sim::run_options& options) {
+  const sim::view_swarm s = sim::draw_view_swarm(seed, options);
+  return view_swarm_drawn(s, chain_load_text(s.chain));
+}
+
+drawn objects_drawn(std::uint64_t seed, const sim::run_options& options) {
+  const sim::objects_swarm s = sim::draw_objects_swarm(seed, options);
+  return view_swarm_drawn(s.views, objects_load_text(s));
+}
+
 room_words views_words(std::uint64_t seed, const sim::run_options& options) {
   const auto swarm = std::make_shared<const sim::view_swarm>(sim::draw_view_swarm(seed, options));
   const auto words = std::make_shared<artillery::scenarios::replication_words>();
@@ -112,6 +156,8 @@ room_words views_words(std::uint64_t seed, const sim::run_options& options) {
   return {.name_of = [swarm](sim::host which) { return name_of_host(*swarm, which); },
           .text_of =
               [words](const artillery::scenarios::utterance& what) {
+                const auto query = what.on_stream && !what.first ? query_frame_text(what.message) : std::nullopt;
+                if (query) return *query;
                 if (what.on_stream) return words->describe(what).text;
                 return artillery::scenarios::describe_register(
                            what, sim::voted_cluster,
