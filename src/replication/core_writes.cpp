@@ -80,7 +80,9 @@ void core::write_object(const asker& who, write_request request, const step_cont
   // Check this only now: an earlier attempt may have been accepted under another limit.
   const bool is_plan = request.what == write_request::kind::plan;
   if (!is_plan && request.value.size() > takes().size) return answer_write(who, reply_status::too_large, {}, at);
-  if (is_reserved(key.text())) return answer_write(who, reply_status::invalid, {}, at);
+  // The descriptor of a large value would be written without its pieces.
+  if (is_reserved(key.text()) || (!is_plan && decode_large_value(request.value)))
+    return answer_write(who, reply_status::invalid, {}, at);
   try {
     if (is_plan) return write_plan_of(who, request, at);
     if (request.what == write_request::kind::put) {

@@ -97,6 +97,10 @@ TEST_CASE("a reader finishes a value that is overwritten, but not one that is er
   REQUIRE_FALSE(write_to(chain, to, value));
   REQUIRE_FALSE(finish(chain, to).error);
   CHECK(chain.try_transact(transaction{}.append("large", "x")).error == errc::too_large);
+  const bytes descriptor = chain.value_of("large");
+  CHECK(chain.try_transact(transaction{}.put("copy", descriptor)).error == errc::invalid_argument);
+  CHECK(chain.attempt<write_result>([&](auto done) { chain.at(0).async_put("large", descriptor, done); }).error ==
+        errc::invalid_argument);
   download from = begin_download(chain);
   if (how == "overwritten") {
     chain.put("large", "small");

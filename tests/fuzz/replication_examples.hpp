@@ -101,10 +101,10 @@ inline void add_plans_and_queries(std::uint64_t epoch, std::vector<input>& all) 
         write_plan{session_closing{session_id{4}}}, write_plan{upload_opening{"a", 9}},
         write_plan{upload_piece{session_id{4}, 0, "piece"}},
         write_plan{upload_ending{session_id{4}, "a", 5, 8, soon}}}) {
-    const bytes text = encode_plan(plan);
+    const bytes body = encode_plan(plan);
     all.push_back(encoded_frame(
         epoch,
-        write_request{5, write_request::kind::plan, 7, 300, 299, {}, {}, text, artillery::detail::crc32c(text), true}));
+        write_request{5, write_request::kind::plan, 7, 300, 299, {}, {}, body, artillery::detail::crc32c(body), true}));
   }
   all.push_back(encoded_frame(
       epoch,

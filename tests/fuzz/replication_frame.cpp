@@ -49,7 +49,12 @@ void run_query_reply(bytes_view data) {
 /// The value of a write may also be that of a reserved object.
 void run_plan(bytes_view data) {
   const auto encode_any = [](const auto& row) { return replication::encode_row(row); };
-  run_part(data, replication::decode_plan, [](const replication::write_plan& plan) { return encode_plan(plan); });
+  // A plan cannot be compared, so its encoding stands for it.
+  const auto normalised = [](const bytes& part) {
+    const auto plan = replication::decode_plan(part);
+    return plan ? std::optional{replication::encode_plan(*plan)} : std::nullopt;
+  };
+  run_part(data, normalised, [](const bytes& plan) { return plan; });
   run_part(data, replication::decode_object_terms, encode_any);
   run_part(data, replication::decode_session_terms, encode_any);
   run_part(data, replication::decode_clock_reading, encode_any);

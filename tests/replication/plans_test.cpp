@@ -132,7 +132,7 @@ TEST_CASE("reads go to the replica with the shortest round trip, and follow when
 
 TEST_CASE("a replica's time is never ahead of the head's, even if its clock is fast for a day",
           "[replication][plans]") {
-  constexpr std::uint32_t drift_ppm = 500;
+  static constexpr std::uint32_t drift_ppm = 500;
   chain_clock replica;
   replica.follow(false, 1, drift_ppm, time_point{});
   const auto local = [](duration head) { return time_point{} + head + head / 1'000'000 * 2 * drift_ppm; };

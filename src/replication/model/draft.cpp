@@ -69,6 +69,10 @@ void draft::set(changed next) {
 void draft::put(const bytes& key, bytes value, const lifetime& lasts, change::kind cause, session_id pieces) {
   expect_no(check_key(key, lasts));
   if (pieces == session_id::none) expect_no(check_value(key, value.size(), on_.value_size_max));
+  if (pieces == session_id::none && decode_large_value(value)) {
+    throw plan_refused{{errc::invalid_argument, "the value of " + text_of_key(key.text()) +
+                                                    " is only the descriptor of a large value: copy that as a stream"}};
+  }
   object_terms terms;
   switch (lasts.what()) {
     case lifetime::kind::endless: break;

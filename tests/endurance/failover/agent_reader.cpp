@@ -16,7 +16,7 @@ namespace {
 /// Largest number of reads that an agent has not answered yet.
 constexpr std::size_t asked_max = 200;
 constexpr artillery::duration patience = std::chrono::seconds{2};
-constexpr tool::control::decoder::limits reply_limits{tool::control::reply_line_max, tool::control::body_max};
+const tool::control::decoder::limits reply_limits{tool::control::reply_line_max, tool::control::body_max};
 
 artillery::replication::version version_in(const nlohmann::json& reply, const char* name) {
   return tool::parse_version(tool::output::field_text(reply, name)).value_or(artillery::replication::version{});

@@ -101,7 +101,7 @@ TEST_CASE("a backup in which any byte was changed is refused", "[replication][ba
 TEST_CASE("a file of a newer version, and one that is no backup, are named as such", "[replication][backup]") {
   const backup_on_disk on_disk;
   std::string newer = small_backup();
-  newer[16] = 2;
+  newer[16] = backup_format + 1;
   const backup_result from_future = on_disk.check(newer);
   CHECK(from_future.error == errc::newer_format);
   CHECK(from_future.explanation.find("newer version") != std::string::npos);

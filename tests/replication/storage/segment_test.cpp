@@ -116,7 +116,7 @@ TEST_CASE("the header of a segment and a group have these bytes", "[replication]
   CHECK(written.size() == segment_header_size);
   CHECK(hex(written) ==
         "617274696c6c65727920636861696e0a"  // "artillery chain\n"
-        "0200"
+        "0300"
         "0100000000000000"
         "02000000000000000300000000000000"
         "0400000000000000"
@@ -126,7 +126,7 @@ TEST_CASE("the header of a segment and a group have these bytes", "[replication]
         "0700000000000000"
         "0800000000000000"
         "0900000000000000"
-        "4698f43a");
+        "6aae8b4c");
   segment_header read;
   CHECK(decode_segment_header(written, read) == segment_fault::none);
   CHECK(read == header);
@@ -136,6 +136,8 @@ TEST_CASE("the header of a segment and a group have these bytes", "[replication]
   std::copy_backward(checksum.begin(), checksum.end(), former.end());
   read = {};
   CHECK(decode_segment_header(former, read) == segment_fault::none);
+  CHECK(read.format == 1);
+  read.format = segment_format;
   CHECK(read == header);
 
   CHECK(hex(group_of({kept_epoch{3}, kept_record{put(2, "k", "v")}}, 5, 7)) ==
