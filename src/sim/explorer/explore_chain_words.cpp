@@ -12,6 +12,7 @@ namespace {
 
 std::string words_of(const write_request& request) {
   switch (request.what) {
+    case write_request::kind::plan: return "plan";
     case write_request::kind::put:
       return "write " + std::to_string(request.number) + " (" + std::string{request.value.text()} + ")";
     case write_request::kind::erase: return "write " + std::to_string(request.number) + " (erase)";
