@@ -5,6 +5,24 @@
 namespace artillery {
 namespace {
 
+const char* describe_data_model(errc code) noexcept {
+  switch (code) {
+    case errc::invalid_range: return "the range of keys ends before it begins";
+    case errc::invalid_cursor: return "the cursor is damaged, or belongs to a scan of another range, order or chain";
+    case errc::duplicate_key: return "a list of the transaction names a key twice";
+    case errc::not_a_number: return "the value is not a signed 64-bit number in decimal digits";
+    case errc::number_overflow: return "the sum does not fit into a signed 64-bit number";
+    case errc::compacted: return "these changes are no longer kept: read the objects again, and watch from there";
+    case errc::future_version: return "the chain has not reached the position after which the watch is to begin";
+    case errc::session_ended: return "the session has ended, and its objects are erased: open a new one";
+    case errc::unknown_command: return "the head of the chain has no such command: register it at all replicas";
+    case errc::command_failed: return "the command threw an exception, and changed nothing";
+    case errc::budget_exceeded: return "the command needed more steps than command_steps_max, and changed nothing";
+    case errc::value_replaced: return "the value was overwritten or erased while it was being read: read it again";
+    default: return "unknown error";
+  }
+}
+
 const char* describe(errc code) noexcept {
   switch (code) {
     case errc::invalid_configuration: return "a configuration value is out of its range";
@@ -68,20 +86,8 @@ const char* describe(errc code) noexcept {
              "this connection";
     case errc::certificate_revoked:
       return "the certificate of one end was revoked by its authority: give that node a new one";
-    case errc::invalid_range: return "the range of keys ends before it begins";
-    case errc::invalid_cursor: return "the cursor is damaged, or belongs to a scan of another range, order or chain";
-    case errc::duplicate_key: return "a list of the transaction names a key twice";
-    case errc::not_a_number: return "the value is not a signed 64-bit number in decimal digits";
-    case errc::number_overflow: return "the sum does not fit into a signed 64-bit number";
-    case errc::compacted: return "these changes are no longer kept: read the objects again, and watch from there";
-    case errc::future_version: return "the chain has not reached the position after which the watch is to begin";
-    case errc::session_ended: return "the session has ended, and its objects are erased: open a new one";
-    case errc::unknown_command: return "the head of the chain has no such command: register it at all replicas";
-    case errc::command_failed: return "the command threw an exception, and changed nothing";
-    case errc::budget_exceeded: return "the command needed more steps than command_steps_max, and changed nothing";
-    case errc::value_replaced: return "the value was overwritten or erased while it was being read: read it again";
+    default: return describe_data_model(code);
   }
-  return "unknown error";
 }
 
 class category final : public std::error_category {

@@ -19,7 +19,9 @@ void visit_range(const Map& rows, const key_range& range, key_order order, Visit
   if (!range.to().empty() && range.from() >= range.to()) return;
   auto begin = rows.lower_bound(range.from().text());
   auto end = range.to().empty() ? rows.end() : rows.lower_bound(range.to().text());
-  while (begin != end && visit(order == key_order::ascending ? *begin++ : *--end)) {
+  while (begin != end) {
+    const auto next = order == key_order::ascending ? begin++ : --end;
+    if (!visit(*next)) return;
   }
 }
 
