@@ -12,7 +12,7 @@ namespace artillery::replication {
 namespace {
 
 /// Pause between two records of expired objects, in which other requests are handled.
-constexpr duration expiry_pause = std::chrono::microseconds{200};
+constexpr duration expiry_pause = std::chrono::microseconds{60};
 /// Pause if the chain or the store takes no such record.
 constexpr duration expiry_retry_pause = std::chrono::milliseconds{10};
 

@@ -103,7 +103,7 @@ TEST_CASE("large values end a page early, and are too much for one read of many 
 
 TEST_CASE("a range of more objects than one page is counted and erased", "[scans]") {
   data_nodes chain{1};
-  constexpr std::size_t count = 41 * 250;
+  constexpr std::size_t count = 10'250;
   for (std::size_t first = 0; first < count; first += 250) {
     transaction some;
     for (std::size_t i = first; i < first + 250; ++i) some.put("n/" + std::to_string(i), "");

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t piece_size_max = std::size_t{128} << 10U;
 constexpr duration session_time_to_live_min = std::chrono::milliseconds{100};
 /// Number of expired objects in one record. Other requests are handled between two records.
-constexpr std::size_t expired_at_once_max = 64;
+constexpr std::size_t expired_at_once_max = 12;
 
 /// Number of objects or sessions that the store cannot read, and that one record passes over.
 constexpr std::size_t unreadable_max = 64;
