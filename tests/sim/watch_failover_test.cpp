@@ -25,7 +25,7 @@ TEST_CASE("a watch misses nothing and repeats nothing over 100 failovers", "[sim
   CHECK(run.violations == std::vector<std::string>{});
   CHECK(counter("chains_lost") == 0);
   CHECK(counter("replica_crashes") == failovers);
-  CHECK(counter("view_changes") >= 2 * failovers);  // one drops the replica, and one appends it again
-  CHECK(counter("changes_watched") > 100 * failovers);
+  CHECK(counter("view_changes") >= std::uint64_t{2} * failovers);  // one drops the replica, one appends it again
+  CHECK(counter("changes_watched") > std::uint64_t{100} * failovers);
   CHECK(counter("expired") > 0);
 }

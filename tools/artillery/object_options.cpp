@@ -20,6 +20,7 @@ artillery::bytes range_bound(const std::string& name, const std::optional<std::s
 
 const std::string& checked_key(const std::string& name, const std::string& text) {
   constexpr std::size_t most = artillery::replication::key_size_max;
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): callers copy the key at once
   if (!text.empty() && text.size() <= most) return text;
   throw CLI::ValidationError(name,
                              "invalid key " + shown_key(text) + ": expected 1 to " + std::to_string(most) + " bytes");
