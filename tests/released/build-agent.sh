@@ -1,0 +1,38 @@
+#!/bin/bash
+# Builds the command of a released commit as <folder>/artillery, unless it is there: build-agent.sh <commit> <folder>.
+# Ends with 77 if the repository lacks the commit, as a shallow clone or a source archive does.
+# The program is not optimized, since tests run it only briefly. $CXX and $CMAKE_BUILD_PARALLEL_LEVEL apply.
+set -euo pipefail
+if (($# != 2)); then
+  echo "usage: $0 <commit> <folder>" >&2
+  exit 2
+fi
+commit=$1 folder=$2
+[[ ! -x "$folder/artillery" ]] || exit 0
+
+root=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
+if ! git -C "$root" cat-file -e "$commit^{commit}" 2>/dev/null; then
+  echo "skipped: the commit $commit is not in the history of $root (in a shallow clone: git fetch --unshallow)" >&2
+  exit 77
+fi
+
+mkdir -p "$folder"
+work=$(realpath "$(mktemp -d "$folder/work-XXXXXX")")
+trap 'rm -rf "$work"' EXIT
+git -C "$root" archive --prefix=source/ "$commit" | tar -x -C "$work"
+
+# Without optimization, clang compiles this code faster than g++.
+CXX=${CXX:-$(command -v clang++-19 || echo c++)}
+# The project finds ccache by itself. With these settings, its hashes do not depend on the name of $work.
+export CXX CCACHE_BASEDIR="$work" CCACHE_NOHASHDIR=1
+if ! {
+  cmake -S "$work/source" -B "$work/build" -G Ninja -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS="-O0 -w" -DARTILLERY_UNITY=ON \
+    -DARTILLERY_{TESTS,EXAMPLES,BENCH,INSTALL,WERROR,CONSUMER_TESTS,HEADER_CHECKS}=OFF &&
+    cmake --build "$work/build" --target artillery
+} >"$work/log" 2>&1; then
+  cat "$work/log" >&2
+  echo "the command of $commit could not be built; see above" >&2
+  exit 1
+fi
+# A rename, so that an interrupted build leaves no half of a program.
+mv "$work/build/tools/artillery/artillery" "$folder/artillery"
