@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "artillery/error.hpp"
 #include "control/message.hpp"
 #include "control/reply.hpp"
 #include "notation.hpp"
@@ -18,6 +19,9 @@ nlohmann::json object_refusal(const artillery::node& node, std::error_code error
   const artillery::node_status status = node.status();
   if (!problem.empty()) {
     reply["error"]["message"] = output::printable(problem);  // it may contain a key
+  } else if (error == artillery::errc::unsupported_version) {
+    reply["error"]["message"] =
+        "a replica of the chain runs an older release, which cannot do this: upgrade all replicas";
   } else if (status.chain != artillery::chain_state::formed && !status.chain_remark.empty()) {
     reply["error"]["message"] = error.message() + ": " + status.chain_remark;
   }

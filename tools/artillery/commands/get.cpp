@@ -2,6 +2,7 @@
 
 #include <functional>
 
+#include "artillery/replication/large_values.hpp"
 #include "byte_json.hpp"
 #include "commands/commands.hpp"
 #include "commands/file_content.hpp"
@@ -82,6 +83,8 @@ exit_code get_one(control::client& client, const get_options& options) {
   if (!object.head.value("found", false)) report_absent(options, object);
   object.head["key"] = request["key"];
   const bool is_large = object.head.value("large", false);
+  // An older agent takes the descriptor of a large value for the value.
+  if (artillery::replication::large_value_size(object.body)) throw control::older_agent{};
   if (!is_large) object.head["size"] = object.body.size();
   if (options.raw) {
     is_large ? download_value(client, options, object, output::write) : output::write(object.body);

@@ -88,6 +88,19 @@ std::optional<std::size_t> single_write_max(control::client& client, artillery::
   }
 }
 
+/// Writes all of `input` at an agent that cannot write in pieces.
+json write_at_older_agent(control::client& client, const write_options& options, input_file& input) {
+  try {
+    return write_value(client, options, input.read_all(control::body_max));
+  } catch (const failure& refused) {
+    const std::string why = refused.what();
+    if (why.find("--value-size-max") == std::string::npos) throw;
+    throw failure{refused.code(), why +
+                                      ". The agent is of an older release, which cannot write a value in pieces: "
+                                      "restart the agent with this release"};
+  }
+}
+
 json ask(const write_options& options) {
   // Opens the file before it connects, so that a missing file causes no request.
   std::optional<input_file> input;
@@ -96,9 +109,9 @@ json ask(const write_options& options) {
   if (options.what == write_options::kind::del)
     return plain_head(client.request(request_of(options), options.common.timeout));
   if (!input) return write_value(client, options, options.value.value_or(""));
-  const auto limit =
-      options.what == write_options::kind::put ? single_write_max(client, options.common.timeout) : std::nullopt;
-  if (!limit) return write_value(client, options, input->read_all(control::body_max));
+  if (options.what == write_options::kind::cas) return write_value(client, options, input->read_all(control::body_max));
+  const auto limit = single_write_max(client, options.common.timeout);
+  if (!limit) return write_at_older_agent(client, options, *input);
   const std::string first = input->read(*limit + 1);
   return first.size() <= *limit ? write_value(client, options, first) : upload_value(client, options, first, *input);
 }
