@@ -17,14 +17,21 @@ if ! git -C "$root" cat-file -e "$commit^{commit}" 2>/dev/null; then
 fi
 
 mkdir -p "$folder"
-work=$(realpath "$(mktemp -d "$folder/work-XXXXXX")")
+# One build at a time; whoever has waited finds the program.
+exec {lock}<"$folder"
+flock "$lock"
+[[ ! -x "$folder/artillery" ]] || exit 0
+
+# Always the same path: unity files contain it, so ccache, which the project finds by itself, would miss otherwise.
+work=$(realpath "$folder")/released-build
+rm -rf "$work"
+mkdir "$work"
 trap 'rm -rf "$work"' EXIT
 git -C "$root" archive --prefix=source/ "$commit" | tar -x -C "$work"
 
 # Without optimization, clang compiles this code faster than g++.
 CXX=${CXX:-$(command -v clang++-19 || echo c++)}
-# The project finds ccache by itself. With these settings, its hashes do not depend on the name of $work.
-export CXX CCACHE_BASEDIR="$work" CCACHE_NOHASHDIR=1
+export CXX
 if ! {
   cmake -S "$work/source" -B "$work/build" -G Ninja -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS="-O0 -w" -DARTILLERY_UNITY=ON \
     -DARTILLERY_{TESTS,EXAMPLES,BENCH,INSTALL,WERROR,CONSUMER_TESTS,HEADER_CHECKS}=OFF &&
