@@ -12,7 +12,6 @@
 #include "artillery/error.hpp"
 #include "base/assert.hpp"
 #include "base/failure.hpp"
-#include "base/metrics.hpp"
 #include "net/datagram_gate.hpp"
 #include "net/datagram_socket.hpp"
 #include "net/driver_metrics.hpp"
@@ -411,20 +410,22 @@ bool driver_base::receive_datagram(std::uint64_t number, const endpoint& from, c
   return state_->current_phase == state::phase::running;
 }
 
+transport_counts driver_base::counts() const {
+  const auto& own = *state_;
+  transport_counts sum;
+  for (const auto& [number, socket] : own.sockets) add(sum.datagrams, socket->counters());
+  if (own.streams != nullptr) {
+    sum.streams = own.streams->counters();
+    sum.open_streams = own.streams->size();
+  }
+  for (const auto& each : own.lanes) add(sum.streams, each->counters());
+  sum.datagrams_without_port = own.unknown_ports;
+  sum.deadlines_in_past = own.stuck_in_all;
+  return sum;
+}
+
 void driver_base::visit_metrics(const metric_sink& visit) const {
-  const std::string prefix = state_->options.component + ".net.";
-  datagram_counters datagrams;
-  for (const auto& [number, socket] : state_->sockets) add(datagrams, socket->counters());
-  visit_counters(prefix, datagrams, visit);
-  stream_counters streams = state_->streams == nullptr ? stream_counters{} : state_->streams->counters();
-  for (const auto& each : state_->lanes) add(streams, each->counters());
-  visit_counters(prefix, streams, visit);
-  visit(detail::gauge(prefix + "streams", state_->streams == nullptr ? 0 : state_->streams->size(),
-                      "Connections that are open or being opened"));
-  visit(detail::counter(prefix + "datagrams_without_port", state_->unknown_ports,
-                        "Datagrams dropped because their socket was closed"));
-  visit(detail::counter(prefix + "deadlines_in_past", state_->stuck_in_all,
-                        "Deadlines that stayed in the past, which is a bug in artillery"));
+  visit_counts(state_->options.component, counts(), visit);
 }
 
 void driver_base::log(log_level level, std::string_view message) const noexcept {

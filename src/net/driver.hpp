@@ -33,6 +33,8 @@
 
 namespace artillery::net {
 
+struct transport_counts;
+
 class datagram_socket;
 class lane;
 struct received_datagram;
@@ -164,6 +166,7 @@ public:
   /// Any thread.
   void visit_refused_datagrams(const metric_sink& visit) const;
 
+  [[nodiscard]] transport_counts counts() const;
   /// Visits the metrics of the transports. Their names start with "<component>.net.".
   void visit_metrics(const metric_sink& visit) const;
 

@@ -70,17 +70,20 @@ void add(stream_counters& sum, const stream_counters& one) {
   for (const auto& row : stream_rows) sum.*row.value += one.*row.value;
 }
 
-void visit_counters(const std::string& prefix, const datagram_counters& counters, const metric_sink& visit) {
-  detail::visit_rows(datagram_rows, counters, visit, prefix);
+void visit_counts(const std::string& component, const transport_counts& counts, const metric_sink& visit) {
+  const std::string prefix = component + ".net.";
+  detail::visit_rows(datagram_rows, counts.datagrams, visit, prefix);
   const std::string name = prefix + "datagram_send_errors";
-  for (const auto& [code, count] : counters.send_errors) {
+  for (const auto& [code, count] : counts.datagrams.send_errors) {
     visit({name, metric_kind::counter, count, "Datagrams that the system refused to send, by error number (errno)",
            "errno", std::to_string(code)});
   }
-}
-
-void visit_counters(const std::string& prefix, const stream_counters& counters, const metric_sink& visit) {
-  detail::visit_rows(stream_rows, counters, visit, prefix);
+  detail::visit_rows(stream_rows, counts.streams, visit, prefix);
+  visit(detail::gauge(prefix + "streams", counts.open_streams, "Connections that are open or being opened"));
+  visit(detail::counter(prefix + "datagrams_without_port", counts.datagrams_without_port,
+                        "Datagrams dropped because their socket was closed"));
+  visit(detail::counter(prefix + "deadlines_in_past", counts.deadlines_in_past,
+                        "Deadlines that stayed in the past, which is a bug in artillery"));
 }
 
 }  // namespace artillery::net

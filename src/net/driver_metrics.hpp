@@ -14,7 +14,16 @@ namespace artillery::net {
 void add(datagram_counters& sum, const datagram_counters& one);
 void add(stream_counters& sum, const stream_counters& one);
 
-void visit_counters(const std::string& prefix, const datagram_counters& counters, const metric_sink& visit);
-void visit_counters(const std::string& prefix, const stream_counters& counters, const metric_sink& visit);
+/// The figures of all transports of a driver.
+struct transport_counts {
+  datagram_counters datagrams;
+  stream_counters streams;
+  std::size_t open_streams = 0;
+  std::uint64_t datagrams_without_port = 0;
+  std::uint64_t deadlines_in_past = 0;
+};
+
+/// The names start with "<component>.net.".
+void visit_counts(const std::string& component, const transport_counts& counts, const metric_sink& visit);
 
 }  // namespace artillery::net

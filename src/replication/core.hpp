@@ -441,7 +441,9 @@ private:
   void restart_history(std::uint64_t seq);
   void note_committed(const record& next, const step_context& at);
   [[nodiscard]] std::error_code objection_to_watch(const version& position, std::uint64_t seq) const;
-  void serve_watch(waiting_read read, std::uint64_t seq, bool may_wait, const step_context& at);
+  void begin_watch(waiting_read read, const step_context& at);
+  void serve_watch(open_watch watch, bool may_wait, const step_context& at);
+  void push_changes(const step_context& at);
   void tend_watches(const step_context& at);
 
   // core_tokens.cpp: session tokens

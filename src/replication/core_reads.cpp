@@ -47,8 +47,7 @@ void core::handle_read(const connection& from, const frame_header& header, const
 void core::serve_read(waiting_read read, const consistency& level, const session_token& after,
                       const step_context& at) try {
   if (!may_answer()) return refuse_read(read.who, reply_status::not_serving, at);
-  if (read.asked && read.asked->what == replication::query::kind::changes)
-    return serve_watch(std::move(read), 0, true, at);
+  if (read.asked && read.asked->what == replication::query::kind::changes) return begin_watch(std::move(read), at);
   if (!after.is_none() && !is_covered(read, level, after, at)) return;
   if (read.asked) return serve_query(std::move(read), level, after, at);
   const read_note noted = note(serving());

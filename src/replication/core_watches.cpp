@@ -1,5 +1,6 @@
-// Watches. A client asks for the changes after its position, and asks again after each answer. So a replica keeps
-// nothing for a slow client, and any replica can answer the next query.
+// Watches. A client asks for the changes after its position. The replica pushes them until the query's window is used
+// up, and the client asks again. So a replica keeps nothing for a slow client, and any replica can answer the next
+// query.
 #include <algorithm>
 #include <utility>
 
@@ -40,7 +41,7 @@ void core::note_committed(const record& next, const step_context& at) {
   history_.add(next);
   if (watches_.empty()) return;
   for (const object_effect& effect : next.effects) {
-    if (!is_reserved(effect.key.text())) watches_.wake(effect.key.text(), next.seq);
+    if (!is_reserved(effect.key.text())) watches_.note_change(effect.key.text(), next.seq);
   }
 }
 
@@ -58,12 +59,19 @@ std::error_code core::objection_to_watch(const version& position, std::uint64_t 
   return is_foreign || !is_kept ? make_error_code(errc::compacted) : std::error_code{};
 }
 
-/// `seq`: there is no change for the watch up to this record. `may_wait`: the query has just arrived.
-void core::serve_watch(waiting_read read, std::uint64_t seq, bool may_wait, const step_context& at) {
+void core::begin_watch(waiting_read read, const step_context& at) {
+  const version position = read.asked->after;
+  const std::size_t window = read.who.stream == 0 ? 0 : read.asked->window;
+  serve_watch({std::move(read), position, position.seq, window}, true, at);
+}
+
+/// Gives a watch its last answer. `may_wait`: the query has just arrived, and is held if there is no news.
+void core::serve_watch(open_watch watch, bool may_wait, const step_context& at) {
+  const waiting_read& read = watch.read;
   if (!may_answer() || is_cut_off(at.now)) return refuse_read(read.who, reply_status::not_serving, at);
-  const version& position = read.asked->after;
-  seq = std::max(seq, position.seq);
-  query_result result;
+  const version& position = watch.position;
+  const std::uint64_t seq = watch.seen;
+  query_result result{.part = {.after = position.seq}};
   result.refusal = objection_to_watch(position, seq);
   if (result.refusal) {
     // The head has all records, and has been a replica for longest.
@@ -82,15 +90,50 @@ void core::serve_watch(waiting_read read, std::uint64_t seq, bool may_wait, cons
       !is_ahead && (!result.changes.empty() || result.found.as_of.seq < commit_ || position.epoch != epoch());
   if (has_news || !may_wait) return answer_query(read.who, std::move(result), at);
   if (watches_.size() >= config_.watches_max) return refuse_busy_read(read.who, at);
-  watches_.hold(std::move(read), history_.added(), at.now);
+  watch.seen = std::max(seq, commit_);
+  watches_.hold(std::move(watch), history_.added(), at.now);
+}
+
+/// Sends the new changes to the watches whose windows take them. These stay held. The watches of a range share one
+/// encoded reply. A change of the view or a gap in the history ends all held watches, so their positions are valid.
+void core::push_changes(const step_context& at) {
+  struct {
+    key_range range;
+    std::optional<std::uint64_t> after;
+    std::size_t changes = 0;
+    std::size_t weight = 0;
+    bool is_complete = false;
+  } reply;  // that is in `scratch_`
+  const auto prepare = [&](const open_watch& watch) {
+    query_result result;
+    result.found.as_of = {epoch(), history_.read(watch.read.asked->range, watch.seen, commit_, result)};
+    const bool is_complete = result.found.as_of.seq == commit_;
+    reply = {watch.read.asked->range, watch.seen, result.changes.size(), result.weight(), is_complete};
+    encode_query_reply(scratch_, epoch(), 0, result);
+  };
+  const bool is_serving = may_answer() && !is_cut_off(at.now);
+  watches_.offer_changes([&](open_watch& watch) {
+    if (watch.seen >= commit_) return true;
+    const asker& who = watch.read.who;
+    if (!is_serving || watch.window == 0 || !takes_answers(who.stream)) return false;
+    if (reply.after != watch.seen || reply.range != watch.read.asked->range) prepare(watch);
+    if (!reply.is_complete || reply.weight > watch.window) return false;
+    readdress_query_reply(scratch_, who.request, {.after = watch.position.seq, .goes_on = true});
+    send(who.stream, at);
+    count_answer(who.stream, reply.weight);
+    counters_.changes_sent += reply.changes;
+    watch.window -= reply.weight;
+    watch.position = {epoch(), watch.seen = commit_};
+    return true;
+  });
 }
 
 void core::tend_watches(const step_context& at) {
   if (!watches_.empty()) {
+    if (watches_.has_changes()) push_changes(at);
     const std::uint64_t half = config_.history_bytes_max / 2;
     watches_.wake_idle(std::max(history_.added(), half) - half, commit_, at.now);
-    for (waiting_watches::due_watch& each : watches_.take_due())
-      serve_watch(std::move(each.read), each.after, false, at);
+    for (open_watch& each : watches_.take_due()) serve_watch(std::move(each), false, at);
   }
   history_.trim(config_.history_bytes_max);
 }

@@ -1,12 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <mutex>
 #include <string>
-#include <vector>
 
 #include "artillery/clock.hpp"
 #include "artillery/metrics.hpp"
 #include "net/driver.hpp"
+#include "net/driver_metrics.hpp"
 
 namespace artillery::replication {
 
@@ -18,37 +19,25 @@ public:
   void refresh(const net::driver_base& driver, time_point now) {
     if (now - taken_ < age_max) return;
     taken_ = now;
-    std::vector<figure> fresh;
-    driver.visit_metrics(
-        [&fresh](const metric& one) { fresh.push_back({std::string{one.name}, std::string{one.label_value}, one}); });
+    const net::transport_counts fresh = driver.counts();
     const std::lock_guard guard{mutex_};
-    figures_.swap(fresh);
+    counts_ = fresh;
   }
 
   /// May be called on any thread.
-  void visit(const metric_sink& visit) const {
-    const std::lock_guard guard{mutex_};
-    for (const figure& each : figures_) {
-      metric one = each.what;
-      one.name = each.name;
-      one.label_value = each.label_value;
-      visit(one);
-    }
+  void visit(const std::string& component, const metric_sink& visit) const {
+    std::unique_lock guard{mutex_};
+    const net::transport_counts copy = counts_;
+    guard.unlock();
+    net::visit_counts(component, copy, visit);
   }
 
 private:
   static constexpr duration age_max = std::chrono::milliseconds{100};
 
-  /// `what` refers to texts of the program, except for the two that are kept here.
-  struct figure {
-    std::string name;
-    std::string label_value;
-    metric what;
-  };
-
   time_point taken_ = time_point{} - age_max;
   mutable std::mutex mutex_;
-  std::vector<figure> figures_;
+  net::transport_counts counts_;
 };
 
 }  // namespace artillery::replication

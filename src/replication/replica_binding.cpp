@@ -469,7 +469,7 @@ void replica_binding::visit_metrics(const metric_sink& visit) const {
   }
   visit_counters(counters(), visit);
   visit_state(status(), objects, visit);
-  transport_figures_.visit(visit);
+  transport_figures_.visit("replication", visit);
 }
 
 }  // namespace artillery::replication

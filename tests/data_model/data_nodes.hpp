@@ -131,11 +131,12 @@ public:
     return run<client_session>([&](auto done) { by.async_open_session(options, done); });
   }
   [[nodiscard]] static std::uint64_t metric(const node& of, std::string_view wanted) {
-    std::uint64_t found = 0;
+    std::optional<std::uint64_t> found;
     of.metrics([&](std::string_view name, std::uint64_t value) {
       if (name == wanted) found = value;
     });
-    return found;
+    if (!found) FAIL("there is no metric " << wanted);
+    return found.value_or(0);
   }
 
   node_world::world all;

@@ -1,6 +1,8 @@
 #include <asio/bind_cancellation_slot.hpp>
 #include <asio/cancellation_signal.hpp>
+#include <asio/detached.hpp>
 
+#include "artillery/replication.hpp"
 #include "data_model/data_nodes.hpp"
 
 namespace data_model {
@@ -15,6 +17,24 @@ std::vector<change> next_changes(data_nodes& chain, watch& of, std::size_t count
     all.insert(all.end(), call.result.changes.begin(), call.result.changes.end());
   }
   return all;
+}
+
+/// A client of the chain, as another process has it.
+client remote_client(data_nodes& chain) {
+  client_config config;
+  config.cluster = chain.all.config(3).cluster;
+  const view replicas = *chain.tail().chain();
+  for (const auto& each : replicas.replicas) config.replicas.push_back(each.at);
+  client made{chain.all.context.get_executor(), config};
+  made.async_run(asio::detached);
+  return made;
+}
+
+/// Sum over the three replicas.
+std::uint64_t metric_of_all(data_nodes& chain, std::string_view name) {
+  std::uint64_t sum = 0;
+  for (std::size_t i = 0; i < 3; ++i) sum += data_nodes::metric(chain.at(i), name);
+  return sum;
 }
 
 }  // namespace
@@ -47,15 +67,58 @@ TEST_CASE("a watch reports each later change of its range, with the former versi
   CHECK(rest[2].former == rest[1].version);
 }
 
-TEST_CASE("a watch at a node with a replica sends no message", "[watches]") {
+TEST_CASE("a watch at a node with a replica asks only that replica", "[watches]") {
   data_nodes chain{3};
-  watch all = chain.run<watch>([&](auto done) { chain.at(2).async_watch({}, done); });
-  const auto sent = [&] { return data_nodes::metric(chain.at(2), "replication.client.frames_sent"); };
-  chain.run<write_result>([&](auto done) { chain.at(0).async_put("k", "v", done); });
-  const std::uint64_t before = sent();
-  CHECK(next_changes(chain, all, 1).at(0).key == bytes{"k"});
-  CHECK(data_nodes::metric(chain.at(2), "replication.changes_sent") == 1);
-  CHECK(sent() == before);
+  for (std::size_t i = 0; i < 3; ++i) {
+    watch all = chain.run<watch>([&](auto done) { chain.at(i).async_watch({}, done); });
+    chain.put("k", "v");
+    CHECK(next_changes(chain, all, 1).at(0).key == bytes{"k"});
+    CHECK(data_nodes::metric(chain.at(i), "replication.changes_sent") == 1);
+    CHECK(metric_of_all(chain, "replication.changes_sent") == i + 1);
+  }
+}
+
+TEST_CASE("a replica pushes changes to a client, but only a few that its user does not take", "[watches]") {
+  data_nodes chain{3};
+  const client remote = remote_client(chain);
+  watch all = remote.watch({}, chain.put("before", "v"));
+  const pending<change_batch> first;
+  all.async_next(first);
+  REQUIRE(chain.eventually([&] { return metric_of_all(chain, "replication.watches") == 1; }));
+  const version taken = chain.put("first", "v");
+  CHECK(chain.wait_for(first).result.position == taken);
+  CHECK(metric_of_all(chain, "replication.watches") == 1);
+
+  std::vector<version> written;
+  for (int i = 0; i < 100; ++i) written.push_back(chain.put("k", std::string(1000, 'x')));
+  CHECK(metric_of_all(chain, "replication.watches") == 0);
+  CHECK(metric_of_all(chain, "replication.changes_sent") > 20);
+  CHECK(metric_of_all(chain, "replication.changes_sent") < 40);
+  CHECK(all.position() == taken);
+
+  std::vector<version> reported;
+  for (const change& each : next_changes(chain, all, written.size())) reported.push_back(each.version);
+  CHECK(reported == written);
+}
+
+TEST_CASE("a client's watch loses and repeats nothing when the replica that pushes fails", "[watches]") {
+  data_nodes chain{3};
+  const client remote = remote_client(chain);
+  watch counter = remote.watch(key_range::only("n"), chain.put("n", "0"), routing::round_robin());
+  asio::cancellation_signal signal;
+  const pending<change_batch> cancelled;
+  counter.async_next(asio::bind_cancellation_slot(signal.slot(), cancelled));
+  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.watches") == 1; }));
+  signal.emit(asio::cancellation_type::total);
+  CHECK(chain.wait_for(cancelled).error == asio::error::operation_aborted);
+  chain.transact(transaction{}.add("n", 1));
+  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.changes_sent") == 1; }));
+  chain.kill(0);
+  chain.transact(transaction{}.add("n", 1));
+  const std::vector<change> both = next_changes(chain, counter, 2);
+  REQUIRE(both.size() == 2);
+  CHECK(both[0].value == bytes{"1"});
+  CHECK(both[1].value == bytes{"2"});
 }
 
 TEST_CASE("a watch continues at another replica when its own fails", "[watches]") {

@@ -79,8 +79,8 @@ TEST_CASE("a plan, an outcome and a query have the documented bytes", "[replicat
   CHECK(encode_plan(what).text() == "\0\1\2\1a\2\x09\1\0\1a\1v\2\5\1\2\1n\3"sv);
   CHECK(encode_outcome({.numbers = {1, -1}, .value = "r"}).text() == "\0\2\2\1r"sv);
   CHECK(encode_outcome({.refusal = {errc::not_a_number, "why"}}).text() == "\5why"sv);
-  CHECK(encode_query({.what = query::kind::changes, .range = {"a", "b"}, .after = {2, 9}}).text() ==
-        "\3\1a\1b\2\x09"sv);
+  CHECK(encode_query({.what = query::kind::changes, .range = {"a", "b"}, .after = {2, 9}, .window = 5}).text() ==
+        "\3\1a\1b\2\x09\5"sv);
   CHECK(encode_row(object_terms{.deadline = 5ns, .pieces = session_id{7}}).text() == "\5\0\7"sv);
   CHECK(piece_key(session_id{7}, 1).text() ==
         "\xff\xff"

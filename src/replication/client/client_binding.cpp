@@ -85,6 +85,11 @@ void client_binding::sink::answer(request_id request, std::error_code error, con
 }
 
 void client_binding::sink::answer_query(request_id request, query_result&& result) {
+  if (result.part.goes_on) {
+    if (const receiver* const early = owner_.receivers_.find(request)) early->take(std::move(result));
+    return;
+  }
+  owner_.receivers_.erase(request);
   owner_.queries_.take(request)({}, std::move(result));
 }
 
@@ -93,6 +98,7 @@ void client_binding::sink::answer_plan(request_id request, const write_result& r
 }
 
 void client_binding::fail(request_id number, std::error_code why) {
+  receivers_.erase(number);
   reads_.take(number)(why, {});  // all but one are empty, and do nothing
   writes_.take(number)(why, {});
   queries_.take(number)(why, {});
@@ -138,6 +144,7 @@ void client_binding::on_stop(std::error_code why) {
       give_up(std::move(each.what), left, writes_.take(each.request), why);
     }
   }
+  receivers_.clear();
   reads_.complete_all(why, read_result{});
   queries_.complete_all(why, query_result{});
   const std::error_code of_writes = why == errc::invariant_broken ? make_error_code(errc::outcome_unknown) : why;
@@ -181,6 +188,17 @@ void client_binding::run_query(std::shared_ptr<const query> asked, consistency l
   cancel_by(done.slot(), number);
   call next{number, options.timeout(),
             query_call{std::move(asked), level, options.where(), options.after(), std::move(done)}};
+  put(next);
+}
+
+void client_binding::run_poll(query asked, const read_options& options, change_receiver&& early,
+                              detail::completion<query_signature> done) {
+  asked.window = watch_window;
+  const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
+  cancel_by(done.slot(), number);
+  call next{number, options.timeout(),
+            query_call{std::make_shared<query>(std::move(asked)), strong, options.where(), options.after(),
+                       std::move(done), std::move(early)}};
   put(next);
 }
 
@@ -234,6 +252,7 @@ void client_binding::begin(call& asked, time_point now) {
   }
   if (auto* querying = std::get_if<query_call>(&asked.what)) {
     queries_.add(asked.number, std::move(querying->done));
+    if (querying->early) receivers_.insert({asked.number, std::move(querying->early)});
     core_.query(asked.number, *querying->asked, querying->level, querying->where, querying->after,
                 deadline_after(now, asked.timeout), now, sink_);
     return;
@@ -282,7 +301,7 @@ client_counters client_binding::counters() const {
 
 void client_binding::visit_metrics(const metric_sink& visit) const {
   visit_counters(counters(), visit);
-  transport_figures_.visit(visit);
+  transport_figures_.visit("replication.client", visit);
 }
 
 }  // namespace artillery::replication

@@ -43,6 +43,8 @@ public:
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return config_.value_size_max; }
   void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                  detail::completion<query_signature> done) override;
+  void run_poll(query asked, const read_options& options, change_receiver&& early,
+                detail::completion<query_signature> done) override;
   void run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) override;
   void change_replicas(std::vector<endpoint> replicas);
   [[nodiscard]] replication::view view() const;
@@ -69,6 +71,11 @@ private:
     routing where;
     session_token after;
     detail::completion<query_signature> done;
+    change_receiver early{};
+  };
+  struct receiver {
+    request_id key = 0;
+    change_receiver take;
   };
   struct plan_call {
     bytes plan;
@@ -136,6 +143,7 @@ private:
   pending_operations<write_signature> writes_;
   pending_operations<query_signature> queries_;
   pending_operations<plan_signature> plans_;
+  detail::indexed<receiver, detail::number_hash> receivers_;  // of polls
   std::vector<call> taken_;
   heir heir_;
   bool is_over_ = false;

@@ -80,8 +80,11 @@ void client_core::send(const peer& to, client_effects& out) {
   out.send(to.link.connection(), scratch_.header, scratch_.body);
 }
 
-bool client_core::watched() const noexcept {
-  return reads_in_flight_ + writes_in_flight_ > 0 || view_.epoch == 0 || session_state_ == session_state::opening;
+/// Whether a silent link is probed. If only polls wait, the other links are left alone.
+bool client_core::watched(const peer& which) const noexcept {
+  const std::size_t unconcerned = which.here.has_polled ? 0 : polls_;
+  return reads_in_flight_ + writes_in_flight_ + std::min(queued_, unconcerned) > unconcerned || view_.epoch == 0 ||
+         session_state_ == session_state::opening;
 }
 
 /// An address that is not in the view is needed only while the head cannot be reached.
@@ -92,7 +95,7 @@ bool client_core::is_idle_contact(const peer& which) const noexcept {
 
 void client_core::tend(peer& which, time_point now, client_effects& out) {
   if (is_idle_contact(which)) return;
-  switch (which.link.due(now, watched())) {
+  switch (which.link.due(now, watched(which))) {
     case outgoing_link::action::none: return;
     case outgoing_link::action::connect:
       ++counters_.links_opened;
@@ -376,7 +379,7 @@ std::optional<time_point> client_core::next_deadline() const {
     if (when) next = next ? std::min(*next, *when) : *when;
   };
   for (const peer& each : peers_) {
-    if (!is_idle_contact(each)) consider(each.link.next_deadline(watched()));
+    if (!is_idle_contact(each)) consider(each.link.next_deadline(watched(each)));
   }
   if (doubts_view_) consider(views_asked_at_ + config_.retry_max);
   if (!alarms_.empty()) consider(alarms_.front().when);

@@ -34,7 +34,7 @@ public:
   virtual void answer(request_id request, std::error_code error, const read_result& result) = 0;
   /// Reports the outcome of a write, likewise.
   virtual void answer(request_id request, std::error_code error, const write_result& result) = 0;
-  /// Reports the result of a query. Errors come as those of a read.
+  /// Reports the result of a query, or with `part.goes_on` one of several. Errors come as those of a read.
   virtual void answer_query(request_id /*request*/, query_result&& /*result*/) {}
   /// Reports the result of a plan, and its encoded outcome. Errors come as those of a write.
   virtual void answer_plan(request_id /*request*/, const write_result& /*result*/, const bytes& /*outcome*/) {}
@@ -110,8 +110,10 @@ private:
     request_id key = 0;
     bool is_read = false;
     phase state = phase::queued;
-    bool is_encoded = false;  // a query in `object`, or a plan in `what.value`
-    bool is_poll = false;     // a query for changes: its answer may take long
+    bool is_encoded = false;   // a query in `object`, or a plan in `what.value`
+    bool is_poll = false;      // a query for changes: its answer may take long
+    bool has_answers = false;  // of a poll: some have come, and more follow
+    version reached;           // of a poll: its position
     acknowledgement ack = acknowledgement::all;
     bytes object;
     consistency level;             // of a read
@@ -138,6 +140,7 @@ private:
     peer_settings settings;
     std::uint64_t reads_asked = 0;
     std::uint64_t reads_answered = 0;
+    bool has_polled = false;
     time_point part_came_at = time_point::min();  // when part of a long frame last arrived
     std::optional<time_point> pinged_at{};        // to measure the round trip
     std::optional<duration> round_trip{};
@@ -179,7 +182,7 @@ private:
   [[nodiscard]] bool wants_session(time_point now) const noexcept;
   void open_session(time_point now, client_effects& out);
   void session_answered(const write_reply& reply, time_point now);
-  [[nodiscard]] bool watched() const noexcept;
+  [[nodiscard]] bool watched(const peer& which) const noexcept;
   void send(const peer& to, client_effects& out);
 
   // client_relay.cpp: writes while the head cannot be reached
@@ -199,6 +202,8 @@ private:
 
   // client_queries.cpp: queries and plans
   void query_answered(peer& from, const bytes& frame, time_point now, client_effects& out);
+  void poll_answered(operation& poll, query_result&& result, client_effects& out);
+  void end_poll(const operation& poll, client_effects& out);
   [[nodiscard]] bool is_unsupported(const operation& read) const noexcept;
 
   // client_routing.cpp: which replica answers a read
@@ -247,6 +252,7 @@ private:
   bool doubts_view_ = false;  // a newer view is requested repeatedly until a reply arrives
   std::uint64_t next_stream_ = 1;
   std::size_t next_turn_ = 0;                   // for routing::round_robin
+  std::optional<std::uint64_t> poll_turn_;      // all polls go to one replica, so that their answers travel together
   time_point measures_at_ = time_point::min();  // the earliest time to measure the round trips again
   bool running_ = false;
   std::uint64_t relay_ = 0;                  // stream to the replica that passes writes on to the head; 0: none

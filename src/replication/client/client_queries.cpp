@@ -17,6 +17,7 @@ void client_core::query(request_id request, const replication::query& asked, con
   op.is_read = true;
   op.is_encoded = true;
   op.is_poll = asked.what == replication::query::kind::changes;
+  op.reached = asked.after;
   op.object = encode_query(asked);
   op.level = level;
   op.where = where;
@@ -42,16 +43,37 @@ void client_core::execute(request_id request, bytes plan, acknowledgement ack, s
 void client_core::query_answered(peer& from, const bytes& frame, time_point now, client_effects& out) {
   auto reply = decode_query_reply(frame);
   if (!reply) return malformed(from, now, out);
-  const operation* const op = operations_.find(reply->request);
+  operation* const op = operations_.find(reply->request);
   if (op == nullptr || !op->is_read || !op->is_encoded) return;  // answered already, by an earlier attempt
-  if (!op->is_poll) {
+  if (!op->is_poll && reply->result.part.goes_on) return malformed(from, now, out);
+  doubts_view_ = false;
+  if (op->is_poll) {
+    poll_answered(*op, std::move(reply->result), out);
+  } else {
     ++from.here.reads_answered;
     ++counters_.reads;
+    finish(reply->request);
+    out.answer_query(reply->request, std::move(reply->result));
   }
-  doubts_view_ = false;
-  finish(reply->request);
-  out.answer_query(reply->request, std::move(reply->result));
   pump(now, out);
+}
+
+void client_core::poll_answered(operation& poll, query_result&& result, client_effects& out) {
+  // Another attempt has been answered, too.
+  if (result.part.after != poll.reached.seq) return end_poll(poll, out);
+  const request_id request = poll.key;
+  poll.has_answers = true;
+  poll.reached = result.found.as_of;
+  if (!result.part.goes_on) finish(request);
+  out.answer_query(request, std::move(result));
+}
+
+/// A poll that has had answers is not sent again. It ends without changes, and the next one begins at its position.
+void client_core::end_poll(const operation& poll, client_effects& out) {
+  const request_id request = poll.key;
+  query_result last{.found = {.as_of = poll.reached}, .part = {.after = poll.reached.seq}};
+  finish(request);
+  out.answer_query(request, std::move(last));
 }
 
 /// Whether all replicas that might answer this query are of a release that does not know queries.

@@ -149,6 +149,10 @@ void client_core::pump_writes(time_point now, client_effects& out) {
 }
 
 void client_core::send_read(operation& op, time_point now, client_effects& out) {
+  if (op.has_answers) {
+    op.state = phase::parked;  // it no longer counts as queued
+    return end_poll(op, out);
+  }
   if (op.where.what() == routing::kind::nearest || op.where.what() == routing::kind::tagged)
     measure_round_trips(now, out);
   peer* to = route(op);
@@ -162,7 +166,10 @@ void client_core::send_read(operation& op, time_point now, client_effects& out) 
     return arm(op, now + op.rest.next(random_));
   }
   sent(op, *to, now);
-  if (!op.is_poll) op.place = ++to->here.reads_asked;
+  if (op.is_poll)
+    to->here.has_polled = true;
+  else
+    op.place = ++to->here.reads_asked;
   encode(scratch_, view_.epoch,
          read_request{
              .request = op.key, .level = op.level, .after = op.after, .key = op.object, .is_query = op.is_encoded});

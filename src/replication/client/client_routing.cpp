@@ -41,6 +41,9 @@ client_core::peer* client_core::route(const operation& op) {
   std::size_t chosen = 0;
   if (op.where.what() == routing::kind::round_robin) {
     chosen = next_turn_++ % count;
+  } else if (op.is_poll && op.attempts == 0) {
+    if (!poll_turn_) poll_turn_ = random_.next();
+    chosen = static_cast<std::size_t>(*poll_turn_ % count);
   } else if (count > 1) {
     chosen = static_cast<std::size_t>(random_.below(count));
   }

@@ -18,7 +18,7 @@ struct query {
     objects = 0,  // `keys`; without keys, it only asks for the position
     scan = 1,     // `range`, `page`
     count = 2,    // likewise, without the objects
-    changes = 3   // `range`, `after`; the replica holds the query until there is a change, or for `poll_hold_max`
+    changes = 3   // `range`, `after`, `window`; the replica holds the query for up to `poll_hold_max`
   };
 
   kind what = kind::objects;
@@ -26,10 +26,21 @@ struct query {
   key_range range{};
   scan_options page{};
   version after{};
+  /// The replica pushes answers of this weight in all before the last one. With 0, the first answer ends the query.
+  std::size_t window = 0;
 };
+
+/// The window of a client's watch. The client keeps this much for a user who does not call `async_next`.
+inline constexpr std::size_t watch_window = std::size_t{32} << 10U;
 
 /// Time after which a replica answers a query for changes, even if there is none.
 inline constexpr duration poll_hold_max = std::chrono::seconds{30};
+
+/// How an answer continues the earlier ones to a query for changes.
+struct continuation {
+  std::uint64_t after = 0;  ///< the changes are those after this record
+  bool goes_on = false;     ///< more answers follow
+};
 
 struct query_result {
   /// `too_large`, `invalid_cursor`, `compacted` or `future_version`: repeating the query would not help.
@@ -39,6 +50,7 @@ struct query_result {
   std::vector<change> changes{};
   /// The checksums of the values, in their order. Only a replica fills this; a client's decoder checks them.
   std::vector<std::uint32_t> checksums{};
+  continuation part{};
 
   /// About the size of the reply.
   [[nodiscard]] std::size_t weight() const noexcept;
@@ -55,6 +67,8 @@ struct query_reply {
 [[nodiscard]] bytes encode_query(const query& asked);
 [[nodiscard]] std::optional<query> decode_query(bytes_view in);
 void encode_query_reply(frame& out, std::uint64_t epoch, std::uint64_t request, const query_result& result);
+/// Makes a reply from `encode_query_reply` that of another request with the same result.
+void readdress_query_reply(frame& reply, std::uint64_t request, const continuation& part);
 /// Also returns nothing if a value does not match its checksum. Small keys and values share one block of memory.
 [[nodiscard]] std::optional<query_reply> decode_query_reply(const bytes& in);
 

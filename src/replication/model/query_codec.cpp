@@ -115,6 +115,11 @@ void take_change(reader& in, const bytes& whole, value_reader& values, change& i
   if ((flags & item_has_value) != 0) values.take(into.value);
 }
 
+/// These fields have a fixed size, so that they can be replaced in an encoded reply.
+void put_address(writer& out, std::uint64_t request, const continuation& part) {
+  out.put(request).put(part.after).put(part.goes_on);
+}
+
 }  // namespace
 
 std::size_t query_result::weight() const noexcept {
@@ -148,6 +153,7 @@ bytes encode_query(const query& asked) {
   put_range(out, asked.range);
   if (asked.what == query::kind::changes) {
     put_version(out, asked.after);
+    out.put_varint(asked.window);
     return bytes::copy(text);
   }
   const unsigned flags = (asked.page.order() == key_order::descending ? page_descends : 0U) |
@@ -165,7 +171,10 @@ std::optional<query> decode_query(bytes_view in) {
   } else {
     asked.range = take_range(body);
   }
-  if (asked.what == query::kind::changes) asked.after = take_version(body);
+  if (asked.what == query::kind::changes) {
+    asked.after = take_version(body);
+    asked.window = static_cast<std::size_t>(body.take_varint());
+  }
   if (asked.what == query::kind::scan || asked.what == query::kind::count) {
     const auto flags = body.take<std::uint8_t>();
     if (flags > (page_descends | page_lacks_values)) body.fail();
@@ -181,7 +190,7 @@ void encode_query_reply(frame& out, std::uint64_t epoch, std::uint64_t request, 
   writer header = begin(out, frame_kind::query_reply, epoch);
   const auto* const code =
       std::find_if(query_errors.begin(), query_errors.end(), [&](errc each) { return result.refusal == each; });
-  header.put_varint(request);
+  put_address(header, request, result.part);
   header.put(static_cast<std::uint8_t>(code == query_errors.end() ? 0 : code - query_errors.begin() + 1));
   put_version(header.put(result.found.committed), result.found.as_of);
   header.put_sized(result.found.cursor.view()).put_varint(result.count);
@@ -192,11 +201,21 @@ void encode_query_reply(frame& out, std::uint64_t epoch, std::uint64_t request, 
   for (const change& each : result.changes) put_change(header, values, each);
 }
 
+void readdress_query_reply(frame& reply, std::uint64_t request, const continuation& part) {
+  const std::size_t size = reply.header.size();
+  writer end{reply.header};
+  put_address(end, request, part);
+  std::copy(reply.header.begin() + static_cast<std::ptrdiff_t>(size), reply.header.end(),
+            reply.header.begin() + frame_header_size);
+  reply.header.resize(size);
+}
+
 std::optional<query_reply> decode_query_reply(const bytes& in) {
   const bytes whole = in.compact();  // the user may keep slices of it for long
   reader body = body_of(whole);
-  query_reply reply{body.take_varint(), {}};
+  query_reply reply{body.take<std::uint64_t>(), {}};
   query_result& result = reply.result;
+  result.part = {body.take<std::uint64_t>(), body.take<bool>()};
   const auto code = body.take<std::uint8_t>();
   if (code > query_errors.size()) return std::nullopt;
   if (code != 0) result.refusal = query_errors[code - 1U];

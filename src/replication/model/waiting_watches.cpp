@@ -19,46 +19,70 @@ std::string_view shared_prefix(const key_range& range) noexcept {
 
 }  // namespace
 
-void waiting_watches::hold(waiting_read read, std::uint64_t history_added, time_point now) {
-  const std::pair who{read.who.stream, read.who.request};
+void waiting_watches::hold(open_watch watch, std::uint64_t history_added, time_point now) {
+  const std::pair who{watch.read.who.stream, watch.read.who.request};
   if (const auto earlier = by_asker_.find(who); earlier != by_asker_.end()) release(earlier->second);
   const std::uint64_t number = next_number_++;
   by_asker_.emplace(who, number);
-  const auto [numbers, is_new] = by_prefix_.try_emplace(std::string{shared_prefix(read.asked->range)});
-  if (is_new) ++prefix_sizes_[numbers->first.size()];
-  numbers->second.insert(numbers->second.end(), number);
-  held_.emplace_hint(held_.end(), number, held_watch{std::move(read), history_added, now});
+  const key_range& range = watch.read.asked->range;
+  held_.emplace_hint(held_.end(), number, held_watch{range, history_added, now});
+  const auto [ranges, is_new] = by_prefix_.try_emplace(std::string{shared_prefix(range)});
+  if (is_new) ++prefix_sizes_[ranges->first.size()];
+  auto& others = ranges->second[range].watches;
+  others.emplace_hint(others.end(), number, std::move(watch));
 }
 
-waiting_read waiting_watches::release(std::uint64_t number) {
-  const auto found = held_.find(number);
-  waiting_read read = std::move(found->second.read);
-  held_.erase(found);
-  by_asker_.erase({read.who.stream, read.who.request});
-  const auto numbers = by_prefix_.find(shared_prefix(read.asked->range));
-  numbers->second.erase(number);
-  if (!numbers->second.empty()) return read;
-  if (--prefix_sizes_[numbers->first.size()] == 0) prefix_sizes_.erase(numbers->first.size());
-  by_prefix_.erase(numbers);
-  return read;
+waiting_watches::group* waiting_watches::find(const key_range& range) {
+  const auto ranges = by_prefix_.find(shared_prefix(range));
+  if (ranges == by_prefix_.end()) return nullptr;
+  const auto found = ranges->second.find(range);
+  return found == ranges->second.end() ? nullptr : &found->second;
 }
 
-void waiting_watches::wake(std::string_view key, std::uint64_t seq) {
-  std::vector<std::uint64_t> concerned;
+open_watch waiting_watches::release(std::uint64_t number, std::uint64_t commit) {
+  const key_range range = std::move(held_.extract(number).mapped().range);
+  const auto ranges = by_prefix_.find(shared_prefix(range));
+  const auto own = ranges->second.find(range);
+  open_watch watch = std::move(own->second.watches.extract(number).mapped());
+  watch.seen = std::max(watch.seen, own->second.changed_after.value_or(commit));
+  by_asker_.erase({watch.read.who.stream, watch.read.who.request});
+  if (own->second.watches.empty()) ranges->second.erase(own);
+  if (!ranges->second.empty()) return watch;
+  if (--prefix_sizes_[ranges->first.size()] == 0) prefix_sizes_.erase(ranges->first.size());
+  by_prefix_.erase(ranges);
+  return watch;
+}
+
+void waiting_watches::note_change(std::string_view key, std::uint64_t seq) {
   for (const auto& [size, count] : prefix_sizes_) {
     if (size > key.size()) break;
-    const auto numbers = by_prefix_.find(key.substr(0, size));
-    if (numbers == by_prefix_.end()) continue;
-    for (const std::uint64_t each : numbers->second) {
-      const query& asked = *held_.at(each).read.asked;
-      if (seq > asked.after.seq && asked.range.contains(key)) concerned.push_back(each);
+    const auto ranges = by_prefix_.find(key.substr(0, size));
+    if (ranges == by_prefix_.end()) continue;
+    for (auto& [range, each] : ranges->second) {
+      if (each.changed_after || !range.contains(key)) continue;
+      each.changed_after = seq - 1;
+      changed_.push_back(range);
     }
   }
-  for (const std::uint64_t each : concerned) due_.push_back({release(each), seq - 1});
+}
+
+void waiting_watches::offer_changes(const std::function<bool(open_watch&)>& push) {
+  std::vector<std::uint64_t> ending;
+  for (const key_range& range : changed_) {
+    group* const changed = find(range);
+    if (changed == nullptr || !changed->changed_after) continue;  // its watches have ended meanwhile
+    for (auto& [number, each] : changed->watches) {
+      each.seen = std::max(each.seen, *changed->changed_after);
+      if (!push(each)) ending.push_back(number);
+    }
+    changed->changed_after.reset();
+  }
+  changed_.clear();
+  for (const std::uint64_t number : ending) due_.push_back(release(number));
 }
 
 void waiting_watches::wake_all(std::uint64_t commit) {
-  while (!held_.empty()) due_.push_back({release(held_.begin()->first), commit});
+  while (!held_.empty()) due_.push_back(release(held_.begin()->first, commit));
 }
 
 void waiting_watches::wake_idle(std::uint64_t added_before, std::uint64_t commit, time_point now) {
@@ -66,7 +90,7 @@ void waiting_watches::wake_idle(std::uint64_t added_before, std::uint64_t commit
   for (std::size_t woken = 0; woken < idle_at_once_max && !held_.empty(); ++woken) {
     const auto& [number, oldest] = *held_.begin();
     if (oldest.since + poll_hold_max > now && oldest.history_added >= added_before) return;
-    due_.push_back({release(number), commit});
+    due_.push_back(release(number, commit));
     pause_until_ = now + idle_pause;
   }
 }
@@ -78,13 +102,13 @@ std::optional<time_point> waiting_watches::next_deadline() const noexcept {
 
 void waiting_watches::cancel(const asker& who) {
   if (const auto found = by_asker_.find({who.stream, who.request}); found != by_asker_.end()) release(found->second);
-  std::erase_if(due_, [&](const due_watch& each) { return each.read.who == who; });
+  std::erase_if(due_, [&](const open_watch& each) { return each.read.who == who; });
 }
 
 void waiting_watches::forget(std::uint64_t stream) {
   auto next = by_asker_.lower_bound({stream, 0});
   while (next != by_asker_.end() && next->first.first == stream) release((next++)->second);
-  std::erase_if(due_, [&](const due_watch& each) { return each.read.who.stream == stream; });
+  std::erase_if(due_, [&](const open_watch& each) { return each.read.who.stream == stream; });
 }
 
 }  // namespace artillery::replication

@@ -2,8 +2,10 @@
 
 #include <asio/any_io_executor.hpp>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 #include "artillery/detail/async.hpp"
 #include "artillery/replication/options.hpp"
@@ -19,7 +21,10 @@ struct plan_result {
 using query_signature = void(std::error_code, query_result);
 using plan_signature = void(std::error_code, plan_result);
 
-/// The two calls from which all of `object_operations` is built. A client and a node implement them. Any thread.
+/// Takes the answers to a query for changes that come before the last one. It must not call the client.
+using change_receiver = std::function<void(query_result&&)>;
+
+/// The calls from which all of `object_operations` is built. A client and a node implement them. Any thread.
 class chain_access {
 public:
   [[nodiscard]] virtual const asio::any_io_executor& access_executor() const noexcept = 0;
@@ -29,6 +34,11 @@ public:
   /// The query has passed `check_query`, and the timeout is above 0.
   virtual void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                          detail::completion<query_signature> done) = 0;
+  /// Runs a query for changes. A client lets the replica push answers, and passes them to `early` on its own strand.
+  virtual void run_poll(query asked, const read_options& options, change_receiver&& /*early*/,
+                        detail::completion<query_signature> done) {
+    run_query(std::make_shared<query>(std::move(asked)), strong, options, std::move(done));
+  }
   /// `plan`: from `encode_plan`. The timeout is above 0.
   virtual void run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) = 0;
 

@@ -42,13 +42,22 @@ public:
   void on_cancel(asio::cancellation_slot slot, std::function<void()> function);
 
 protected:
-  // Both keep this object alive, and call `then` later on the strand. A refusal is passed as the error.
+  // These keep this object alive, and call `then` later on the strand. A refusal is passed as the error.
   void ask(query asked, consistency level, const read_options& options,
            std::function<void(std::error_code, query_result)> then, asio::cancellation_slot slot = {});
+  /// Like `ask`, with `chain_access::run_poll`.
+  void poll(query asked, const read_options& options, change_receiver early,
+            std::function<void(std::error_code, query_result)> then, asio::cancellation_slot slot);
   void send(const write_plan& plan, const write_options& options,
             std::function<void(std::error_code, plan_answer)> then);
 
 private:
+  /// Returns null, and completes `done`, if the query cannot be sent.
+  [[nodiscard]] std::shared_ptr<chain_access> admit(const query& asked, const read_options& options,
+                                                    detail::completion<query_signature>& done) const;
+  [[nodiscard]] detail::completion<query_signature> resume(std::function<void(std::error_code, query_result)> then,
+                                                           asio::cancellation_slot slot);
+
   std::weak_ptr<chain_access> chain_;
   asio::any_io_executor user_executor_;
   asio::any_io_executor strand_;

@@ -1,81 +1,115 @@
 #include <asio/bind_cancellation_slot.hpp>
 #include <asio/error.hpp>
-#include <atomic>
+#include <iterator>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "artillery/replication/object_operations.hpp"
 #include "replication/operations/composed_binding.hpp"
 
 namespace artillery::replication {
 
-/// The implementation behind a `watch`: it asks for the changes after its position until there are some.
+/// The implementation behind a `watch`. While a call waits, it asks for the changes after its position. A query may
+/// outlast the call, and bring changes for the next ones. These pass only the mutex. Queries begin and end on the
+/// strand.
 class watch_binding final : public composed {
 public:
   watch_binding(const std::shared_ptr<chain_access>& chain, key_range range, const version& after, const routing& where)
-      : composed{chain}, range_{std::move(range)}, where_{where}, position_{after} {}
+      : composed{chain}, range_{std::move(range)}, where_{where}, reported_{after}, reached_{after} {}
 
   void next(detail::completion<changes_signature> done) {
-    const std::uint64_t number = ++calls_;
-    on_cancel(done.slot(), [this, number] {
-      if (number == waiting_call_) cancel();
-    });
-    on_strand([this, number, done = std::move(done)]() mutable {
-      if (done_) return done(errc::already_running, {{}, position()});
-      done_ = std::move(done);
-      waiting_call_ = number;
-      is_cancelled_ = false;
-      has_timed_out_ = false;
-      poll(where_);
-    });
+    std::unique_lock guard{mutex_};
+    if (done_) return done(errc::already_running, {{}, reported_});
+    done_ = std::move(done);
+    if (done_.slot().is_connected()) on_cancel(done_.slot(), [this, number = calls_ + 1] { cancel(number); });
+    ++calls_;
+    has_timed_out_ = false;
+    if (!unreported_.empty()) return report();
+    if (std::exchange(is_asking_, true)) return;
+    guard.unlock();
+    on_strand([this] { ask_at(where_); });
   }
 
-  /// The call ends only when its query does, since that may bring changes.
-  void cancel() {
-    is_cancelled_ = true;
-    if (done_) cancellation_.emit(asio::cancellation_type::all);
+  void close() {
+    on_strand([this] {
+      const std::lock_guard guard{mutex_};
+      done_(asio::error::operation_aborted, {{}, reported_});
+      if (is_asking_) cancellation_.emit(asio::cancellation_type::all);
+    });
   }
 
   [[nodiscard]] version position() const {
     const std::lock_guard guard{mutex_};
-    return position_;
+    return reported_;
   }
 
 private:
-  void poll(const routing& where) {
-    ask(
-        {.what = query::kind::changes, .range = range_, .after = position()}, strong,
-        read_options{poll_timeout}.where(where),
-        [this](std::error_code error, query_result result) { polled(error, std::move(result)); }, cancellation_.slot());
+  void cancel(std::uint64_t call) {
+    const std::lock_guard guard{mutex_};
+    if (call == calls_) done_(asio::error::operation_aborted, {{}, reported_});
   }
 
-  void polled(std::error_code error, query_result result) {
+  void ask_at(const routing& where) {
+    std::unique_lock guard{mutex_};
+    is_asking_ = static_cast<bool>(done_);
+    if (!is_asking_) return;
+    query asked{.what = query::kind::changes, .range = range_, .after = reached_};
+    guard.unlock();
+    const auto early = [alive = shared_from_this(), this](query_result&& result) {
+      const std::lock_guard own{mutex_};
+      take(std::move(result));
+    };
+    poll(
+        std::move(asked), read_options{poll_timeout}.where(where), early,
+        [this](std::error_code error, query_result result) { ended(error, std::move(result)); }, cancellation_.slot());
+  }
+
+  /// An error that no call waits for is dropped. The next query meets it again.
+  void ended(std::error_code error, query_result result) {
+    std::unique_lock guard{mutex_};
     // A query that was sent again after a lost link is held anew, and may time out on a healthy chain.
-    if (error == errc::timed_out && !is_cancelled_ && !std::exchange(has_timed_out_, true)) return poll(where_);
-    if (!error) has_timed_out_ = false;
+    const bool is_first_timeout = error == errc::timed_out && !std::exchange(has_timed_out_, true);
     // The selected replica lacks these changes. The head may have them.
     const bool asks_head = error == errc::not_head;
-    if (error && !asks_head) return done_(error, {{}, error == errc::compacted ? result.found.as_of : position()});
-    if (!asks_head) {
-      const std::lock_guard guard{mutex_};
-      position_ = result.found.as_of;
-    }
-    if (!result.changes.empty()) return done_({}, {std::move(result.changes), position()});
-    if (is_cancelled_) return done_(asio::error::operation_aborted, {{}, position()});
-    poll(asks_head ? routing::any() : where_);
+    if (!error)
+      take(std::move(result));
+    else if (!is_first_timeout && !asks_head)
+      done_(error, {{}, error == errc::compacted ? result.found.as_of : reported_});
+    guard.unlock();
+    ask_at(asks_head ? routing::any() : where_);
+  }
+
+  // These two need the mutex.
+  void take(query_result&& answer) {
+    has_timed_out_ = false;
+    reached_ = answer.found.as_of;
+    if (unreported_.empty())
+      unreported_ = std::move(answer.changes);
+    else
+      std::move(answer.changes.begin(), answer.changes.end(), std::back_inserter(unreported_));
+    if (unreported_.empty())
+      reported_ = reached_;
+    else if (done_)
+      report();
+  }
+  void report() {
+    reported_ = reached_;
+    done_({}, {std::exchange(unreported_, {}), reported_});
   }
 
   const key_range range_;
   const routing where_;
-  std::atomic<std::uint64_t> calls_{0};
-  mutable std::mutex mutex_;
-  version position_;  // under the mutex
+  asio::cancellation_signal cancellation_;  // of the query; used on the strand
 
+  mutable std::mutex mutex_;
+  version reported_;
+  version reached_;                 // with `unreported_`
+  std::vector<change> unreported_;  // empty while a call waits
   detail::completion<changes_signature> done_;
-  std::uint64_t waiting_call_ = 0;
-  bool is_cancelled_ = false;
+  std::uint64_t calls_ = 0;
+  bool is_asking_ = false;
   bool has_timed_out_ = false;  // the last query
-  asio::cancellation_signal cancellation_;
 };
 
 watch& watch::operator=(watch&& other) noexcept {
@@ -85,7 +119,7 @@ watch& watch::operator=(watch&& other) noexcept {
 }
 
 watch::~watch() {
-  if (binding_) binding_->on_strand([&self = *binding_] { self.cancel(); });
+  if (binding_) binding_->close();
 }
 
 version watch::position() const {

@@ -1,6 +1,7 @@
 #include "sim/objects/objects_watchers.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -40,8 +41,11 @@ void objects_watchers::poll(std::size_t index) {
   if (watch.at == 0 || random_.chance(1, 10))
     watch.at = clients_[static_cast<std::size_t>(random_.below(clients_.size()))];
   watch.request = next_request_++;
-  const replication::query asked{
-      .what = replication::query::kind::changes, .range = seen_.watches[watch.record].range, .after = watch.position};
+  constexpr std::array<std::size_t, 4> windows{0, 200, 1000, replication::watch_window};
+  const replication::query asked{.what = replication::query::kind::changes,
+                                 .range = seen_.watches[watch.record].range,
+                                 .after = watch.position,
+                                 .window = windows[static_cast<std::size_t>(random_.below(windows.size()))]};
   world_.call(watch.at,
               [this, index, asked, request = watch.request](program& p, time_point now, network_effects& out) {
                 if (watches_[index].request != request) return;  // meant for an earlier process
@@ -64,7 +68,7 @@ void objects_watchers::answered(replication::request_id request, std::error_code
     fault_ = "a watch is answered though nobody waits for it";
     return;
   }
-  poll_soon(static_cast<std::size_t>(watch - watches_.begin()));
+  if (!result.part.goes_on) poll_soon(static_cast<std::size_t>(watch - watches_.begin()));
   if (error) return;
   if (!result.refusal) {
     watch->position = result.found.as_of;
