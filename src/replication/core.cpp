@@ -38,6 +38,7 @@ core::core(const replica_config& config, detail::random random, storage where)
       sessions_{random_.next(), config.sessions_max, config.results_per_session_max},
       dirty_{random_.next()},
       queries_{config.waiting_reads_max},
+      lifetimes_{detail::random{random_}.next()},
       propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}},
       repair_{config.replicas_wanted, config.readmit_min, config.readmit_max},
       disk_{where},

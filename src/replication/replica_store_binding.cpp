@@ -60,14 +60,17 @@ void replica_binding::store_threw(std::string_view call, std::string_view key, s
 }
 
 std::size_t replica_binding::prefetch(std::span<const record> next) const noexcept {
-  if (own_objects_ == nullptr || next.size() == 1) return next.size();
+  if (own_objects_ == nullptr || (next.size() == 1 && next.front().effects.size() <= 1)) return next.size();
   std::array<std::string_view, 16> keys;
-  const std::size_t count = std::min(keys.size(), next.size());
-  for (std::size_t i = 0; i < count; ++i) {
-    if (!next[i].effects.empty()) keys[i] = next[i].effects.front().key.text();
+  std::size_t records = 0;
+  std::size_t count = 0;
+  for (; records < next.size() && count < keys.size(); ++records) {
+    for (const object_effect& each : next[records].effects) {
+      if (count < keys.size()) keys[count++] = each.key.text();
+    }
   }
   own_objects_->prefetch(std::span{keys}.first(count));
-  return count;
+  return records;
 }
 
 void replica_binding::settle_store(time_point now) {

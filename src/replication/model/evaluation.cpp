@@ -17,6 +17,9 @@ constexpr std::size_t piece_size_max = std::size_t{128} << 10U;
 constexpr duration session_time_to_live_min = std::chrono::milliseconds{100};
 /// Number of expired objects in one record. Other requests are handled between two records.
 constexpr std::size_t expired_at_once_max = 12;
+/// If expiry is this late, it takes larger records, which cost less for each object.
+constexpr duration expiry_late_after = std::chrono::milliseconds{100};
+constexpr std::size_t late_at_once_max = 96;
 
 /// Number of objects or sessions that the store cannot read, and that one record passes over.
 constexpr std::size_t unreadable_max = 64;
@@ -228,12 +231,14 @@ void refuse_plan(objection why, record& into) {
 void evaluate_expiry(const head_state& on, record& into) {
   draft changes{on};
   const duration time = changes.time();
-  const std::size_t count_max = std::min(expired_at_once_max, changes.objects_max());
+  const auto& objects = on.lifetimes.object_deadlines();
+  const bool is_late = !objects.empty() && objects.begin()->first.first + expiry_late_after < time;
+  const std::size_t count_max = std::min(is_late ? late_at_once_max : expired_at_once_max, changes.objects_max());
   // An object that the store cannot read must not keep the others from expiring.
   const auto end_due = [&](const auto& deadlines, const auto& end) {
     std::size_t unreadable = 0;
-    for (const auto& [deadline, which] : deadlines) {
-      if (deadline > time || changes.size() >= count_max || unreadable == unreadable_max) return;
+    for (const auto& [place, which] : deadlines) {
+      if (place.first > time || changes.size() >= count_max || unreadable == unreadable_max) return;
       try {
         end(which);
       } catch (const store_failure&) {
@@ -242,7 +247,7 @@ void evaluate_expiry(const head_state& on, record& into) {
     }
   };
   end_due(on.lifetimes.session_deadlines(), [&](session_id session) { changes.end_session(session); });
-  end_due(on.lifetimes.object_deadlines(), [&](const bytes& key) { changes.expire(key); });
+  end_due(objects, [&](const bytes& key) { changes.expire(key); });
   changes.tell_time();
   changes.finish(into);
   into.result = {true, on.next};

@@ -22,8 +22,9 @@ void lifetimes::change_session(session_id session, const Change& change) {
   const duration before = end_of(known);
   change(known);
   if (const duration after = end_of(known); after != before) {
-    session_ends_.erase({before, session});
-    if (after != duration{0}) session_ends_.emplace(after, session);
+    const auto number = static_cast<std::uint64_t>(session);
+    session_ends_.erase({before, number});
+    if (after != duration{0}) session_ends_.emplace(std::pair{after, number}, session);
   }
   if (!known.terms && known.keys.empty()) sessions_.erase(session);
 }
@@ -47,21 +48,27 @@ void lifetimes::note(const bytes& key, const stored& written, time_point now) {
 }
 
 void lifetimes::note_object(bytes key, const stored& written) {
-  auto place = objects_.lower_bound(key);
-  if (place != objects_.end() && place->first == key) {
-    const object_terms& before = place->second.terms;
-    object_ends_.erase({before.deadline, key});
-    if (before.session != session_id::none)
-      change_session(before.session, [&](known_session& known) { known.keys.erase(key); });
-    place = objects_.erase(place);
+  const std::uint64_t hash = hash_(key.text());
+  hashed_key name{std::move(key), hash};
+  if (const known_object* const before = objects_.find(name)) {
+    // Most objects leave the queue at its front.
+    const std::pair place{before->terms.deadline, before->ticket};
+    if (!object_ends_.empty() && object_ends_.begin()->first == place)
+      object_ends_.erase(object_ends_.begin());
+    else
+      object_ends_.erase(place);
+    if (before->terms.session != session_id::none)
+      change_session(before->terms.session, [&](known_session& known) { known.keys.erase(name.text); });
+    objects_.erase(name);
   }
-  const auto terms = written.value && !key.empty() ? decode_object_terms(*written.value) : std::nullopt;
+  const auto terms = written.value && !name.text.empty() ? decode_object_terms(*written.value) : std::nullopt;
   if (!terms) return;
   // Most deadlines are later than all others.
-  if (terms->deadline != duration{0}) object_ends_.emplace_hint(object_ends_.end(), terms->deadline, key);
+  if (terms->deadline != duration{0})
+    object_ends_.emplace_hint(object_ends_.end(), std::pair{terms->deadline, tickets_}, name.text);
   if (terms->session != session_id::none)
-    change_session(terms->session, [&](known_session& known) { known.keys.insert(key); });
-  objects_.emplace_hint(place, std::move(key), known_object{*terms, written.version.seq});
+    change_session(terms->session, [&](known_session& known) { known.keys.insert(name.text); });
+  objects_.insert({std::move(name), *terms, written.version.seq, tickets_++});
 }
 
 void lifetimes::load(const store& objects, time_point now) {
@@ -84,8 +91,7 @@ void lifetimes::note_member(const node_id& member, bool is_gone) {
 }
 
 const lifetimes::known_object* lifetimes::find(const bytes& key) const {
-  const auto found = objects_.find(key);
-  return found == objects_.end() ? nullptr : &found->second;
+  return objects_.empty() ? nullptr : objects_.find(hashed_key{key, hash_(key.text())});
 }
 
 const lifetimes::known_session* lifetimes::find(session_id session) const {
@@ -96,8 +102,8 @@ const lifetimes::known_session* lifetimes::find(session_id session) const {
 std::optional<time_point> lifetimes::next_work_at() const noexcept {
   if (object_ends_.empty() && session_ends_.empty()) return std::nullopt;
   time_point next = clock.next_reading_at();
-  if (!object_ends_.empty()) next = std::min(next, clock.moment_of(object_ends_.begin()->first));
-  if (!session_ends_.empty()) next = std::min(next, clock.moment_of(session_ends_.begin()->first));
+  if (!object_ends_.empty()) next = std::min(next, clock.moment_of(object_ends_.begin()->first.first));
+  if (!session_ends_.empty()) next = std::min(next, clock.moment_of(session_ends_.begin()->first.first));
   return next;
 }
 

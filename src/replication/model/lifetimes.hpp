@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "artillery/replication/store.hpp"
+#include "base/indexed.hpp"
+#include "base/text_hash.hpp"
 #include "replication/model/chain_clock.hpp"
 #include "replication/model/reserved.hpp"
 
@@ -17,21 +19,36 @@ namespace artillery::replication {
 /// so that a new head can go on at once.
 class lifetimes {
 public:
-  struct known_object {
-    object_terms terms;
-    std::uint64_t seq = 0;  ///< of the terms
+  struct hashed_key {
+    bytes text;
+    std::uint64_t hash = 0;
+
+    friend bool operator==(const hashed_key& a, const hashed_key& b) noexcept {
+      return a.hash == b.hash && a.text == b.text;
+    }
   };
+  struct known_object {
+    hashed_key key;
+    object_terms terms;
+    std::uint64_t seq = 0;     ///< of the terms
+    std::uint64_t ticket = 0;  ///< orders equal deadlines
+  };
+  /// By deadline, and by a number that orders equal deadlines.
+  template <class Id>
+  using queue = std::map<std::pair<duration, std::uint64_t>, Id>;
   struct known_session {
     std::optional<session_terms> terms;  ///< a checkpoint may bring the session after its objects
     bool has_lost_member = false;
     std::set<bytes> keys;
   };
 
+  explicit lifetimes(std::uint64_t hash_key) noexcept : hash_{hash_key} {}
+
   /// Call this for each reserved object that is written to the store.
   void note(const bytes& key, const stored& written, time_point now);
   /// Reads the reserved objects of a store that was filled from a disk. Throws `store_failure`.
   void load(const store& objects, time_point now);
-  void clear() { *this = {}; }
+  void clear() { *this = lifetimes{hash_({})}; }
   /// Membership reports a member as gone, or as present again. A renewal of the session also shows that it is present.
   void note_member(const node_id& member, bool is_gone);
 
@@ -42,10 +59,8 @@ public:
   [[nodiscard]] std::size_t sessions() const noexcept { return sessions_.size(); }
 
   /// The objects and sessions that have a deadline, the earliest first.
-  [[nodiscard]] const std::set<std::pair<duration, bytes>>& object_deadlines() const noexcept { return object_ends_; }
-  [[nodiscard]] const std::set<std::pair<duration, session_id>>& session_deadlines() const noexcept {
-    return session_ends_;
-  }
+  [[nodiscard]] const queue<bytes>& object_deadlines() const noexcept { return object_ends_; }
+  [[nodiscard]] const queue<session_id>& session_deadlines() const noexcept { return session_ends_; }
   /// Only at the head: when it has to write next, a reading of the clock or an erase. Nothing if nothing can expire.
   [[nodiscard]] std::optional<time_point> next_work_at() const noexcept;
 
@@ -56,10 +71,16 @@ private:
   template <class Change>
   void change_session(session_id session, const Change& change);
 
-  std::map<bytes, known_object> objects_;
+  struct known_hash {
+    [[nodiscard]] std::uint64_t operator()(const hashed_key& key) const noexcept { return key.hash; }
+  };
+
+  detail::text_hash hash_;
+  detail::indexed<known_object, known_hash> objects_;
+  std::uint64_t tickets_ = 0;
   std::map<session_id, known_session> sessions_;
-  std::set<std::pair<duration, bytes>> object_ends_;
-  std::set<std::pair<duration, session_id>> session_ends_;
+  queue<bytes> object_ends_;
+  queue<session_id> session_ends_;
 };
 
 }  // namespace artillery::replication
