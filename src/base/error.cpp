@@ -35,7 +35,8 @@ const char* describe(errc code) noexcept {
     case errc::invariant_broken:
       return "an invariant of the protocol is broken; the object has stopped (this is a bug)";
     case errc::malformed: return "the bytes are not a valid message";
-    case errc::unsupported_version: return "the message has a wire version that this release does not support";
+    case errc::unsupported_version:
+      return "the other side runs a release that lacks this operation or wire version: upgrade the older one";
     case errc::wrong_cluster: return "the message belongs to another cluster";
     case errc::checksum_mismatch: return "the checksum does not match";
     case errc::has_left: return "this node has left the cluster";
