@@ -11,7 +11,8 @@ namespace {
 /// every watcher.
 class fan_out final : public storage::writer {
 public:
-  fan_out(asio::io_context& io, const model_product& of, const model_load& wanted, acknowledged done)
+  fan_out(asio::io_context& io, const model_product& of, const model_product& watched_by, const model_load& wanted,
+          acknowledged done)
       : wanted_{wanted}, done_{std::move(done)}, unready_{wanted.watchers} {
     writer_ = of.client(io, model_work::changes, 0, [this](artillery::time_point, std::size_t writes) {
       unacknowledged_ -= writes;
@@ -23,7 +24,7 @@ public:
                                 },
                                 [this](std::size_t changes) { arrived(changes); }};
     for (std::size_t i = 0; i < wanted.watchers / watchers_per_connection; ++i) {
-      watchers_.push_back(of.watchers(io, i, reports));
+      watchers_.push_back(watched_by.watchers(io, i, reports));
       watchers_.back()->write(1);
     }
   }
@@ -62,10 +63,12 @@ private:
 
 }  // namespace
 
-storage::writer_maker model_clients(const model_product& of, const model_load& wanted) {
-  return [&of, wanted, made = std::size_t{0}](
+storage::writer_maker model_clients(const model_product& of, const model_product& watched_by,
+                                    const model_load& wanted) {
+  return [&of, &watched_by, wanted, made = std::size_t{0}](
              asio::io_context& io, storage::writer::acknowledged done) mutable -> std::unique_ptr<storage::writer> {
-    if (wanted.work == model_work::changes) return std::make_unique<fan_out>(io, of, wanted, std::move(done));
+    if (wanted.work == model_work::changes)
+      return std::make_unique<fan_out>(io, of, watched_by, wanted, std::move(done));
     return of.client(io, wanted.work, made++, std::move(done));
   };
 }

@@ -82,13 +82,14 @@ public:
 
 [[nodiscard]] std::unique_ptr<model_product> artillery_product(std::string cluster,
                                                                std::vector<artillery::endpoint> replicas);
-/// `ports`: the master first. The product uses a database of its own, and fills it. Only while a product
-/// `with_notifications` exists, the servers send keyspace notifications.
-[[nodiscard]] std::unique_ptr<model_product> redis_product(std::vector<std::uint16_t> ports, bool with_notifications);
+/// `ports`: of Redis or of agents, the master first. Only while a product for `changes` exists, the servers send
+/// keyspace notifications.
+[[nodiscard]] std::unique_ptr<model_product> redis_product(std::vector<std::uint16_t> ports, model_work work);
 [[nodiscard]] std::unique_ptr<model_product> etcd_product(std::uint16_t leader, std::vector<std::uint16_t> ports);
 
-/// Returns the maker of the load's clients. `of` must outlive it. With watchers, an operation is one change that has
-/// arrived at one watcher.
-[[nodiscard]] storage::writer_maker model_clients(const model_product& of, const model_load& wanted);
+/// Returns the maker of the load's clients. The products must outlive it. With watchers, an operation is one change
+/// that has arrived at one watcher.
+[[nodiscard]] storage::writer_maker model_clients(const model_product& of, const model_product& watched_by,
+                                                  const model_load& wanted);
 
 }  // namespace peers::replication

@@ -11,8 +11,8 @@
 namespace peers::replication {
 namespace {
 
-/// `SCAN` visits a whole database, so these loads have one without the keys of the other groups.
-constexpr std::string_view own_database = "1";
+/// `SCAN` visits a whole database, so scans have one without the keys of the other groups. An agent has only the first.
+constexpr std::string_view scanned_database = "1";
 
 void append_bulk(std::string& to, std::string_view word) {
   to.append("$").append(std::to_string(word.size())).append("\r\n").append(word).append("\r\n");
@@ -77,9 +77,7 @@ public:
         work_{work},
         keys_{number},
         done_{std::move(done)},
-        replicas_{std::to_string(ports.size() - 1)} {
-    send({"SELECT", own_database});
-  }
+        replicas_{std::to_string(ports.size() - 1)} {}
 
   void write(std::size_t count) override {
     began_ = artillery::clock::now();
@@ -126,7 +124,7 @@ class redis_scanner final : public redis_line {
 public:
   redis_scanner(asio::io_context& io, std::uint16_t port, acknowledged done)
       : redis_line{io, port}, done_{std::move(done)} {
-    append_command(out, {"SELECT", own_database});
+    append_command(out, {"SELECT", scanned_database});
   }
 
   void write(std::size_t /*count*/) override {
@@ -169,8 +167,7 @@ public:
 
   void write(std::size_t /*count*/) override {
     static_assert(watchers_per_connection == 2);
-    const std::string database = '@' + std::string{own_database} + "__:";
-    append_command(out, {"SUBSCRIBE", "__keyspace" + database + watched_key, "__keyevent" + database + "set"});
+    append_command(out, {"SUBSCRIBE", std::string{"__keyspace@0__:"} + watched_key, "__keyevent@0__:set"});
     flush();
   }
 
@@ -197,16 +194,16 @@ void run_at_redis(std::uint16_t port, std::string commands) {
 
 class redis_model final : public model_product {
 public:
-  redis_model(std::vector<std::uint16_t> ports, bool with_notifications) : ports_{std::move(ports)} {
+  redis_model(std::vector<std::uint16_t> ports, model_work work) : ports_{std::move(ports)} {
+    if (work == model_work::changes) notify("KE$");
+    if (work != model_work::scans) return;
     const storage::payload what;
     std::string fill;
-    append_command(fill, {"SELECT", own_database});
-    append_command(fill, {"FLUSHDB"});
+    append_command(fill, {"SELECT", scanned_database});
     for (std::size_t i = 0; i < what.keys; ++i)
       append_command(fill, {"SET", storage::payload::key(i), std::string(what.value_size, 'v')});
     append_command(fill, {"WAIT", std::to_string(ports_.size() - 1), "0"});
     run_at_redis(ports_.front(), std::move(fill));
-    if (with_notifications) notify("KE$");
   }
   redis_model(const redis_model&) = delete;
   redis_model& operator=(const redis_model&) = delete;
@@ -239,8 +236,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<model_product> redis_product(std::vector<std::uint16_t> ports, bool with_notifications) {
-  return std::make_unique<redis_model>(std::move(ports), with_notifications);
+std::unique_ptr<model_product> redis_product(std::vector<std::uint16_t> ports, model_work work) {
+  return std::make_unique<redis_model>(std::move(ports), work);
 }
 
 }  // namespace peers::replication

@@ -8,28 +8,39 @@ namespace peers::replication {
 
 void trials::compare_products(const std::string& name, const storage::etcd_servers& etcd, const model_load& wanted) {
   using namespace std::chrono_literals;
-  const auto at = [&](const model_product& of, const std::vector<pid_t>& servers) {
+  const auto at = [&](const model_product& of, const std::vector<pid_t>& servers,
+                      const model_product* watched_by = nullptr) {
     // Objects must expire as fast as they are written while the clock runs, and be gone before the next product's turn.
     const bool expires = wanted.work == model_work::expiring;
     const artillery::duration until_expired = object_lifetime + 600ms;
     const storage::load clients{wanted.clients, 1, expires ? until_expired : artillery::duration{2 * warm_up}};
     const storage::measurement found =
-        storage::measure(model_clients(of, wanted), clients, servers, at_.interrupt, 2 * wanted_.length);
+        storage::measure(model_clients(of, watched_by == nullptr ? of : *watched_by, wanted), clients, servers,
+                         at_.interrupt, 2 * wanted_.length);
     storage::pause(at_.interrupt, expires ? until_expired : 200ms);
     return found;
   };
   std::vector<std::uint16_t> redis_ports(replicas);
   std::iota(redis_ports.begin(), redis_ports.end(), redis_.ports.front());
   const auto ours = artillery_product(chain_.cluster(), chain_.replicas());
-  const auto redis = redis_product(redis_ports, wanted.watchers != 0);
+  const auto redis = redis_product(redis_ports, wanted.work);
   // The leader of etcd may change, so each round looks for it.
-  const storage::trial found =
-      interleave(name, {{"ours", [&] { return at(*ours, chain_.all().processes); }},
-                        {"Redis", [&] { return at(*redis, redis_.processes); }},
-                        {"etcd", [&] { return at(*etcd_product(etcd.leader(), etcd.ports()), etcd.processes()); }}});
+  std::vector<contender> all{
+      {"ours", [&] { return at(*ours, chain_.all().processes); }},
+      {"Redis", [&] { return at(*redis, redis_.processes); }},
+      {"etcd", [&] { return at(*etcd_product(etcd.leader(), etcd.ports()), etcd.processes()); }}};
+  // A notification of Redis promises less than a watch. The agents' own notifications promise the same.
+  const bool notifies = wanted.work == model_work::changes;
+  const auto notify = [&] {
+    return at(*ours, chain_.all().processes, redis_product(chain_.all().ports, wanted.work).get());
+  };
+  if (notifies) all.push_back({"ours, RESP", notify});
+  const storage::trial found = interleave(name, all);
   const auto rates = [&found](std::size_t of) { return found.sides[of].samples(&storage::measurement::per_second); };
-  for (const std::size_t peer : {1U, 2U})
-    results_.push_back({name, "/s", rates(0), found.sides[peer].name, rates(peer), 1.0, {}, found});
+  const std::optional<double> parity = 1.0;
+  results_.push_back({name, "/s", rates(0), "etcd", rates(2), parity, {}, found});
+  results_.push_back({name, "/s", rates(0), "Redis", rates(1), notifies ? std::nullopt : parity, {}, found});
+  if (notifies) results_.push_back({name + ", notifications", "/s", rates(3), "Redis", rates(1), parity, {}, found});
 }
 
 void trials::transactions() {
