@@ -81,3 +81,7 @@ UNIT
 container --console=pipe --boot -- --unit=as-a-user.service || true
 cat "$root/result"
 [[ $(tail -n 1 "$root/result") == *done ]]
+
+# The guides with the real apt-get and systemd. Their machines reach no mirror: they need what the packages depend on to be
+# installed still.
+"$tests/guides/run.py" --debian "$root" --packages "$packages" three-machines upgrade restore-a-backup

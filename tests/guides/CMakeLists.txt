@@ -1,0 +1,23 @@
+# The guides in docs/guides, and the site (README.md). Builds with sanitizers omit these tests, which run no code that
+# other tests do not run.
+if(ARTILLERY_SANITIZE OR NOT EXISTS /usr/bin/python3)
+  return()
+endif()
+
+set(run /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/run.py")
+add_test(NAME "docs: the blocks of the guides are marked, and their excerpts match" COMMAND ${run})
+set(site "docs: the site builds without warnings, and all its links work")
+add_test(NAME "${site}" COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/site/build.py" "${CMAKE_CURRENT_BINARY_DIR}/site")
+set_tests_properties("${site}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+
+# The guides use keys, and two examples.
+if(NOT TARGET artillery OR NOT TARGET artillery_tls OR NOT ARTILLERY_EXAMPLES)
+  return()
+endif()
+file(GLOB guides CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/guides/*.md")
+foreach(guide IN LISTS guides)
+  get_filename_component(name "${guide}" NAME_WE)
+  add_test(NAME "network: guide ${name}"
+    COMMAND ${run} --artillery $<TARGET_FILE:artillery> --examples "${PROJECT_BINARY_DIR}/examples" "${name}")
+  set_tests_properties("network: guide ${name}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 200 LABELS network)
+endforeach()
