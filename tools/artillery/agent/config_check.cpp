@@ -1,0 +1,27 @@
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "agent/agent.hpp"
+#include "agent/configuration.hpp"
+#include "config/agent_file.hpp"
+#include "output/print.hpp"
+#include "output/table.hpp"
+
+namespace tool {
+
+exit_code run(const config_check_options& options) {
+  const agent_options read = config::read_agent_options(options.file, options.words);
+  agent::check_file(read, nullptr);
+  nlohmann::json settings = nlohmann::json::object();
+  output::listing shown;
+  for (const auto& [name, line] : read.config.lines) {
+    settings[name] = read.config.values.at(name);
+    for (const std::string& value : read.config.values.at(name)) shown.add(name, value);
+  }
+  for (const std::string& name : read.config.overridden) shown.add(name, "(overridden by the command line)");
+  output::print(options.format, {{"valid", true}, {"settings", settings}, {"overridden", read.config.overridden}},
+                output::printable(options.file) + " is valid\n" + shown.text());
+  return exit_code::done;
+}
+
+}  // namespace tool

@@ -1,0 +1,191 @@
+#include "config/agent_file.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "command_line.hpp"
+#include "config/settings.hpp"
+#include "suggestion.hpp"
+
+namespace tool::config {
+
+namespace {
+
+/// The definitions of the agent's options, for one parse.
+struct agent_definitions {
+  explicit agent_definitions(bool has_read_file) {
+    add_agent_command(program, chosen, has_read_file);
+    agent = program.get_subcommand("agent");
+  }
+
+  void parse(const std::vector<std::string>& words) {
+    std::vector<std::string> reversed{words.rbegin(), words.rend()};
+    reversed.emplace_back("agent");
+    program.parse(std::move(reversed));
+  }
+
+  /// The options that a file can set.
+  [[nodiscard]] std::vector<CLI::Option*> settable() const {
+    return agent->get_options([](CLI::Option* option) { return option->get_configurable(); });
+  }
+
+  std::optional<command> chosen;
+  CLI::App program;
+  CLI::App* agent = nullptr;
+};
+
+const std::string& setting_name(const CLI::Option& option) {
+  return option.get_lnames().front();
+}
+
+bool is_switch(const CLI::Option& option) {
+  return option.get_items_expected_max() == 0;
+}
+
+bool is_repeatable(const CLI::Option& option) {
+  return option.get_multi_option_policy() == CLI::MultiOptionPolicy::TakeAll;
+}
+
+std::optional<bool> parse_switch(std::string text) {
+  std::transform(text.begin(), text.end(), text.begin(), [](unsigned char one) { return std::tolower(one); });
+  if (text == "true" || text == "yes" || text == "on" || text == "1") return true;
+  if (text == "false" || text == "no" || text == "off" || text == "0") return false;
+  return std::nullopt;
+}
+
+/// Checks each setting by itself, also one that the command line overrides.
+class setting_checker {
+public:
+  explicit setting_checker(const std::string& path) : path_{path} {}
+
+  void check(const setting& given) {
+    CLI::Option& option = option_of(given);
+    const auto [first, is_first] = lines_.emplace(given.name, given.line);
+    if (!is_first && !is_repeatable(option)) {
+      throw mistake(path_, given.line,
+                    given.name + " is already set in line " + std::to_string(first->second) + ": remove one of them");
+    }
+    if (given.is_alone && !is_switch(option))
+      throw mistake(path_, given.line, "expected " + given.name + " = " + option.get_type_name());
+    if (given.values.size() != 1 && !given.has_brackets && (!is_repeatable(option) || given.name == "on-event"))
+      throw mistake(path_, given.line, given.name + ": write quotes around a value with spaces or commas");
+    if (given.has_brackets && !is_repeatable(option))
+      throw mistake(path_, given.line, given.name + " takes one value, not a list. An IPv6 address needs quotes");
+    for (const setting_value& value : given.values) check(option, value);
+  }
+
+private:
+  CLI::Option& option_of(const setting& given) {
+    std::vector<std::string> names;
+    for (CLI::Option* option : scratch_.settable()) {
+      if (setting_name(*option) == given.name) return *option;
+      names.push_back(setting_name(*option));
+    }
+    if (given.name == "config") throw mistake(path_, given.line, "a configuration file cannot name another one");
+    const std::string meant = similar_name(given.name, names);
+    throw mistake(path_, given.line,
+                  "there is no setting '" + given.name + "'; " +
+                      (meant.empty() ? "`artillery agent --help` lists the options" : "did you mean '" + meant + "'?"));
+  }
+
+  void check(CLI::Option& option, const setting_value& value) const {
+    const std::string& name = setting_name(option);
+    if (is_switch(option)) {
+      if (parse_switch(value.text)) return;
+      throw mistake(path_, value.line, name + ": invalid value '" + value.text + "': expected true or false");
+    }
+    const std::string type = option.get_type_name();
+    if (value.text.starts_with('~') && (type == "FILE" || type == "DIR" || type == "PATH"))
+      throw mistake(path_, value.line,
+                    name + ": only a shell replaces the ~ of '" + value.text + "': write the full path");
+    // The agent would wait for ever until this name has an address.
+    if (name == "seed" && value.text.find_first_of(", \t") != std::string::npos)
+      throw mistake(path_, value.line, "seed: invalid address '" + value.text + R"(': write a list as ["a", "b"])");
+    try {
+      option.clear();
+      option.add_result(value.text);
+      option.run_callback();
+    } catch (const CLI::ParseError& refused) {
+      const std::string problem = refused.what();
+      throw mistake(path_, value.line, problem.substr(problem.starts_with("--") ? 2 : 0));
+    }
+  }
+
+  const std::string& path_;
+  agent_definitions scratch_{true};
+  std::map<std::string, std::size_t> lines_;
+};
+
+/// The names of the options that `words` set.
+std::set<std::string> named_by(const std::vector<std::string>& words) {
+  agent_definitions alone{false};
+  for (CLI::Option* option : alone.settable()) option->envname("");
+  // With a file, the checks that need all options are left to the parse that has them.
+  CLI::Option* file = alone.agent->get_option("--config");
+  file->multi_option_policy(CLI::MultiOptionPolicy::TakeFirst)->add_result("file");
+  alone.parse(words);
+  std::set<std::string> names;
+  for (const CLI::Option* option : alone.settable()) {
+    if (!option->empty()) names.insert(setting_name(*option));
+  }
+  return names;
+}
+
+/// Passes the settings to their options, unless the command line has set them.
+void apply_settings(const std::vector<setting>& settings, agent_definitions& to, config_source& source) {
+  const std::set<std::string> overriding = named_by(source.words);
+  for (const setting& given : settings) {
+    if (overriding.contains(given.name)) {
+      source.overridden.insert(given.name);
+      continue;
+    }
+    CLI::Option* option = to.agent->get_option("--" + given.name);
+    // To CLI11, a flag that is false still excludes other options.
+    if (is_switch(*option) && parse_switch(given.values.front().text) == false) continue;
+    source.lines.emplace(given.name, given.line);
+    for (const setting_value& value : given.values) option->add_result(is_switch(*option) ? "true" : value.text);
+  }
+}
+
+}  // namespace
+
+agent_options read_agent_options(const std::string& path, const std::vector<std::string>& words) {
+  const std::vector<setting> settings = read_settings(path);
+  setting_checker checker{path};
+  for (const setting& given : settings) checker.check(given);
+
+  config_source source;
+  source.path = path;
+  source.words = words;
+  agent_definitions all{true};
+  try {
+    apply_settings(settings, all, source);
+    all.parse(words);
+  } catch (const CLI::ParseError& refused) {
+    throw located(source, failure{exit_code::wrong_use, refused.what()});
+  }
+  for (const CLI::Option* option : all.settable()) {
+    std::vector<std::string>& values = source.values[setting_name(*option)];
+    values = option->results();
+    if (values.empty() && !option->get_default_str().empty()) values = {option->get_default_str()};
+  }
+  agent_options options = std::get<agent_options>(std::move(all.chosen).value());
+  options.config = std::move(source);
+  return options;
+}
+
+failure located(const config_source& source, const failure& failed) {
+  const std::string text = failed.what();
+  for (std::size_t at = text.find("--"); at != std::string::npos; at = text.find("--", at + 2)) {
+    const std::size_t end = std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", at), text.size());
+    const auto line = source.lines.find(text.substr(at + 2, end - at - 2));
+    if (line != source.lines.end()) return {failed.code(), mistake(source.path, line->second, text).what()};
+  }
+  return failed;
+}
+
+}  // namespace tool::config

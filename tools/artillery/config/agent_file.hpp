@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exit_code.hpp"
+#include "options.hpp"
+
+namespace tool::config {
+
+/// Returns the options of an agent that is started with this file, and with `words` after `artillery agent`. The words
+/// win over the file, and the file over the environment. Throws `failure`, whose text begins with file and line.
+[[nodiscard]] agent_options read_agent_options(const std::string& path, const std::vector<std::string>& words);
+
+/// Adds file and line to a failure if its text names an option, such as `--bind`, that is set in the file.
+[[nodiscard]] failure located(const config_source& source, const failure& failed);
+
+}  // namespace tool::config
