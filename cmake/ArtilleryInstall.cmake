@@ -9,6 +9,9 @@ get_property(components GLOBAL PROPERTY ARTILLERY_COMPONENTS)
 
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/include/artillery" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
   FILES_MATCHING PATTERN "*.hpp")
+if(TARGET artillery_c)
+  install(FILES "${PROJECT_SOURCE_DIR}/include/artillery.h" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
+endif()
 
 # Writes the dependencies of each component into the package file, where the loader reads them.
 set(ARTILLERY_COMPONENT_TABLE "")

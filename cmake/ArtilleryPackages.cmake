@@ -28,8 +28,9 @@ set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS "libtorrent-rasterbar-dev (>= 2.0)
 set(CPACK_DEBIAN_DEVELOPMENT_DESCRIPTION "C++20 library for programs that work together on several machines
 Discovery finds other nodes on the local network, membership tracks which of
 them are alive, and replication copies objects to several of them. This
-package contains the headers, static libraries, and files for CMake and
-pkg-config.")
+package contains the headers, static libraries, the shared library with the C
+interface, and files for CMake and pkg-config.")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS ON)
 
 # Moves files to the places that Debian expects.
 set(CPACK_PRE_BUILD_SCRIPTS "${debian}/arrange.cmake")

@@ -143,6 +143,16 @@ function(artillery_example name)
   set_property(GLOBAL APPEND PROPERTY ARTILLERY_EXAMPLE_PROGRAMS example_${name})
 endfunction()
 
+# artillery_python_test(<name> <label> <script> [<argument>...])
+#
+# Lets ctest run a script with the Python package of this checkout and the shared library of this tree.
+function(artillery_python_test name label script)
+  set(skip "test -x /usr/bin/python3 || { echo 'skipped: this machine has no /usr/bin/python3'\nexit 77\n}")
+  add_test(NAME "${name}" COMMAND sh -c "${skip}\nexec /usr/bin/python3 -B -X dev \"$@\"" sh "${script}" ${ARGN})
+  set_tests_properties("${name}" PROPERTIES TIMEOUT 180 LABELS ${label} SKIP_RETURN_CODE 77
+    ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/src/python;ARTILLERY_LIBRARY=$<TARGET_FILE:artillery_c>")
+endfunction()
+
 # artillery_bench(<name> SOURCES <file>... [LINKS <module or target>...])
 #
 # Adds the Google Benchmark program bench_<name>. It is optimized in every build type, since results of an unoptimized

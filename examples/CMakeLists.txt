@@ -27,5 +27,18 @@ else()
                  "the example lmdb_engine is left out")
 endif()
 
+# A C compiler cannot link the sanitizer's runtime of another compiler, and Python does not load any.
+if(TARGET artillery_c AND NOT ARTILLERY_SANITIZE)
+  enable_language(C)
+  add_executable(example_store store.c)
+  target_link_libraries(example_store PRIVATE artillery::c)
+  target_compile_options(example_store PRIVATE -Wall -Wextra -Wpedantic -Wstrict-prototypes $<$<BOOL:${ARTILLERY_WERROR}>:-Werror>)
+  set_target_properties(example_store PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF)
+  set_property(GLOBAL APPEND PROPERTY ARTILLERY_EXAMPLE_PROGRAMS example_store)
+  add_test(NAME "example: store.c" COMMAND example_store)
+  set_tests_properties("example: store.c" PROPERTIES TIMEOUT 60 LABELS example)
+  artillery_python_test("example: store.py" example "${CMAKE_CURRENT_SOURCE_DIR}/store.py")
+endif()
+
 get_property(example_programs GLOBAL PROPERTY ARTILLERY_EXAMPLE_PROGRAMS)
 add_custom_target(artillery_examples DEPENDS ${example_programs})

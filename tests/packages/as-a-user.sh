@@ -43,6 +43,9 @@ g++ -std=c++20 node.cpp "${flags[@]}" -o node
 cmake -S . -B build -DCOMPONENT=base >/cmake.log || { cat /cmake.log; wrong "cmake does not find the package"; }
 cmake --build build
 build/consumer
+read -ra flags <<<"$(pkg-config --cflags --libs artillery-c)"
+gcc -std=c99 c.c "${flags[@]}" -o c
+./c
 
 step "nothing is left after removal"
 apt purge artillery libartillery-dev

@@ -60,7 +60,7 @@ std::string_view room_of(std::string_view path) {
   if (is_public) path.remove_prefix(std::string_view{"artillery/"}.size());
   std::string_view first = path.substr(0, path.find_first_of("/."));
   bool is_room = equals_any(first, {"base", "net", "discovery", "discovery_dht", "membership", "replication",
-                                    "rocksdb_store", "tls", "node", "sim"});
+                                    "rocksdb_store", "tls", "node", "sim", "c"});
   if (is_room && (is_public || path.find('/') != std::string_view::npos)) return first;
   return is_public ? std::string_view{"base"} : std::string_view{};
 }
@@ -109,6 +109,8 @@ void ban_headers(const context& at, std::string_view rule, std::initializer_list
 /// Whether a module of src/ (with its public headers) may include another module.
 bool may_include(std::string_view from, std::string_view room) {
   if (room == from || room == "base") return true;
+  if (from == "c") return equals_any(room, {"membership", "replication", "node", "tls"});
+  if (room == "c") return false;
   if (from == "base" || from == "net" || room == "discovery_dht" || room == "rocksdb_store" || room == "tls")
     return false;
   if (from == "tls") return room == "net";
@@ -149,8 +151,8 @@ bool is_class_header(std::string_view path) {
 }
 
 bool may_include_asio(std::string_view path) {
-  return starts_with_any(path, {"src/net/", "src/node/", "include/artillery/detail/"}) || is_class_header(path) ||
-         is_binding(path);
+  return starts_with_any(path, {"src/net/", "src/node/", "src/c/node_host.", "include/artillery/detail/"}) ||
+         is_class_header(path) || is_binding(path);
 }
 
 void check_asio(const context& at) {

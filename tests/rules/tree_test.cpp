@@ -18,7 +18,8 @@ std::vector<rules::source_file> sources_of(const fs::path& root) {
     if (!fs::exists(root / folder)) continue;
     for (const auto& entry : fs::recursive_directory_iterator{root / folder}) {
       std::string extension = entry.path().extension().string();
-      if (!entry.is_regular_file() || (extension != ".hpp" && extension != ".cpp")) continue;
+      const bool is_source = extension == ".hpp" || extension == ".cpp" || extension == ".h" || extension == ".c";
+      if (!entry.is_regular_file() || !is_source) continue;
       std::ifstream in{entry.path()};
       std::string text{std::istreambuf_iterator<char>{in}, {}};
       files.push_back({fs::relative(entry.path(), root).generic_string(), std::move(text)});

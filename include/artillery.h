@@ -1,0 +1,343 @@
+/* The C interface of artillery (C99). Link `artillery::c` in CMake, or `artillery-c` with pkg-config.
+ * docs/other-languages.md is the guide.
+ *
+ * Calls: a function that returns `artillery_call` starts an operation and returns at once. A positive number names the
+ * call, which then gets exactly one result, also if an argument is invalid. A negative number is an `artillery_status`:
+ * nothing was started, and no result follows. `artillery_options` selects how the result is delivered.
+ *
+ * Ownership: the library copies all arguments before a function returns. Free each result that a function returns with
+ * `artillery_result_free`. All pointers in a result are valid until then, even after the node is destroyed.
+ *
+ * Thread safety: all functions may be called from any thread and from callbacks, but not from signal handlers. No
+ * other thread may use a node during or after `artillery_node_destroy`, except its remaining callbacks. No function
+ * throws a C++ exception.
+ *
+ * Compatibility: functions, settings, constants and the members at the end of a struct marked "can grow" may be added.
+ * Nothing else changes within one SONAME. Treat an unknown status as an error, and ignore an unknown kind of event. */
+#ifndef ARTILLERY_H
+#define ARTILLERY_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- values ---- */
+
+/** Outcome of a function or call. After an error nothing has changed, unless its comment says otherwise. */
+enum artillery_status {
+  ARTILLERY_OK = 0,
+  ARTILLERY_INVALID_ARGUMENT = -1,
+  ARTILLERY_INVALID_CONFIGURATION = -2,
+  ARTILLERY_TOO_LARGE = -3,
+  ARTILLERY_BUSY = -4,            /**< too many calls are open; try again later */
+  ARTILLERY_TIMED_OUT = -5,       /**< a message of `artillery_send` may still arrive */
+  ARTILLERY_OUTCOME_UNKNOWN = -6, /**< the write or message may or may not have taken effect */
+  ARTILLERY_CANCELLED = -7,       /**< by `artillery_cancel` or the node's end; a write may still take effect */
+  ARTILLERY_NOT_RUNNING = -8,     /**< the node has stopped, has left, or could not start */
+  ARTILLERY_NOT_SERVING = -9,     /**< the chain cannot be formed because of a conflict */
+  ARTILLERY_UNKNOWN_MEMBER = -10,
+  ARTILLERY_LAST_COPY = -11,    /**< the node did not leave, since no other node has the data */
+  ARTILLERY_COMPACTED = -12,    /**< the changes for a watch are no longer kept; scan again */
+  ARTILLERY_NOT_A_NUMBER = -13, /**< a counter or its sum is not a signed 64-bit number */
+  ARTILLERY_SYSTEM_ERROR = -14, /**< for example, a port is in use; a write may have taken effect */
+  ARTILLERY_NO_MEMORY = -15,    /**< a write may have taken effect */
+  ARTILLERY_FORKED = -16,       /**< the node belongs to the parent of this process */
+  ARTILLERY_OTHER_ERROR = -17   /**< see the message; a write may have taken effect */
+};
+
+/** Any bytes. `data` may be NULL if `size` is 0. In a result, `data` is never NULL, and a zero byte follows the data.
+ */
+typedef struct artillery_bytes {
+  const char* data;
+  size_t size;
+} artillery_bytes;
+
+/** Version of an object, or a position in the chain's log. Both numbers are 0 for an absent object. */
+typedef struct artillery_version {
+  uint64_t epoch;
+  uint64_t seq;
+} artillery_version;
+
+/** Returns the bytes of a C string, without its end and without a copy. NULL gives no bytes. */
+artillery_bytes artillery_text(const char* text);
+/** Returns a static description of a status. */
+const char* artillery_status_text(int status);
+/** Returns the version of the loaded library as static text: "major.minor.patch". */
+const char* artillery_library_version(void);
+
+/* ---- results ---- */
+
+enum artillery_change {
+  ARTILLERY_CHANGE_NONE = 0, /**< the object is from a scan */
+  ARTILLERY_CHANGE_WRITTEN = 1,
+  ARTILLERY_CHANGE_ERASED = 2,
+  ARTILLERY_CHANGE_EXPIRED = 3
+};
+
+/** An object of a scan, or a change of a watch. Can grow. */
+typedef struct artillery_object {
+  artillery_bytes key;
+  artillery_bytes value;
+  artillery_version version;
+  int change; /**< an `artillery_change` */
+} artillery_object;
+
+enum artillery_member_state {
+  ARTILLERY_MEMBER_ALIVE = 0,
+  ARTILLERY_MEMBER_SUSPECT = 1,
+  ARTILLERY_MEMBER_FAILED = 2,
+  ARTILLERY_MEMBER_LEFT = 3
+};
+
+typedef struct artillery_tag {
+  artillery_bytes key;
+  artillery_bytes value;
+} artillery_tag;
+
+/** A member of the cluster. Can grow. */
+typedef struct artillery_member {
+  const char* id;      /**< 32 hexadecimal digits */
+  const char* address; /**< for example "192.0.2.1:7946"; other nodes can use it as a seed */
+  artillery_bytes name;
+  const artillery_tag* tags;
+  size_t tag_count;
+  int state;   /**< an `artillery_member_state` */
+  int is_self; /**< 1 for this node */
+} artillery_member;
+
+/** The comments name the members of `artillery_event` that are set. */
+enum artillery_event_kind {
+  ARTILLERY_EVENT_JOINED = 1,    /**< member */
+  ARTILLERY_EVENT_SUSPECTED = 2, /**< member */
+  ARTILLERY_EVENT_RECOVERED = 3, /**< member */
+  ARTILLERY_EVENT_FAILED = 4,    /**< member */
+  ARTILLERY_EVENT_LEFT = 5,      /**< member; payload: the reason */
+  ARTILLERY_EVENT_UPDATED = 6,   /**< member, whose tags or address have changed */
+  ARTILLERY_EVENT_BROADCAST = 7, /**< origin, topic, payload */
+  ARTILLERY_EVENT_MESSAGE = 8,   /**< origin, topic, payload */
+  ARTILLERY_EVENT_CHAIN = 9,     /**< the chain was formed or changed; number: its replicas */
+  ARTILLERY_EVENT_CONFLICT = 10, /**< an operator must act; payload: the explanation */
+  ARTILLERY_EVENT_LOST = 11,     /**< number: the events that are missing here; origin, if all are from one member */
+  ARTILLERY_EVENT_LOG = 12 /**< topic: the module; payload: the line; number: 0 debug, 1 info, 2 warning, 3 error */
+};
+
+/** Can grow. */
+typedef struct artillery_event {
+  const artillery_member* member; /**< or NULL */
+  const char* origin;             /**< id of the sender, or "" */
+  artillery_bytes topic;
+  artillery_bytes payload;
+  uint64_t number;
+  int kind; /**< an `artillery_event_kind` */
+} artillery_event;
+
+/** The number of a call (positive), or an `artillery_status` (negative). */
+typedef int64_t artillery_call;
+
+/** Result of a call. The comment of each function names the members that it sets. The others are 0 or empty. Can grow.
+ */
+typedef struct artillery_result {
+  int status;          /**< an `artillery_status` */
+  int found;           /**< 1 if the object exists; its value may be empty */
+  int applied;         /**< 1 if the conditions of the write held */
+  const char* message; /**< cause and remedy of an error, or "" */
+  artillery_call call;
+  void* user_data; /**< from the call's options */
+  artillery_bytes value;
+  artillery_version version;
+  artillery_version as_of; /**< position in the chain's log, after which a watch can begin */
+  artillery_bytes cursor;
+  size_t count; /**< length of the one array that is set: `objects`, `members` or `numbers` */
+  const artillery_object* const* objects;
+  const artillery_member* const* members;
+  const int64_t* numbers;
+  const artillery_event* event;
+} artillery_result;
+
+/** Frees a result. NULL is allowed. */
+void artillery_result_free(const artillery_result* result);
+
+/* ---- options of a call ---- */
+
+/** Receives a result, which is valid only during the callback. Do not free it. The callbacks of a node run one at a
+ * time, on a thread that does nothing else. A callback may block, which delays only other callbacks. It must return
+ * normally: no exception, no `longjmp`. It may run before the function that started the call has returned. */
+typedef void (*artillery_callback)(const artillery_result* result);
+
+enum artillery_consistency {
+  ARTILLERY_STRONG = 0,          /**< linearizable */
+  ARTILLERY_BOUNDED_TIME = 1,    /**< a committed value that was the newest within the last `bound` milliseconds */
+  ARTILLERY_BOUNDED_RECORDS = 2, /**< a committed value that lacks at most `bound` writes of the object */
+  ARTILLERY_EVENTUAL = 3         /**< the newest value of one replica, which may be uncommitted */
+};
+
+enum artillery_condition {
+  ARTILLERY_ALWAYS = 0,
+  ARTILLERY_IF_ABSENT = 1,
+  ARTILLERY_IF_VERSION = 2 /**< the object has `version`; with a version of 0, it is absent */
+};
+
+/** Start with `ARTILLERY_OPTIONS_INIT`, which sets all defaults. A NULL pointer means the same. Can grow.
+ *
+ * The result goes to `callback` if that is set, to `artillery_poll` if `poll` is 1, and otherwise to `artillery_wait`.
+ */
+typedef struct artillery_options {
+  size_t size; /**< `sizeof(artillery_options)` */
+  artillery_callback callback;
+  void* user_data;
+  /** Time limit of a read, write, scan or transaction (0: 5 s), of `artillery_send` (0: 10 s), or of the wait for
+   * another copy in `artillery_leave` (0: 60 s). Other calls have no limit. */
+  int64_t timeout_ms;
+  int64_t ttl_ms;            /**< put: the chain erases the object after this time (0: never) */
+  uint64_t bound;            /**< get, scan: see `artillery_consistency` */
+  artillery_version version; /**< put, erase: see `artillery_condition` */
+  artillery_bytes cursor;    /**< scan: the `cursor` of the page before */
+  int poll;
+  int consistency; /**< get, scan: an `artillery_consistency` */
+  int condition;   /**< put, erase: an `artillery_condition` */
+  int limit;       /**< scan: maximum number of objects in the page, up to 10,000 (0: 1,000) */
+  int reverse;     /**< scan: 1 begins with the last key */
+  int keys_only;   /**< scan: 1 leaves out the values */
+} artillery_options;
+
+#define ARTILLERY_OPTIONS_INIT {sizeof(artillery_options), 0, 0, 0, 0, 0, {0, 0}, {0, 0}, 0, 0, 0, 0, 0, 0}
+
+/* ---- the node ---- */
+
+/** A complete cluster node, which runs on threads of its own. These threads block all asynchronous signals. */
+typedef struct artillery_node artillery_node;
+
+/** Creates a node and starts it in the background. `settings` is a list of "name=value" that ends with NULL, such as
+ * `{"cluster=orders", "expect=3", NULL}`. docs/other-languages.md lists the settings. NULL means the defaults.
+ * Returns a status. After an error, `*node` is NULL, and `problem` has cause and remedy, cut to `problem_size` bytes.
+ * `problem` may be NULL. `artillery_started` reports errors of ports and directories. */
+int artillery_node_create(const char* const* settings, artillery_node** node, char* problem, size_t problem_size);
+
+/** Ends the node, and waits until its ports and its directory are free. Each open call gets `ARTILLERY_CANCELLED`, so
+ * this function wakes threads in `artillery_wait`. Results can still be fetched. The node does not leave the cluster:
+ * call `artillery_leave` first. NULL and repeated calls are allowed. */
+void artillery_node_stop(artillery_node* node);
+
+/** Stops the node, runs the remaining callbacks, and frees the node and the results that were not fetched. No callback
+ * begins after this function has returned. So do not hold a lock that a callback needs. If a callback calls this
+ * function, the remaining callbacks run inside it. NULL is allowed. In a forked child, it does nothing. */
+void artillery_node_destroy(artillery_node* node);
+
+/** Completes when the node's sockets are bound, or with the reason why the node cannot start. Other calls need not
+ * wait for this one. */
+artillery_call artillery_started(artillery_node* node, const artillery_options* options);
+
+/** Leaves the cluster and ends the node. A node with the last copy of the data first waits until another node has one,
+ * if such a node exists. `reason` has at most 64 bytes. Cancellation ends only the wait. */
+artillery_call artillery_leave(artillery_node* node, artillery_bytes reason, const artillery_options* options);
+
+/* ---- fetching results ---- */
+
+/** Returns the result of a call that has neither `callback` nor `poll`. Returns NULL if `timeout_ms` passes first; the
+ * call then stays open. With a negative `timeout_ms` there is no limit, and the function never returns NULL. If `call`
+ * is an error or unknown, the result has that error. Fetch every result: a node has at most 65,536 open calls. */
+const artillery_result* artillery_wait(artillery_node* node, artillery_call call, int timeout_ms);
+
+/** Returns a descriptor that is readable while `artillery_poll` has a result, or a negative status. Pass it to `poll`,
+ * `epoll` or an event loop. Do not read or close it. It is valid until the node is destroyed. */
+int artillery_descriptor(artillery_node* node);
+
+/** Returns the oldest result of the calls with `poll`, or NULL if there is none. Does not wait. With an edge-triggered
+ * `epoll`, call it until it returns NULL. Also returns NULL if `artillery_descriptor` returns an error. */
+const artillery_result* artillery_poll(artillery_node* node);
+
+/** Asks a call to end soon with `ARTILLERY_CANCELLED`. The call still gets its one result, which may be a success.
+ * A call that has already ended is no error. Returns a status. */
+int artillery_cancel(artillery_node* node, artillery_call call);
+
+/* ---- objects ---- */
+/* A key has 1 to 1,024 bytes (1,000 with a lifetime). Calls wait for the chain to form, up to their time limit. */
+
+/** Reads an object. Sets `found`, `value`, `version` and `as_of`. An absent object is no error. */
+artillery_call artillery_get(artillery_node* node, artillery_bytes key, const artillery_options* options);
+
+/** Writes an object. Completes when every replica has the write. Sets `applied` and, if that is 1, `version`. A
+ * condition that does not hold is no error. */
+artillery_call artillery_put(artillery_node* node, artillery_bytes key, artillery_bytes value,
+                             const artillery_options* options);
+
+/** Erases an object, with the result of `artillery_put`. Erasing an absent object succeeds. */
+artillery_call artillery_erase(artillery_node* node, artillery_bytes key, const artillery_options* options);
+
+/** The comments name the members of `artillery_step` that count besides `key`, and the entry in `numbers`. */
+enum artillery_step_kind {
+  ARTILLERY_STEP_IF_VERSION = 1, /**< version */
+  ARTILLERY_STEP_IF_ABSENT = 2,
+  ARTILLERY_STEP_IF_PRESENT = 3,
+  ARTILLERY_STEP_PUT = 4,      /**< value, and number: the lifetime in milliseconds, or 0; gives 0 */
+  ARTILLERY_STEP_ERASE = 5,    /**< gives 1 if the object existed */
+  ARTILLERY_STEP_ADD = 6,      /**< number, which is added to a counter in decimal digits; gives the sum */
+  ARTILLERY_STEP_APPEND = 7,   /**< value; gives the new size */
+  ARTILLERY_STEP_OTHERWISE = 8 /**< the following operations are applied if a condition does not hold */
+};
+
+typedef struct artillery_step {
+  int kind; /**< an `artillery_step_kind` */
+  artillery_bytes key;
+  artillery_bytes value;
+  artillery_version version;
+  int64_t number;
+} artillery_step;
+
+/** Changes several objects together: all or nothing, exactly once. There may be 256 conditions, and 256 operations on
+ * each side of `ARTILLERY_STEP_OTHERWISE`. Sets `applied`, `version`, and `numbers` for the operations that were
+ * applied. */
+artillery_call artillery_transact(artillery_node* node, const artillery_step* steps, size_t count,
+                                  const artillery_options* options);
+
+/** The keys that begin with `prefix`, or the keys from `from` up to `to`, without `to` itself. An empty `from` or `to`
+ * is no limit. A NULL pointer means all keys. */
+typedef struct artillery_range {
+  artillery_bytes prefix;
+  artillery_bytes from;
+  artillery_bytes to;
+} artillery_range;
+
+/** Reads one page of objects, in the order of their keys. Sets `objects`, `as_of`, and `cursor` if more pages follow.
+ */
+artillery_call artillery_scan(artillery_node* node, const artillery_range* range, const artillery_options* options);
+
+/** Waits for the next changes after the position `after`. Sets `objects` and `as_of`. Pass `as_of` to the next call:
+ * then each change is reported once, in order, also through failovers. After `ARTILLERY_CANCELLED` or
+ * `ARTILLERY_TIMED_OUT` (no replica has answered for 80 s), continue with `as_of`, too, unless it is 0.
+ * If `after` is NULL, the call returns no changes, and the present position. */
+artillery_call artillery_watch(artillery_node* node, const artillery_range* range, const artillery_version* after,
+                               const artillery_options* options);
+
+/* ---- members and events ---- */
+
+/** Returns a result with `members`: all known members, including this node once it has started. Never returns NULL. */
+const artillery_result* artillery_members(artillery_node* node);
+
+/** Adds "address:port" or "host:port" of another node, through which this node joins the cluster. Returns a status. */
+int artillery_add_seed(artillery_node* node, const char* seed);
+
+/** Waits for the next event. Sets `event`. The node queues `events_max` events. Cancellation loses no event. */
+artillery_call artillery_next_event(artillery_node* node, const artillery_options* options);
+
+/** Waits for the next line of the node's log. Sets `event`. The node keeps the last 1,024 lines, which can be fetched
+ * even after `artillery_node_stop`. The library itself prints nothing. */
+artillery_call artillery_next_log(artillery_node* node, const artillery_options* options);
+
+/** Sends an event to all other members, each of which receives it at most once. Completes when it is queued. A topic
+ * has 1 to 64 bytes, and does not begin with "artillery.". A payload has at most 1 MiB. */
+artillery_call artillery_broadcast(artillery_node* node, artillery_bytes topic, artillery_bytes payload,
+                                   const artillery_options* options);
+
+/** Sends a message to the member with this id. Completes when the message is in the member's queue of events. */
+artillery_call artillery_send(artillery_node* node, const char* member_id, artillery_bytes topic,
+                              artillery_bytes payload, const artillery_options* options);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

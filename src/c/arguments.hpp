@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "artillery.h"
+#include "artillery/node/types.hpp"
+#include "artillery/replication/queries.hpp"
+
+// These functions copy the arguments of a call. They throw `refusal` if an argument is invalid.
+
+namespace artillery::c_api {
+
+/// Returns the options in this release's layout. Returns nothing if they do not say how to deliver a result.
+[[nodiscard]] std::optional<artillery_options> options_from(const artillery_options* given) noexcept;
+
+[[nodiscard]] bytes bytes_from(artillery_bytes given, const char* what, std::size_t size_max);
+[[nodiscard]] bytes key_from(artillery_bytes given);
+[[nodiscard]] std::string topic_from(artillery_bytes given);
+[[nodiscard]] bytes payload_from(artillery_bytes given);
+[[nodiscard]] node_id member_from(const char* given);
+[[nodiscard]] replication::key_range range_from(const artillery_range* given);
+[[nodiscard]] replication::transaction transaction_from(const artillery_step* steps, std::size_t count,
+                                                        std::size_t value_size_max);
+
+[[nodiscard]] duration timeout_from(const artillery_options& options, duration usual = call_options::default_timeout);
+[[nodiscard]] replication::consistency level_from(const artillery_options& options);
+[[nodiscard]] replication::condition condition_from(const artillery_options& options);
+[[nodiscard]] replication::lifetime lifetime_from(std::int64_t time);  ///< in milliseconds
+[[nodiscard]] replication::scan_options page_from(const artillery_options& options);
+
+}  // namespace artillery::c_api

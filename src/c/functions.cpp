@@ -1,0 +1,294 @@
+#include <algorithm>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "artillery.h"
+#include "artillery/version.hpp"
+#include "c/arguments.hpp"
+#include "c/node_host.hpp"
+
+// The functions of artillery.h.
+
+struct artillery_node : artillery::c_api::node_host {
+  using node_host::node_host;
+};
+
+namespace artillery::c_api {
+namespace {
+
+using operation = node_host::operation;
+using starter = node_host::starter;
+
+/// Returns what `work` returns, or the status that prevents it.
+template <class Work>
+auto guarded(artillery_node* host, Work work) noexcept -> decltype(work()) {
+  if (host == nullptr) return ARTILLERY_INVALID_ARGUMENT;
+  // A child has no threads of the node, and its copies of the mutexes may be locked for ever.
+  if (host->is_forked()) return ARTILLERY_FORKED;
+  try {
+    return work();
+  } catch (...) {
+    return status_of_exception();
+  }
+}
+
+/// The same for a function that returns a result.
+template <class Work>
+const artillery_result* guarded_result(artillery_node* host, Work work) noexcept {
+  const artillery_result* outcome = nullptr;
+  const int status = guarded(host, [&]() -> int {
+    outcome = work();
+    return ARTILLERY_OK;
+  });
+  return status == ARTILLERY_OK ? outcome : static_result(status);
+}
+
+/// Opens a call. `prepare(options)` copies the arguments, and returns the function that starts the operation.
+template <class Prepare>
+artillery_call begin_call(artillery_node* host, const artillery_options* given, Prepare prepare) noexcept {
+  return guarded(host, [&]() -> artillery_call {
+    const std::optional<artillery_options> options = options_from(given);
+    if (!options) return ARTILLERY_INVALID_ARGUMENT;
+    // The call's callback may destroy the node before this function returns. So everything is prepared first.
+    starter start;
+    std::unique_ptr<result> refused;
+    try {
+      start = prepare(*options);
+    } catch (const refusal&) {
+      refused = std::make_unique<result>();
+      refused->fail_by_exception();
+    }
+    return refused ? host->calls().open_finished(*options, std::move(refused))
+                   : host->submit(*options, std::move(start));
+  });
+}
+
+starter once_started(starter start) {
+  return [start = std::move(start)](node&, operation& call) { call.host->after_start(call, start); };
+}
+
+starter prepare_write(replication::write what, const artillery_options& options) {
+  return [what = std::move(what), how = call_options{timeout_from(options)}](node& at, operation& call) {
+    at.async_write(what, how, call.handler());
+  };
+}
+
+/// Only a transaction can give an object a lifetime.
+starter prepare_expiring_put(const replication::write& what, const artillery_options& options) {
+  replication::transaction steps;
+  if (what.when != replication::condition{}) steps.if_version(what.key, what.when.expected());
+  steps.put(what.key, what.value, lifetime_from(options.ttl_ms));
+  return [steps = std::move(steps), how = call_options{timeout_from(options)}](node& at, operation& call) {
+    at.async_transact(steps, how, call.handler([](result& outcome, const replication::transaction_result& written) {
+      outcome.take(replication::write_result{written.succeeded, written.version});
+      if (outcome.status != ARTILLERY_OK && !written.problem.empty()) outcome.fail(outcome.status, written.problem);
+    }));
+  };
+}
+
+void copy_problem(const char* text, char* problem, std::size_t size) noexcept {
+  if (problem == nullptr || size == 0) return;
+  const std::size_t length = std::min(std::strlen(text), size - 1);
+  std::memcpy(problem, text, length);
+  problem[length] = '\0';
+}
+
+}  // namespace
+}  // namespace artillery::c_api
+
+using namespace artillery;
+using namespace artillery::c_api;
+
+artillery_bytes artillery_text(const char* text) {
+  return {text, text == nullptr ? 0 : std::strlen(text)};
+}
+
+const char* artillery_status_text(int status) {
+  return static_result(status)->message;
+}
+
+const char* artillery_library_version(void) {
+  return version_text.data();  // NOLINT(bugprone-suspicious-stringview-data-usage): a literal, which ends with 0
+}
+
+void artillery_result_free(const artillery_result* outcome) {
+  if (outcome != nullptr && outcome != static_result(outcome->status)) delete static_cast<const result*>(outcome);
+}
+
+// ---- the node ----
+
+int artillery_node_create(const char* const* list, artillery_node** host, char* problem, size_t problem_size) {
+  result outcome;
+  try {
+    if (host == nullptr) throw refusal{ARTILLERY_INVALID_ARGUMENT, "node is NULL: pass the address of a pointer"};
+    *host = nullptr;
+    *host = new artillery_node{read_settings(list)};
+  } catch (...) {
+    outcome.fail_by_exception();
+  }
+  copy_problem(outcome.message, problem, problem_size);
+  return outcome.status;
+}
+
+void artillery_node_stop(artillery_node* host) {
+  guarded(host, [&]() -> int {
+    host->stop();
+    return ARTILLERY_OK;
+  });
+}
+
+void artillery_node_destroy(artillery_node* host) {
+  guarded(host, [&]() -> int {
+    if (!host->begin_destruction()) return ARTILLERY_OK;  // one of the remaining callbacks destroys the node, too
+    host->stop();
+    host->calls().end_callbacks();
+    delete host;
+    return ARTILLERY_OK;
+  });
+}
+
+artillery_call artillery_started(artillery_node* host, const artillery_options* given) {
+  return begin_call(host, given, [](const artillery_options&) {
+    return once_started([](node&, operation& call) { call.host->complete(call, {}); });
+  });
+}
+
+artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) {
+    const leave_options how{timeout_from(options, leave_options::default_timeout)};
+    return once_started(
+        [why = bytes_from(reason, "reason", membership::leave_reason_size_max), how](node& at, operation& call) {
+          at.async_leave(std::string{why.text()}, how, call.handler());
+        });
+  });
+}
+
+// ---- fetching results ----
+
+const artillery_result* artillery_wait(artillery_node* host, artillery_call call, int timeout_ms) {
+  if (call < 0 && call >= ARTILLERY_OTHER_ERROR) return static_result(static_cast<int>(call));
+  return guarded_result(host, [&] { return host->calls().wait(call, timeout_ms); });
+}
+
+int artillery_descriptor(artillery_node* host) {
+  return guarded(host, [&] { return host->calls().descriptor(); });
+}
+
+const artillery_result* artillery_poll(artillery_node* host) {
+  if (host == nullptr || host->is_forked()) return nullptr;
+  return guarded_result(host, [&] { return host->calls().poll(); });
+}
+
+int artillery_cancel(artillery_node* host, artillery_call call) {
+  return guarded(host, [&]() -> int {
+    if (call <= 0) return ARTILLERY_INVALID_ARGUMENT;
+    host->cancel(call);
+    return ARTILLERY_OK;
+  });
+}
+
+// ---- objects ----
+
+artillery_call artillery_get(artillery_node* host, artillery_bytes key, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) -> starter {
+    return [wanted = key_from(key), level = level_from(options), how = call_options{timeout_from(options)}](
+               node& at, operation& call) { at.async_read(wanted, level, how, call.handler()); };
+  });
+}
+
+artillery_call artillery_put(artillery_node* host, artillery_bytes key, artillery_bytes value,
+                             const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) {
+    auto what = replication::write::put(key_from(key), bytes_from(value, "value", host->value_size_max()),
+                                        condition_from(options));
+    return options.ttl_ms == 0 ? prepare_write(std::move(what), options) : prepare_expiring_put(what, options);
+  });
+}
+
+artillery_call artillery_erase(artillery_node* host, artillery_bytes key, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) {
+    return prepare_write(replication::write::erase(key_from(key), condition_from(options)), options);
+  });
+}
+
+artillery_call artillery_transact(artillery_node* host, const artillery_step* steps, size_t count,
+                                  const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) -> starter {
+    if (condition_from(options) != replication::condition{} || options.ttl_ms != 0)
+      throw refusal{ARTILLERY_INVALID_ARGUMENT, "the options have a condition or a lifetime: put these into the steps"};
+    return [what = transaction_from(steps, count, host->value_size_max()), how = call_options{timeout_from(options)}](
+               node& at, operation& call) { at.async_transact(what, how, call.handler()); };
+  });
+}
+
+artillery_call artillery_scan(artillery_node* host, const artillery_range* range, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) -> starter {
+    return [keys = range_from(range), level = level_from(options), page = page_from(options),
+            how = call_options{timeout_from(options)}](node& at, operation& call) {
+      at.async_scan(keys, level, page, how, call.handler());
+    };
+  });
+}
+
+artillery_call artillery_watch(artillery_node* host, const artillery_range* range, const artillery_version* after,
+                               const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) -> starter {
+    if (after == nullptr) {
+      return [keys = range_from(range)](node& at, operation& call) {
+        at.async_watch(keys, call.handler([](result& outcome, const replication::watch& begun) {
+          outcome.take(replication::change_batch{{}, begun.position()});
+        }));
+      };
+    }
+    return [keys = range_from(range), position = replication::version{after->epoch, after->seq}](node& at,
+                                                                                                 operation& call) {
+      call.watch = at.watch(keys, position);
+      call.watch.async_next(call.handler());
+    };
+  });
+}
+
+// ---- members and events ----
+
+const artillery_result* artillery_members(artillery_node* host) {
+  return guarded_result(host, [&] { return host->members().release(); });
+}
+
+int artillery_add_seed(artillery_node* host, const char* seed) {
+  return guarded(host, [&] { return seed == nullptr ? int{ARTILLERY_INVALID_ARGUMENT} : host->add_seed(seed); });
+}
+
+artillery_call artillery_next_event(artillery_node* host, const artillery_options* given) {
+  return begin_call(host, given, [](const artillery_options&) -> starter {
+    return [](node&, operation& call) { call.host->next_event(call); };
+  });
+}
+
+artillery_call artillery_next_log(artillery_node* host, const artillery_options* given) {
+  return guarded(host, [&] {
+    const std::optional<artillery_options> options = options_from(given);
+    return options ? host->calls().next_line(*options) : artillery_call{ARTILLERY_INVALID_ARGUMENT};
+  });
+}
+
+artillery_call artillery_broadcast(artillery_node* host, artillery_bytes topic, artillery_bytes payload,
+                                   const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) {
+    return once_started([about = topic_from(topic), content = payload_from(payload)](node& at, operation& call) {
+      at.async_broadcast(about, content, call.handler());
+    });
+  });
+}
+
+artillery_call artillery_send(artillery_node* host, const char* member_id, artillery_bytes topic,
+                              artillery_bytes payload, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) {
+    membership::send_options how;
+    how.timeout = timeout_from(options, how.timeout);
+    return once_started([to = member_from(member_id), about = topic_from(topic), content = payload_from(payload), how](
+                            node& at, operation& call) { at.async_send(to, about, content, how, call.handler()); });
+  });
+}

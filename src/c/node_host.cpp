@@ -1,0 +1,214 @@
+#include "c/node_host.hpp"
+
+#include <unistd.h>
+
+#include <asio/error.hpp>
+#include <asio/executor_work_guard.hpp>
+#include <asio/post.hpp>
+#include <chrono>
+#include <vector>
+
+#include "c/threads.hpp"
+
+namespace artillery::c_api {
+namespace {
+
+/// Limit for the handlers that still run after the node is destroyed. They normally take a few milliseconds.
+constexpr std::chrono::seconds drain_time_max{10};
+
+std::error_code add_any_seed(node& to, std::string_view seed) {
+  const std::optional<endpoint> at = parse_endpoint(seed);
+  return at ? to.add_seed(*at) : to.add_seed(seed);
+}
+
+}  // namespace
+
+node_host::node_host(settings given)
+    : process_{::getpid()}, value_size_max_{given.node.value_size_max}, calls_{std::make_shared<call_queue>()} {
+  given.node.log = [calls = calls_, least = given.least_logged](log_level level, std::string_view component,
+                                                                std::string_view text) {
+    if (level >= least) calls->log(level, component, text);
+  };
+  context_.emplace(1);
+  node_.emplace(context_->get_executor(), std::move(given.node));
+  id_ = node_->self().id;
+  for (const std::string& seed : given.seed_names) {
+    // With another error the directory cannot be used, which the start reports.
+    if (add_any_seed(*node_, seed) == errc::invalid_argument)
+      throw refusal{ARTILLERY_INVALID_CONFIGURATION, "setting seed: invalid value '" + seed + "': expected host:port"};
+  }
+  node_->async_run([](std::error_code) {});
+  // The first event is always `node_started`.
+  node_->async_next_event([this](std::error_code error, const node_event&) { started(error); });
+  thread_ = start_thread("artillery-node", [this] { run(); });
+}
+
+bool node_host::is_forked() const noexcept {
+  return ::getpid() != process_;
+}
+
+void node_host::run() noexcept {
+  try {
+    try {
+      const auto work = asio::make_work_guard(*context_);
+      context_->run();
+    } catch (const std::exception& why) {
+      calls_->log(log_level::error, "c", std::string{"the node stops because of an exception: "} + why.what());
+    }
+  } catch (...) {  // without memory even for the log, the calls are still cancelled
+  }
+  try {
+    end_node();
+  } catch (...) {  // destroying the context releases the rest
+  }
+  running_.clear();
+  node_.reset();
+  context_.reset();
+  try {
+    calls_->close();
+  } catch (...) {  // `stop` tries again
+  }
+}
+
+void node_host::end_node() {
+  {
+    const std::lock_guard lock{mutex_};
+    is_open_ = false;
+  }
+  for (auto& [number, call] : running_) {
+    call.is_cancelled = true;
+    call.watch = {};
+    call.cancellation.emit(asio::cancellation_type::all);
+  }
+  node_.reset();
+  context_->restart();
+  context_->run_for(drain_time_max);
+}
+
+void node_host::stop() {
+  const std::lock_guard stopping{stop_mutex_};
+  {
+    const std::lock_guard lock{mutex_};
+    if (std::exchange(is_open_, false)) context_->stop();
+  }
+  if (thread_.joinable()) thread_.join();
+  calls_->close();
+}
+
+artillery_call node_host::submit(const artillery_options& options, starter start) {
+  const std::lock_guard lock{mutex_};
+  const artillery_call call = is_open_ ? calls_->open(options) : artillery_call{ARTILLERY_NOT_RUNNING};
+  if (call < 0) return call;
+  try {
+    asio::post(*context_, [this, call, start = std::move(start)] {
+      if (!node_) return;  // closing the queue cancels the call
+      operation& made = running_[call];
+      made.host = this;
+      made.number = call;
+      start(*node_, made);  // an exception ends the node, since the operation may have begun
+    });
+  } catch (...) {
+    calls_->withdraw(call);
+    throw;
+  }
+  return call;
+}
+
+void node_host::cancel(artillery_call call) {
+  if (calls_->cancel_next_line(call)) return;
+  const std::lock_guard lock{mutex_};
+  if (!is_open_) return;
+  asio::post(*context_, [this, call] {
+    if (const auto found = running_.find(call); found != running_.end()) cancel_here(found->second);
+  });
+}
+
+void node_host::cancel_here(operation& call) {
+  if (std::exchange(call.is_cancelled, true)) return;
+  if (call.deferred) return complete(call, asio::error::operation_aborted);
+  call.cancellation.emit(asio::cancellation_type::all);
+}
+
+void node_host::after_start(operation& call, starter start) {
+  if (!start_)
+    call.deferred = std::move(start);
+  else if (*start_ || !node_)
+    complete(call, *start_ ? *start_ : make_error_code(errc::not_running));
+  else
+    start(*node_, call);
+}
+
+void node_host::started(std::error_code error) {
+  start_ = error;
+  std::vector<operation*> waiting;
+  for (auto& [number, call] : running_) {
+    if (call.deferred) waiting.push_back(&call);
+  }
+  for (operation* call : waiting) after_start(*call, std::exchange(call->deferred, nullptr));
+}
+
+void node_host::next_event(operation& call) {
+  auto arrived = [this, &call](std::error_code error, const node_event& what) {
+    if (error == asio::error::operation_aborted && !call.is_cancelled) error = errc::has_left;
+    if (error) return complete(call, error);
+    auto outcome = std::make_unique<result>();
+    if (outcome->take(what, id_)) {
+      calls_->finish(call.number, std::move(outcome));
+      running_.erase(artillery_call{call.number});
+    } else if (call.is_cancelled) {
+      complete(call, asio::error::operation_aborted);
+    } else {
+      next_event(call);
+    }
+  };
+  node_->async_next_event(asio::bind_cancellation_slot(call.cancellation.slot(), arrived));
+}
+
+void node_host::complete(operation& call, std::error_code error, const std::function<void(result&)>& fill) {
+  auto outcome = std::make_unique<result>();
+  try {
+    if (error) outcome->fail(status_of(error), explain(error));
+    if (fill) fill(*outcome);
+  } catch (...) {
+    outcome->fail_by_exception();
+  }
+  calls_->finish(call.number, std::move(outcome));
+  running_.erase(artillery_call{call.number});
+}
+
+/// Adds to the text of an error what the node knows about its cause.
+std::string node_host::explain(std::error_code error) const {
+  const int status = status_of(error);
+  if (status == ARTILLERY_CANCELLED || !node_) return {};
+  const bool is_about_chain =
+      status == ARTILLERY_TIMED_OUT || status == ARTILLERY_OUTCOME_UNKNOWN || status == ARTILLERY_NOT_SERVING;
+  const bool may_have_ended = status == ARTILLERY_NOT_RUNNING || status == ARTILLERY_INVALID_CONFIGURATION ||
+                              status == ARTILLERY_SYSTEM_ERROR || status == ARTILLERY_OTHER_ERROR;
+  std::string cause;
+  if (is_about_chain) {
+    const node_status now = node_->status();
+    cause = now.chain_remark.empty() ? now.write_remark : now.chain_remark;
+  } else if (may_have_ended) {
+    cause = calls_->last_errors();
+    if (!cause.empty()) cause = "the last errors in the log: " + cause;
+  }
+  const std::string text = error == errc::not_running ? "the node is not running" : error.message();
+  return cause.empty() ? text : text + " (" + cause + ")";
+}
+
+std::unique_ptr<result> node_host::members() {
+  auto outcome = std::make_unique<result>();
+  const std::lock_guard lock{mutex_};
+  if (is_open_)
+    outcome->take(node_->members(), id_);
+  else
+    outcome->fail(ARTILLERY_NOT_RUNNING, {});
+  return outcome;
+}
+
+int node_host::add_seed(std::string_view seed) {
+  const std::lock_guard lock{mutex_};
+  return is_open_ ? status_of(add_any_seed(*node_, seed)) : int{ARTILLERY_NOT_RUNNING};
+}
+
+}  // namespace artillery::c_api

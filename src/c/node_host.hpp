@@ -1,0 +1,104 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <asio/bind_cancellation_slot.hpp>
+#include <asio/cancellation_signal.hpp>
+#include <asio/io_context.hpp>
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+#include "artillery/node.hpp"
+#include "c/call_queue.hpp"
+#include "c/settings.hpp"
+
+namespace artillery::c_api {
+
+/// Runs a node on a thread of its own, and carries out calls there.
+class node_host {
+public:
+  struct operation;
+  using starter = std::function<void(node& at, operation& call)>;
+
+  /// A call in progress. Only the node's thread uses it.
+  struct operation {
+    node_host* host = nullptr;
+    artillery_call number = 0;
+    asio::cancellation_signal cancellation;
+    bool is_cancelled = false;
+    starter deferred;  ///< set while the call waits for the node's start
+    replication::watch watch;
+
+    /// Returns a completion handler that lets `fill(result&, values...)` set the result, also after an error.
+    template <class Fill>
+    auto handler(Fill fill) {
+      return asio::bind_cancellation_slot(cancellation.slot(), [this, fill](std::error_code error, auto... values) {
+        host->complete(*this, error, [&](result& outcome) { fill(outcome, values...); });
+      });
+    }
+    /// Returns a completion handler whose values, if there are any, are the result.
+    auto handler() {
+      return handler([](result& outcome, const auto&... values) { (outcome.take(values), ...); });
+    }
+  };
+
+  /// Starts the node. Throws `refusal` if a seed is invalid.
+  explicit node_host(settings given);
+  node_host(const node_host&) = delete;
+  node_host& operator=(const node_host&) = delete;
+  /// Call `stop` and `call_queue::end_callbacks` first.
+  ~node_host() = default;
+
+  // --- from any thread ---
+  [[nodiscard]] bool is_forked() const noexcept;
+  [[nodiscard]] call_queue& calls() const noexcept { return *calls_; }
+  [[nodiscard]] std::size_t value_size_max() const noexcept { return value_size_max_; }
+  /// Opens a call, and lets the node's thread run `start` for it. Calls start in the order of their submission.
+  [[nodiscard]] artillery_call submit(const artillery_options& options, starter start);
+  void cancel(artillery_call call);
+  void stop();
+  /// Returns true for the first caller only.
+  [[nodiscard]] bool begin_destruction() noexcept { return !is_being_destroyed_.exchange(true); }
+  [[nodiscard]] std::unique_ptr<result> members();
+  [[nodiscard]] int add_seed(std::string_view seed);
+
+  // --- on the node's thread ---
+  /// Runs `start` once the node's sockets are bound. Fails the call if the node cannot start.
+  void after_start(operation& call, starter start);
+  void next_event(operation& call);
+  /// Delivers the result of a call, and destroys `call`.
+  void complete(operation& call, std::error_code error, const std::function<void(result&)>& fill = {});
+
+private:
+  void run() noexcept;
+  void started(std::error_code error);
+  void cancel_here(operation& call);
+  void end_node();
+  [[nodiscard]] std::string explain(std::error_code error) const;
+
+  const pid_t process_;
+  const std::size_t value_size_max_;
+  const std::shared_ptr<call_queue> calls_;
+  std::atomic<bool> is_being_destroyed_{false};
+
+  std::mutex mutex_;  // other threads use `context_` and `node_` only with it, and only while `is_open_`
+  bool is_open_ = true;
+  std::optional<asio::io_context> context_;
+  std::optional<node> node_;
+  node_id id_;
+
+  std::map<artillery_call, operation> running_;
+  std::optional<std::error_code> start_;  // not set while the node starts
+
+  std::mutex stop_mutex_;
+  std::thread thread_;
+};
+
+}  // namespace artillery::c_api

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "artillery/node/types.hpp"
+
+namespace artillery::c_api {
+
+struct settings {
+  node_config node;
+  std::vector<std::string> seed_names;
+  log_level least_logged = log_level::info;
+};
+
+/// Reads a list of "name=value" that ends with NULL. Throws `refusal` if the configuration is invalid.
+[[nodiscard]] settings read_settings(const char* const* list);
+
+}  // namespace artillery::c_api

@@ -1,0 +1,80 @@
+"""The exceptions of the package."""
+
+import enum
+
+
+class Status(enum.IntEnum):
+    """`artillery_status` of artillery.h, which describes each value."""
+
+    OK = 0
+    INVALID_ARGUMENT = -1
+    INVALID_CONFIGURATION = -2
+    TOO_LARGE = -3
+    BUSY = -4
+    TIMED_OUT = -5
+    OUTCOME_UNKNOWN = -6
+    CANCELLED = -7
+    NOT_RUNNING = -8
+    NOT_SERVING = -9
+    UNKNOWN_MEMBER = -10
+    LAST_COPY = -11
+    COMPACTED = -12
+    NOT_A_NUMBER = -13
+    SYSTEM_ERROR = -14
+    NO_MEMORY = -15
+    FORKED = -16
+    OTHER_ERROR = -17
+
+
+class Error(Exception):
+    """Base of all errors of the package. The text names cause and remedy."""
+
+    status: int = Status.OTHER_ERROR
+
+
+class LibraryNotFound(Error):
+    """The shared library cannot be loaded."""
+
+
+class InvalidArgument(Error, ValueError):
+    """An argument or a setting is invalid or too large. Nothing has changed."""
+
+    status = Status.INVALID_ARGUMENT
+
+
+class TimedOut(Error, TimeoutError):
+    """The time limit has passed. A write has changed nothing. A message may still arrive."""
+
+
+class OutcomeUnknown(Error):
+    """A write or a message may or may not have taken effect."""
+
+
+class NotRunning(Error):
+    """The node is closed, has left, or belongs to the parent process.
+
+    With the status CANCELLED, the node ended during the call, and a write may have taken effect.
+    """
+
+
+class Compacted(Error):
+    """The changes that a watch needs are no longer kept. Scan again, and watch from there."""
+
+
+_CLASSES: dict[int, type[Error]] = {
+    Status.INVALID_ARGUMENT: InvalidArgument,
+    Status.INVALID_CONFIGURATION: InvalidArgument,
+    Status.TOO_LARGE: InvalidArgument,
+    Status.TIMED_OUT: TimedOut,
+    Status.OUTCOME_UNKNOWN: OutcomeUnknown,
+    Status.CANCELLED: NotRunning,
+    Status.NOT_RUNNING: NotRunning,
+    Status.FORKED: NotRunning,
+    Status.COMPACTED: Compacted,
+}
+
+
+def error_for(status: int, message: str) -> Error:
+    error = _CLASSES.get(status, Error)(message)
+    error.status = Status(status) if status >= min(Status) else status
+    return error

@@ -1,0 +1,218 @@
+"""The node and its watches."""
+
+from __future__ import annotations
+
+import asyncio
+import collections
+import os
+import weakref
+from collections.abc import AsyncIterator, Iterable, Mapping
+
+from . import _library as c
+from . import _values as values
+from ._calls import Calls, Outcome, Stream
+from ._errors import InvalidArgument, NotRunning, Status
+from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
+                      Version, milliseconds, to_bytes, to_text, version_of)
+
+Setting = str | int | bool | os.PathLike[str] | None
+
+
+def _setting(name: str, value: Setting) -> bytes:
+    if isinstance(value, bool):
+        value = "true" if value else "false"
+    elif not isinstance(value, (str, int)):
+        if not isinstance(value, os.PathLike):
+            raise TypeError(f"the setting {name} is a {type(value).__name__}: expected str, int, bool or a path")
+        value = os.fspath(value)
+    return to_text(f"{name}={value}", f"the setting {name}")
+
+
+def _condition(if_version: Version | None, if_absent: bool) -> dict[str, object]:
+    if if_version is None:
+        return {"condition": int(bool(if_absent))}
+    if if_absent:
+        raise InvalidArgument("if_version and if_absent exclude each other: give one of them")
+    return {"condition": 2, "version": values.to_version(if_version)}
+
+
+def _range(prefix: Data, start: Data, end: Data) -> c.Range:
+    return c.Range(to_bytes(prefix), to_bytes(start), to_bytes(end))
+
+
+class Node:
+    """A complete cluster node. It runs on threads of the library, so a busy event loop does not make it fail.
+
+    Create and use it in coroutines of one event loop. Each keyword is a setting of docs/other-languages.md; None means
+    the default. Times are in seconds. Every coroutine can be cancelled; a cancelled write may still take effect. The
+    node's log goes to the logger "artillery".
+    """
+
+    def __init__(self, *, seeds: Iterable[str] = (), tags: Mapping[str, str] | None = None,
+                 **settings: Setting) -> None:
+        if isinstance(seeds, str):
+            raise TypeError("seeds is a str: expected a list of addresses")
+        if any("=" in key for key in tags or {}):
+            raise InvalidArgument("the key of a tag contains '=': remove it")
+        listed = [_setting(name, value) for name, value in settings.items() if value is not None]
+        listed += [_setting("seed", seed) for seed in seeds]
+        listed += [_setting("tag", f"{key}={value}") for key, value in (tags or {}).items()]
+        self._calls = Calls(listed)
+        self._events = Stream(self._calls, "next_event")
+        weakref.finalize(self, self._calls.run, "node_stop")  # also at exit
+
+    async def __aenter__(self) -> Node:
+        try:
+            await self.started()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    async def __aexit__(self, *details: object) -> None:
+        self.close()
+
+    async def started(self) -> None:
+        """Waits until the node's sockets are bound. Raises the reason if the node cannot start."""
+        await self._calls.call("started")
+
+    async def leave(self, reason: Data = b"", *, timeout: float | None = None) -> None:
+        """Leaves the cluster. A node with the last copy of the data first waits until another node has one."""
+        await self._calls.call("leave", to_bytes(reason), timeout_ms=milliseconds(timeout, "timeout"))
+
+    def close(self) -> None:
+        """Ends the node without leaving, and frees its ports and its directory. Waiting calls raise NotRunning."""
+        self._calls.close()
+
+    # ---- objects ----
+
+    async def get(self, key: Data, *, consistency: Consistency = STRONG, timeout: float | None = None) -> Object | None:
+        """Returns the object, or None if it is absent."""
+        key = values.raw(key)
+        outcome = await self._calls.call("get", to_bytes(key), consistency=consistency.kind, bound=consistency.bound,
+                                         timeout_ms=milliseconds(timeout, "timeout"))
+        read = outcome.result
+        return Object(key, read.value.copy(), version_of(read.version)) if read.found else None
+
+    async def put(self, key: Data, value: Data, *, if_version: Version | None = None, if_absent: bool = False,
+                  ttl: float | None = None, timeout: float | None = None) -> Version | None:
+        """Returns the new version, or None if the condition did not hold. The object is erased after `ttl`."""
+        outcome = await self._calls.call("put", to_bytes(key), to_bytes(value), ttl_ms=milliseconds(ttl, "ttl"),
+                                         timeout_ms=milliseconds(timeout, "timeout"),
+                                         **_condition(if_version, if_absent))
+        return version_of(outcome.result.version) if outcome.result.applied else None
+
+    async def erase(self, key: Data, *, if_version: Version | None = None, timeout: float | None = None) -> bool:
+        """Returns whether the condition held. Erasing an absent object succeeds."""
+        outcome = await self._calls.call("erase", to_bytes(key), timeout_ms=milliseconds(timeout, "timeout"),
+                                         **_condition(if_version, False))
+        return bool(outcome.result.applied)
+
+    async def transact(self, transaction: Transaction, *, timeout: float | None = None) -> TransactionResult:
+        """Applies a transaction: all or nothing, exactly once."""
+        steps = (c.Step * len(transaction._steps))(*transaction._steps)
+        outcome = await self._calls.call("transact", steps, len(steps), timeout_ms=milliseconds(timeout, "timeout"))
+        done = outcome.result
+        return TransactionResult(bool(done.applied), version_of(done.version),
+                                 [done.numbers[i] for i in range(done.count)])
+
+    async def scan(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"", cursor: bytes | None = None,
+                   limit: int = 1000, reverse: bool = False, keys_only: bool = False,
+                   consistency: Consistency = STRONG, timeout: float | None = None) -> Page:
+        """Returns a page of the objects whose keys begin with `prefix`, or lie from `start` up to before `end`."""
+        outcome = await self._calls.call(
+            "scan", _range(prefix, start, end), cursor=to_bytes(cursor or b""),
+            limit=values.in_range(limit, "the limit", 1, 10_000), reverse=bool(reverse), keys_only=bool(keys_only),
+            consistency=consistency.kind, bound=consistency.bound, timeout_ms=milliseconds(timeout, "timeout"))
+        return values.page_of(outcome.result)
+
+    async def watch(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"",
+                    after: Version | None = None) -> Watch:
+        """Returns the changes of these keys after a position, such as `Page.as_of`. By default, they begin now."""
+        keys = _range(prefix, start, end)
+        if after is None:
+            outcome = await self._calls.call("watch", keys, None)
+            after = version_of(outcome.result.as_of)
+        return Watch(self, keys, after)
+
+    # ---- members and events ----
+
+    def members(self) -> list[Member]:
+        """Returns all known members, including this node once it has started."""
+        outcome = Outcome(self._calls.run("members"))
+        outcome.check()
+        return [values.member_of(outcome.result.members[i].contents) for i in range(outcome.result.count)]
+
+    def add_seed(self, seed: str) -> None:
+        """Adds "host:port" of another node, through which this node joins the cluster."""
+        status = self._calls.run("add_seed", to_text(seed, "the seed"))
+        if status == Status.INVALID_ARGUMENT:
+            raise InvalidArgument(f"invalid seed {seed!r}: expected host:port")
+        if status != Status.OK:
+            raise c.error_of_status(status)
+
+    async def next_event(self) -> Event:
+        """Waits for the next event. Cancellation loses no event."""
+        outcome = await self._events.next()
+        outcome.check()
+        return values.event_of(outcome.result)
+
+    async def events(self) -> AsyncIterator[Event]:
+        """Yields events until the node is closed or has left. If the node fails, the reason is raised."""
+        while True:
+            try:
+                event = await self.next_event()
+            except NotRunning as why:
+                if why.status == Status.FORKED:
+                    raise
+                return
+            yield event
+
+    async def broadcast(self, topic: Data, payload: Data = b"") -> None:
+        """Sends an event to all other members, each of which receives it at most once."""
+        await self._calls.call("broadcast", to_bytes(topic), to_bytes(payload))
+
+    async def send(self, member_id: str, topic: Data, payload: Data = b"", *, timeout: float | None = None) -> None:
+        """Sends a message to one member, and waits until it is in that member's queue of events."""
+        await self._calls.call("send", to_text(member_id, "the member's id"), to_bytes(topic), to_bytes(payload),
+                               timeout_ms=milliseconds(timeout, "timeout"))
+
+
+class Watch:
+    """Yields each committed change once, in order, also through failovers. Cancellation loses no change.
+
+    After TimedOut (no replica has answered for 80 s), the iteration can continue.
+    """
+
+    def __init__(self, node: Node, keys: c.Range, after: Version) -> None:
+        self._node = node  # keeps it running
+        self._keys = keys
+        self._position = values.to_version(after)
+        self._stream = Stream(node._calls, "watch")
+        self._changes: collections.deque[Change] = collections.deque()
+        self._turn = asyncio.Lock()
+        self._is_closed = False
+
+    def __aiter__(self) -> Watch:
+        return self
+
+    async def __anext__(self) -> Change:
+        async with self._turn:
+            if not self._changes and not self._is_closed:
+                self._take(await self._stream.next(self._keys, self._position))
+            if self._is_closed:
+                raise StopAsyncIteration
+            return self._changes.popleft()
+
+    def _take(self, outcome: Outcome) -> None:
+        batch = outcome.result
+        if any(version_of(batch.as_of)):
+            self._position = values.to_version(version_of(batch.as_of))
+        if not self._is_closed:
+            outcome.check()
+        self._changes.extend(values.change_of(batch.objects[i].contents) for i in range(batch.count))
+
+    def close(self) -> None:
+        """Ends the iteration. Garbage collection ends a watch, too."""
+        self._is_closed = True
+        self._stream.cancel()
