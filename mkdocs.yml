@@ -6,7 +6,7 @@ strict: true
 hooks: [tools/site/hooks.py]
 
 theme:
-  name: readthedocs
+  name: mkdocs # Debian 12 lacks two scripts of the theme readthedocs
   highlightjs: false # it would be loaded from another site
   navigation_depth: 2
 extra_css: [site.css]

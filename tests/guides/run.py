@@ -126,6 +126,8 @@ def check_machine(arguments):
         programs.append("dnsmasq")
         if subprocess.run([sys.executable, "-c", "import yaml"], capture_output=True, check=False).returncode:
             skip("has no python3-yaml")
+    if "your-engine" in arguments.guides and not arguments.debian and not os.path.exists(f"{arguments.examples}/example_lmdb_engine"):
+        skip("has not built the example lmdb_engine, which needs liblmdb-dev")
     for program in programs:
         if not shutil.which(program):
             skip(f"has no {program}")

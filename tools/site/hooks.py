@@ -95,8 +95,8 @@ def on_files(files, config):
 
     add("site.css", ROOT / "tools/site/site.css")
     origins.clear()
-    waiting = [*ROOT.glob("*.md"), *(page for folder in ROOT.iterdir() if is_source(folder) and folder.name[0] != "."
-                                     for page in folder.glob("**/*.md"))]
+    folders = [each for each in ROOT.glob("[!.]*") if is_source(each) and not (each / "CMakeCache.txt").exists()]
+    waiting = [*ROOT.glob("*.md"), *(page for folder in folders for page in folder.glob("**/*.md"))]
     while waiting:
         path = waiting.pop()
         place = place_of(path)
