@@ -19,6 +19,8 @@ function(artillery_install_pkg_config component)
       # These are the definitions of FindAsio.cmake. g++ would define the last one itself.
       string(APPEND ARTILLERY_PC_CFLAGS " -DASIO_STANDALONE -DASIO_HAS_STD_ALIGNED_ALLOC=1 -DASIO_HAS_CO_AWAIT -pthread")
       string(APPEND ARTILLERY_PC_LIBS " -pthread")
+    elseif(link STREQUAL "Threads::Threads")
+      string(APPEND ARTILLERY_PC_LIBS " -pthread")
     elseif(link STREQUAL "libtorrent::libtorrent")
       list(APPEND ARTILLERY_PC_REQUIRES libtorrent-rasterbar)
     elseif(link STREQUAL "rocksdb::rocksdb")

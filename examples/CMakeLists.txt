@@ -10,6 +10,15 @@ endforeach()
 # Without replication: `artillery/node/forward_seeds.hpp` needs only these two modules.
 artillery_example(find_members LINKS discovery membership)
 
+# A whole protocol with its tests, so its limit is 200 lines.
+artillery_example(lease_election LINKS sim_driver)
+add_test(NAME "example: lease_election finds and shrinks its planted bug" COMMAND example_lease_election bug)
+add_test(NAME "example: lease_election on real sockets"
+  COMMAND example_lease_election real "${CMAKE_CURRENT_BINARY_DIR}/lease_election")
+set_tests_properties("example: lease_election finds and shrinks its planted bug" PROPERTIES TIMEOUT 120 LABELS example
+  PASS_REGULAR_EXPRESSION "shrunk in [0-9]+ runs: [^\n]* faults [0-9][0-9] -> [1-9],.*crashes.*two nodes lead at once\nreplay: ")
+set_tests_properties("example: lease_election on real sockets" PROPERTIES TIMEOUT 60 LABELS example)
+
 find_package(nlohmann_json QUIET)
 if(nlohmann_json_FOUND)
   artillery_example(events_json LINKS membership nlohmann_json::nlohmann_json)

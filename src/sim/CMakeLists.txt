@@ -1,4 +1,23 @@
-artillery_library(sim SOURCES backlog.cpp disk.cpp hosts.cpp network.cpp streams.cpp watch.cpp world.cpp LINKS base)
+set(world_sources backlog.cpp disk.cpp hosts.cpp network.cpp streams.cpp watch.cpp world.cpp)
+set(runner_sources order_finding.cpp runner/corpus_file.cpp runner/drawn_faults.cpp runner/parallel_runs.cpp
+  runner/run_words.cpp runner/runner.cpp runner/runner_arguments.cpp runner/shrink.cpp runner/trace_text.cpp
+  runner/trial.cpp runner/violations.cpp)
+artillery_library(sim SOURCES ${world_sources} ${runner_sources} LINKS base Threads::Threads)
+# A program that uses only the world links nothing of the runner.
+set_source_files_properties(${world_sources} PROPERTIES UNITY_GROUP world)
+set_source_files_properties(${runner_sources} PROPERTIES UNITY_GROUP runner)
+set_target_properties(artillery_sim PROPERTIES UNITY_BUILD_MODE GROUP)
+
+# Membership and replication for users' worlds. The files after the first line are also in the libraries below, of which
+# the tests build variants with mutants. A program links either this library or those.
+artillery_library(sim_protocols
+  SOURCES protocols/client_part.cpp protocols/cluster_member.cpp protocols/parts.cpp protocols/simulated_chain.cpp
+    authority/plain_authority.cpp authority/simulated_authority.cpp chain/chain_client.cpp chain/chain_local_reads.cpp
+    chain/chain_replica.cpp chain/chain_store.cpp chain/doubtful_store.cpp chain/engine_replica.cpp
+    chain/older_release.cpp chain/replica_backup.cpp chain/replica_disk.cpp chain/simulated_engine.cpp
+    membership/membership_host.cpp
+  LINKS membership replication sim)
+set_target_properties(artillery_sim_protocols PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
 # The membership core in the simulated world. Used by our tests and by `./dev sim`, not installed.
 add_library(artillery_sim_membership STATIC EXCLUDE_FROM_ALL

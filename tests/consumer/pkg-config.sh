@@ -11,9 +11,9 @@ sources=$(dirname "${BASH_SOURCE[0]}")/installed
 
 rm -rf "$output"
 mkdir -p "$output"
-pkg-config --exists --print-errors artillery-{base,net,discovery,membership,replication,node,sim}
+pkg-config --exists --print-errors artillery-{base,net,discovery,membership,replication,node,sim,sim_driver,sim_protocols}
 # node uses all modules but sim. artillery stands for all but the optional ones.
-packages=(artillery-base artillery-node artillery)
+packages=(artillery-base artillery-node artillery-sim_protocols artillery)
 for optional in discovery_dht rocksdb_store; do
   [[ -z $(find "$1" -name "artillery-$optional.pc") ]] || packages+=("artillery-$optional")
 done

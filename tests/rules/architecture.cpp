@@ -17,6 +17,7 @@ constexpr std::array<std::string_view, 6> protocol_rooms{"discovery",   "discove
 constexpr std::string_view umbrella = "include/artillery/artillery.hpp";
 constexpr std::size_t lines_max = 600;
 constexpr std::size_t function_lines_max = 70;
+constexpr std::size_t protocol_example_lines_max = 199;
 
 /// The file that is checked.
 struct context {
@@ -60,7 +61,7 @@ std::string_view room_of(std::string_view path) {
   if (is_public) path.remove_prefix(std::string_view{"artillery/"}.size());
   std::string_view first = path.substr(0, path.find_first_of("/."));
   bool is_room = equals_any(first, {"base", "net", "discovery", "discovery_dht", "membership", "replication",
-                                    "rocksdb_store", "tls", "node", "sim", "c"});
+                                    "rocksdb_store", "tls", "node", "sim", "sim_driver", "c"});
   if (is_room && (is_public || path.find('/') != std::string_view::npos)) return first;
   return is_public ? std::string_view{"base"} : std::string_view{};
 }
@@ -110,7 +111,8 @@ void ban_headers(const context& at, std::string_view rule, std::initializer_list
 bool may_include(std::string_view from, std::string_view room) {
   if (room == from || room == "base") return true;
   if (from == "c") return equals_any(room, {"membership", "replication", "node", "tls"});
-  if (room == "c") return false;
+  if (room == "c" || room == "sim_driver") return false;
+  if (from == "sim_driver") return room == "net" || room == "sim";
   if (from == "base" || from == "net" || room == "discovery_dht" || room == "rocksdb_store" || room == "tls")
     return false;
   if (from == "tls") return room == "net";
@@ -147,11 +149,12 @@ bool is_class_header(std::string_view path) {
              "include/artillery/replication.hpp", "include/artillery/replication/client_session.hpp",
              "include/artillery/replication/large_values.hpp", "include/artillery/replication/object_operations.hpp",
              "include/artillery/replication/watch.hpp", "include/artillery/replication/quorum_authority.hpp",
-             "include/artillery/node.hpp"});
+             "include/artillery/node.hpp", "include/artillery/sim/driver.hpp"});
 }
 
 bool may_include_asio(std::string_view path) {
-  return starts_with_any(path, {"src/net/", "src/node/", "src/c/node_host.", "include/artillery/detail/"}) ||
+  return starts_with_any(
+             path, {"src/net/", "src/node/", "src/sim_driver/", "src/c/node_host.", "include/artillery/detail/"}) ||
          is_class_header(path) || is_binding(path);
 }
 
@@ -448,6 +451,8 @@ void check_length(const context& at) {
     at.report(at.text.lines, "length",
               std::to_string(at.text.lines) + " lines; a file has at most " + std::to_string(lines_max));
   }
+  if (at.path() == "examples/lease_election.cpp" && at.text.lines > protocol_example_lines_max)
+    at.report(at.text.lines, "length", "a whole protocol with its tests must fit in under 200 lines");
   // A test case or a generated table may be long. A function of the library must fit on a screen.
   if (!is_library(at.path())) return;
   for (const block& one : find_scopes(at.text.code).blocks) {

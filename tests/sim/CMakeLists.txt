@@ -6,6 +6,7 @@ find_package(nlohmann_json QUIET)
 add_subdirectory(mutated)
 add_subdirectory(command)
 add_subdirectory(command_test)
+add_subdirectory(product)
 
 # Left out under a sanitizer: these tests find no memory errors that the tests above do not find.
 if(ARTILLERY_SANITIZE)

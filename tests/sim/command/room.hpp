@@ -62,7 +62,4 @@ struct room {
 [[nodiscard]] std::optional<std::uint64_t> hash_of_draws(const room& where, std::uint64_t seed,
                                                          const artillery::sim::run_options& options);
 
-/// The text of a violation without time, hosts and numbers. It is equal for runs that fail in the same way.
-[[nodiscard]] std::string invariant_of(const std::string& violation);
-
 }  // namespace simulator

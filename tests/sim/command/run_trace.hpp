@@ -1,14 +1,12 @@
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <iosfwd>
-#include <set>
 #include <string>
-#include <utility>
 
 #include "artillery/sim/happening.hpp"
 #include "scenarios/stage.hpp"
+#include "sim/runner/trace_text.hpp"
 
 namespace simulator {
 
@@ -18,24 +16,16 @@ struct room_words {
   std::function<std::string(const artillery::scenarios::utterance&)> text_of;
 };
 
-/// Writes the events of a run, one per line, like the golden scenarios: `r1 -> r2  ack 3`, and `=>` for streams. A
-/// message is written when it arrives. Times are in the same format as in violations.
+/// Writes the events of a run, one per line. Times are in the same format as in violations.
 class run_trace {
 public:
-  run_trace(room_words words, std::ostream& out) : words_{std::move(words)}, out_{out} {}
+  run_trace(const room_words& words, std::ostream& out);
 
   void show(const artillery::sim::trace_event& what);
 
 private:
-  [[nodiscard]] std::string line_of(const artillery::sim::trace_event& what);
-  [[nodiscard]] std::string message_text(const artillery::sim::trace_event& what);
-  [[nodiscard]] std::string link_text(const artillery::sim::trace_event& what);
-  [[nodiscard]] std::string fault_text(const artillery::sim::trace_event& what) const;
-  [[nodiscard]] std::string other_text(const artillery::sim::trace_event& what) const;
-
-  room_words words_;
+  artillery::sim::running::trace_text text_;
   std::ostream& out_;
-  std::set<std::pair<artillery::sim::host, std::uint64_t>> heard_;  // stream ends that have received their first frame
 };
 
 }  // namespace simulator

@@ -5,7 +5,8 @@
 #include "corpus.hpp"
 #include "interruption.hpp"
 #include "run_words.hpp"
-#include "shrink.hpp"
+#include "sim/runner/shrink.hpp"
+#include "sim/runner/violations.hpp"
 #include "totals.hpp"
 
 namespace simulator {

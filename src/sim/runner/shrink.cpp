@@ -1,15 +1,13 @@
-#include "shrink.hpp"
+#include "sim/runner/shrink.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <iterator>
 #include <utility>
 
-#include "run_words.hpp"
+#include "sim/runner/run_words.hpp"
 
-namespace simulator {
-
-namespace sim = artillery::sim;
+namespace artillery::sim::running {
 
 namespace {
 
@@ -19,7 +17,7 @@ constexpr std::uint64_t milliseconds_max = 600'000;
 
 }  // namespace
 
-shrinker::shrinker(sim::run_options start, run_size size, attempt try_it, std::function<bool()> is_over)
+shrinker::shrinker(run_options start, run_size size, attempt try_it, std::function<bool()> is_over)
     : smallest_{std::move(start)}, size_{size}, try_it_{std::move(try_it)}, is_over_{std::move(is_over)} {}
 
 void shrinker::shrink() {
@@ -27,17 +25,16 @@ void shrinker::shrink() {
   do {
     before = words_of(smallest_);
     drop_families();
-    find_least(1, nodes_max, [](sim::run_options& o, std::uint64_t n) { o.nodes = static_cast<std::size_t>(n); });
+    find_least(1, nodes_max, [](run_options& o, std::uint64_t n) { o.nodes = static_cast<std::size_t>(n); });
     find_least(0, operations_max,
-               [](sim::run_options& o, std::uint64_t n) { o.operations = static_cast<std::uint32_t>(n); });
-    find_least(0, milliseconds_max,
-               [](sim::run_options& o, std::uint64_t n) { o.time = std::chrono::milliseconds{n}; });
+               [](run_options& o, std::uint64_t n) { o.operations = static_cast<std::uint32_t>(n); });
+    find_least(0, milliseconds_max, [](run_options& o, std::uint64_t n) { o.time = std::chrono::milliseconds{n}; });
     drop_choices();
   } while (words_of(smallest_) != before && !is_over_());
   forget_choices_that_are_gone();
 }
 
-bool shrinker::takes(const sim::run_options& candidate, must what) {
+bool shrinker::takes(const run_options& candidate, must what) {
   if (is_over_()) return false;
   ++attempts_;
   const std::optional<run_size> size = try_it_(candidate);
@@ -48,8 +45,8 @@ bool shrinker::takes(const sim::run_options& candidate, must what) {
 }
 
 void shrinker::drop_families() {
-  for (std::size_t i = 0; i <= sim::fault_families; ++i) {
-    sim::run_options candidate = smallest_;
+  for (std::size_t i = 0; i <= fault_families; ++i) {
+    run_options candidate = smallest_;
     candidate.families = i == 0 ? 0 : candidate.families & ~(1U << (i - 1));  // first without all of them
     if (candidate.families != smallest_.families) takes(candidate, must::fail);
   }
@@ -60,7 +57,7 @@ void shrinker::drop_families() {
 template <class Set>
 void shrinker::find_least(std::uint64_t low, std::uint64_t high, Set set) {
   const auto holds = [&](std::uint64_t value) {
-    sim::run_options candidate = smallest_;
+    run_options candidate = smallest_;
     set(candidate, value);
     return takes(candidate, must::fail_and_be_smaller);
   };
@@ -90,7 +87,7 @@ void shrinker::drop_choices() {
     for (std::size_t at = 0; at < kept.size() && !is_over_();) {
       const auto begin = kept.begin() + static_cast<std::ptrdiff_t>(at);
       const auto end = kept.begin() + static_cast<std::ptrdiff_t>(std::min(at + chunk, kept.size()));
-      sim::run_options candidate = smallest_;
+      run_options candidate = smallest_;
       candidate.without.clear();
       std::set_union(smallest_.without.begin(), smallest_.without.end(), begin, end,
                      std::back_inserter(candidate.without));
@@ -105,9 +102,9 @@ void shrinker::drop_choices() {
 
 /// Removes numbers beyond the last choice: fewer operations mean fewer choices.
 void shrinker::forget_choices_that_are_gone() {
-  sim::run_options candidate = smallest_;
+  run_options candidate = smallest_;
   std::erase_if(candidate.without, [this](std::uint64_t choice) { return choice >= size_.choices; });
   if (candidate.without.size() != smallest_.without.size()) takes(candidate, must::fail);
 }
 
-}  // namespace simulator
+}  // namespace artillery::sim::running

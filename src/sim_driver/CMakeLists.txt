@@ -1,0 +1,1 @@
+artillery_library(sim_driver SOURCES driver.cpp record_file.cpp LINKS net sim)
