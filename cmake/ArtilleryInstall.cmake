@@ -47,6 +47,8 @@ if(TARGET artillery)
   install(FILES "${pages}/artillery.bash" DESTINATION "${CMAKE_INSTALL_DATADIR}/bash-completion/completions" RENAME artillery)
   install(FILES "${pages}/_artillery" DESTINATION "${CMAKE_INSTALL_DATADIR}/zsh/site-functions")
   install(FILES "${pages}/artillery.fish" DESTINATION "${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d")
+  install(FILES "${PROJECT_SOURCE_DIR}/tools/packaging/agent.toml" DESTINATION "${CMAKE_INSTALL_DATADIR}/artillery")
+  install(DIRECTORY "${PROJECT_SOURCE_DIR}/tools/packaging/monitoring/" DESTINATION "${CMAKE_INSTALL_DATADIR}/artillery")
   # The unit contains the path of the command, which is known when the command is installed.
   install(CODE "
     set(ARTILLERY_COMMAND \"${CMAKE_INSTALL_BINDIR}/artillery\")

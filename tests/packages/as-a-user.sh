@@ -27,6 +27,17 @@ hint=$(env --unset ARTILLERY_SOCKET artillery status 2>&1 || true)
 artillery put greeting hello
 [[ $(artillery get greeting --raw) == hello ]] || wrong "the object is not there"
 
+step "a reload applies the configuration file, unless it has a mistake"
+echo 'tag = "zone=a"' >>/etc/artillery/agent.toml
+echo 'on-event = "user:ping=artillery put script ran"' >>/etc/artillery/agent.toml
+systemctl reload artillery
+[[ $(artillery tags) == *zone* ]] || wrong "the tag is not set"
+artillery event ping
+artillery changes script --after 0 --count 1 --timeout 30s || wrong "the event script did not run"
+echo 'tga = "zone=b"' >>/etc/artillery/agent.toml
+! systemctl reload artillery || wrong "a mistake is accepted"
+sed -i '$d' /etc/artillery/agent.toml
+
 step "a new version keeps the options, and the agent runs on"
 echo 'ARTILLERY_CLUSTER=shop' >>/etc/default/artillery
 apt install --reinstall /packages/artillery_*.deb

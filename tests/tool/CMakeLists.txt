@@ -4,7 +4,7 @@ if(NOT TARGET artillery_command)
 endif()
 
 artillery_test(tool_tests
-  SOURCES command_line_test.cpp control_message_test.cpp control_socket_test.cpp line_writer_test.cpp notation_test.cpp
+  SOURCES command_line_test.cpp config_test.cpp control_message_test.cpp control_socket_test.cpp line_writer_test.cpp notation_test.cpp
     output_test.cpp redis_test.cpp workload_test.cpp "${PROJECT_SOURCE_DIR}/tools/artillery/agent/line_writer.cpp"
   LINKS artillery_command
   LABELS tool)
@@ -47,6 +47,33 @@ add_test(NAME "tool: the agent answers as redis-server does"
   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-comparison.sh" $<TARGET_FILE:artillery>
     "${PROJECT_SOURCE_DIR}/build/redis-clients")
 set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
+
+# The agent's option --http.
+find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
+if(TARGET PkgConfig::httplib AND ARTILLERY_PYTHON)
+  foreach(subject IN ITEMS requests health viewers prometheus)
+    add_test(NAME "tool: HTTP, ${subject}"
+      COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/http_test.py" ${subject} $<TARGET_FILE:artillery>
+        "${PROJECT_SOURCE_DIR}/build/prometheus/usr/bin/promtool")
+    set_tests_properties("tool: HTTP, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
+  endforeach()
+  # Other tests would delay the browser, whose time to show a failure is measured.
+  if(NOT ARTILLERY_SANITIZE)
+    add_test(NAME "tool: the live page in Chromium"
+      COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/page_test.py" $<TARGET_FILE:artillery>)
+    set_tests_properties("tool: the live page in Chromium" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS tool RUN_SERIAL ON)
+  endif()
+endif()
+
+# Each subject is a class of tests in the script.
+if(ARTILLERY_PYTHON)
+  foreach(subject IN ITEMS Reload Scripts Monitor OlderAgent)
+    add_test(NAME "tool: running agents, ${subject}"
+      COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/running_agents.py" $<TARGET_FILE:artillery>
+        "${PROJECT_SOURCE_DIR}/build/released/27cdf93/artillery" ${subject})
+    set_tests_properties("tool: running agents, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
+  endforeach()
+endif()
 
 # The completion scripts and the manual page.
 foreach(subject IN ITEMS bash zsh fish manual)

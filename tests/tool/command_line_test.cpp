@@ -221,11 +221,11 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
   require_refused({
       {{},
        "subcommand",
-       "agent members tags join advertise forget leave watch reachability status metrics can-stop version event send "
+       "members tags join advertise forget leave watch reachability status metrics can-stop version event send "
        "query answer"},
       {{"frobnicate"},
        "frobnicate",
-       "agent members tags join advertise forget leave watch reachability status metrics can-stop version event send "
+       "members tags join advertise forget leave watch reachability status metrics can-stop version event send "
        "query answer"},
       {{"get"}, "KEY", "artillery get --help"},
       {{"get", ""}, "KEY", "expected 1 to 1024 bytes"},
@@ -435,9 +435,9 @@ TEST_CASE("the options --version and -V print the version", "[tool][command line
 
 TEST_CASE("the help of each command contains an example", "[tool][command line]") {
   for (const char* command :
-       {"agent",    "members",  "tags",   "join",     "leave",   "watch", "reachability", "event",  "send",
-        "query",    "answer",   "status", "can-stop", "get",     "put",   "cas",          "del",    "version",
-        "discover", "announce", "seek",   "scan",     "changes", "txn",   "add",          "append", "lock"}) {
+       {"agent",  "members", "tags",     "join", "leave", "watch",  "reachability", "event",   "send",     "query",
+        "answer", "status",  "can-stop", "get",  "put",   "cas",    "del",          "version", "discover", "announce",
+        "seek",   "scan",    "changes",  "txn",  "add",   "append", "lock",         "reload",  "monitor"}) {
     INFO(command);
     try {
       (void)tool::parse_command_line({command, "--help"});

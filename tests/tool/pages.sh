@@ -78,4 +78,6 @@ offers alive suspect failed left -- members --state ''
 offers artillery.1 artillery.fish -- put --file ''
 offers discover announce seek -- ''
 offers links !--once -- discover --provider ''
+offers check -- config ''
+offers debug info warning error -- monitor --log-level ''
 offers --yes --force -- chain repair --

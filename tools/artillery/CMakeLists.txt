@@ -7,12 +7,14 @@ add_library(artillery_command STATIC
   command_line_bench.cpp
   command_line_chain.cpp
   command_line_cluster.cpp
+  command_line_config.cpp
   command_line_discovery.cpp
   command_line_key.cpp
   command_line_objects.cpp
   command_line_ranges.cpp
   command_line_talk.cpp
   command_line_transactions.cpp
+  config/agent_file.cpp
   help_format.cpp
   object_options.cpp
   backup_json.cpp
@@ -41,16 +43,19 @@ add_library(artillery_command STATIC
   commands/locked_program.cpp
   commands/member_text.cpp
   commands/metrics.cpp
+  commands/monitor.cpp
   commands/object_messages.cpp
   commands/objects.cpp
   commands/progress_line.cpp
   commands/ranges.cpp
   commands/reachability.cpp
+  commands/reload.cpp
   commands/replica_text.cpp
   commands/seek.cpp
   commands/status.cpp
   commands/talk.cpp
   commands/watch.cpp
+  config/settings.cpp
   control/arrival.cpp
   control/client.cpp
   control/listener.cpp
@@ -59,6 +64,7 @@ add_library(artillery_command STATIC
   control/reply.cpp
   control/socket_path.cpp
   discovery_json.cpp
+  event_script.cpp
   key_support.cpp
   local_address.cpp
   notation.cpp
@@ -85,6 +91,7 @@ add_library(artillery_command STATIC
   redis/transaction_commands.cpp
   redis/words.cpp
   redis/workspace.cpp
+  suggestion.cpp
 )
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -105,9 +112,11 @@ set_target_properties(artillery_command PROPERTIES UNITY_BUILD ON CXX_EXTENSIONS
 artillery_program(artillery
   SOURCES
     agent/agent.cpp
+    agent/agent_log.cpp
     agent/backup_request.cpp
     agent/chain_request.cpp
     agent/client_limits.cpp
+    agent/config_check.cpp
     agent/configuration.cpp
     agent/control_server.cpp
     agent/event_loops.cpp
@@ -125,15 +134,20 @@ artillery_program(artillery
     agent/redis_server.cpp
     agent/redis_service.cpp
     agent/redis_session.cpp
+    agent/reloader.cpp
     agent/report.cpp
     agent/request_fields.cpp
     agent/request_handler.cpp
+    agent/script_process.cpp
+    agent/script_runner.cpp
     agent/session.cpp
     agent/state_times.cpp
     agent/talk_request.cpp
     main.cpp
   LINKS artillery_command node)
 set_target_properties(artillery PROPERTIES UNITY_BUILD ON)
+add_subdirectory(http)
+target_link_libraries(artillery PRIVATE artillery_http)
 
 # The manual page and the completion scripts, made from the definitions of the command's options.
 artillery_program(artillery_pages

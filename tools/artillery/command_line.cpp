@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "artillery/version.hpp"
+#include "config/agent_file.hpp"
 #include "control/socket_path.hpp"
 #include "exit_code.hpp"
 #include "help_format.hpp"
@@ -38,7 +39,7 @@ constexpr const char* program_footer = R"(Examples:
 Exit codes:
   0  done
   1  refused or failed
-  2  wrong command line
+  2  wrong command line or configuration file
   3  no agent can be reached
   4  no answer in time, or no service was found
   5  outcome unknown: a write or message may or may not have taken effect
@@ -243,6 +244,7 @@ std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen) {
   app->set_version_flag("-V,--version", version_line(), "Print the version and exit");
   app->formatter(std::make_shared<help_format>());
   add_agent_command(*app, chosen);
+  add_config_commands(*app, chosen);
   add_cluster_commands(*app, chosen);
   add_talk_commands(*app, chosen);
   add_chain_commands(*app, chosen);
@@ -260,8 +262,7 @@ command parse_command_line(std::vector<std::string> words) {
   std::optional<command> chosen;
   const auto app = make_command_line(chosen);
   try {
-    std::reverse(words.begin(), words.end());  // CLI11 expects the last word first
-    app->parse(std::move(words));
+    app->parse(std::vector<std::string>{words.rbegin(), words.rend()});  // CLI11 expects the last word first
   } catch (const CLI::CallForHelp&) {
     throw help_requested{app->help()};
   } catch (const CLI::CallForVersion&) {
@@ -270,6 +271,10 @@ command parse_command_line(std::vector<std::string> words) {
     throw failure{exit_code::wrong_use, explain(*app, error)};
   }
   if (!chosen) throw failure{exit_code::wrong_use, "no command was chosen"};
+  if (const auto* agent = std::get_if<agent_options>(&*chosen); agent != nullptr && !agent->config.path.empty()) {
+    words.erase(words.begin(), std::next(std::find(words.begin(), words.end(), "agent")));
+    return config::read_agent_options(agent->config.path, words);
+  }
   return std::move(*chosen);
 }
 

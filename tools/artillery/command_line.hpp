@@ -23,8 +23,8 @@ struct help_requested {
   std::string text;
 };
 
-/// Parses the words after the program's name. Throws `help_requested`, or `failure` with exit_code::wrong_use, whose
-/// text names the option, the wrong value and what is expected.
+/// Parses the words after the program's name, and the agent's configuration file. Throws `help_requested`, or `failure`
+/// with exit_code::wrong_use, whose text names the option, the wrong value and what is expected.
 [[nodiscard]] command parse_command_line(std::vector<std::string> words);
 
 inline constexpr const char* program_summary = "runs an agent, and sends commands to a running agent";
@@ -34,8 +34,10 @@ inline constexpr const char* common_options_group = "Agent and output";
 /// Defines all commands. Parsing the command line sets `chosen`, which must outlive the result.
 [[nodiscard]] std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen);
 
+/// With --config, the options are checked against each other only if `has_read_file`: the file may have the others.
+void add_agent_command(CLI::App& app, std::optional<command>& chosen, bool has_read_file = false);
 // One function for each group of subcommands, each in its own file.
-void add_agent_command(CLI::App& app, std::optional<command>& chosen);
+void add_config_commands(CLI::App& app, std::optional<command>& chosen);
 void add_cluster_commands(CLI::App& app, std::optional<command>& chosen);
 void add_talk_commands(CLI::App& app, std::optional<command>& chosen);
 void add_chain_commands(CLI::App& app, std::optional<command>& chosen);

@@ -16,11 +16,20 @@ SIGHUP the agent leaves the cluster and ends with 0. If it has the last complete
 waits until another agent has one. A second SIGINT or SIGTERM ends it at once, with 1. Started with nohup, the agent
 ignores SIGHUP, so it continues when its terminal is closed.
 
+The file of --config has a line `name = value` for each option, such as `expect = 3`, `relay = true` or
+`seed = ["a.example", "b.example"]`. The command line wins over the file, and the file over the environment. With
+--config, SIGHUP does not end the agent: it reads the file again, as after `artillery reload`.
+
+A FILTER of --on-event is a kind of events (member, user, discovery, chain, agent), the name of an event, such as
+failed or chain_changed, or user:TOPIC. The programs run one at a time, in the order of the events.
+
 Examples:
   artillery agent
   artillery agent --name a --expect 3
   artillery agent --name a --expect 3 --dir ~/.local/state/artillery/a       is the same node after a restart
   artillery agent --bind 10.0.0.5:7946 --expect 3 --key shop.key             on three machines with the same key
+  artillery agent --config agent.toml
+  artillery agent --on-event 'failed,left=logger -t artillery'
   artillery agent -o jsonl | while read -r line; do …; done)";
 
 std::optional<std::uint16_t> parse_port(const std::string& text) {
@@ -77,20 +86,18 @@ std::optional<std::size_t> parse_memory(const std::string& text) {
   return size && *size >= 1024 ? size : std::nullopt;
 }
 
-std::optional<artillery::log_level> parse_log_level(const std::string& text) {
-  using artillery::log_level;
-  for (log_level level : {log_level::debug, log_level::info, log_level::warning, log_level::error}) {
-    if (artillery::to_string(level) == text) return level;
-  }
-  return std::nullopt;
-}
-
 /// Port 0, a free one, has to be named.
 std::optional<artillery::endpoint> parse_redis_address(const std::string& text) {
   constexpr std::uint16_t usual_port = 6379;
   const auto at = parse_address_here(text);
   if (!at) return std::nullopt;
   return at->port() == 0 && !text.ends_with(":0") ? at->with_port(usual_port) : at;
+}
+
+/// There is no usual port. Port 0 is a free one.
+std::optional<artillery::endpoint> parse_http_address(const std::string& text) {
+  const auto at = parse_address_here(text);
+  return at && (at->port() != 0 || text.ends_with(":0")) ? at : std::nullopt;
 }
 
 /// Whether the agent may use addresses other than loopback.
@@ -147,6 +154,11 @@ void add_where(CLI::App& app, agent_options& options) {
                     "a numeric address with or without a port, such as 127.0.0.1 or 127.0.0.1:6380",
                     "Address at which clients of Redis can use the chain; without a port: 6379")
       ->type_name("ADDRESS[:PORT]");
+  add_parsed_option(app, "--http", options.http, parse_http_address,
+                    "a numeric address with a port, such as 127.0.0.1:7980 or [::1]:7980",
+                    "Address for the live page, /metrics for Prometheus, /healthz and /readyz; without --key, only a "
+                    "loopback address")
+      ->type_name("ADDRESS:PORT");
   CLI::Option* key = add_key_option(app, options.key_file);
   app.add_flag(
          "--insecure", options.insecure,
@@ -248,7 +260,10 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       "--no-leases", [&options] { options.uses_leases = false; },
       "Found the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
       "strong read then asks the voters");
-  const auto parse_wait = [](const std::string& text) { return parse_duration(text); };
+  const auto parse_wait = [](const std::string& text) {
+    const auto time = parse_duration(text);
+    return time && *time <= std::chrono::hours{1} ? time : std::nullopt;
+  };
   add_parsed_option(
       app, "--start-timeout", options.start_timeout, parse_wait, "0s to 1h, such as 500ms, 10s, 5m",
       "How long to wait at the start for a port, address, directory or file descriptor that is not available")
@@ -260,19 +275,61 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       ->default_str("warning");
 }
 
+void add_scripts(CLI::App& app, agent_options& options) {
+  const auto take = [&options](const std::vector<std::string>& texts) {
+    for (const std::string& text : texts) {
+      std::string problem;
+      auto script = parse_event_script(text, problem);
+      if (script) problem = problem_of_program(*script);
+      if (!problem.empty()) throw CLI::ValidationError("--on-event", problem);
+      options.scripts.push_back(std::move(*script));
+    }
+  };
+  app.add_option_function<std::vector<std::string>>(
+         "--on-event", take,
+         "Command of the shell to run for each event, which it receives as a line of JSON on standard input; may be "
+         "given several times")
+      ->type_name("[FILTER,...=]PROGRAM")
+      ->expected(1)
+      ->allow_extra_args(false)  // otherwise CLI11 splits `[ -e a,b ]`
+      ->take_all();
+  const auto parse_limit = [](const std::string& text) {
+    const auto time = parse_duration(text);
+    return time && *time >= std::chrono::milliseconds{1} ? time : std::nullopt;
+  };
+  add_parsed_option(app, "--on-event-timeout", options.script_timeout, parse_limit,
+                    "1ms to 24h, such as 500ms, 10s, 5m", "Time after which a program of --on-event is ended")
+      ->type_name("DURATION")
+      ->default_str(to_text(options.script_timeout));
+}
+
+void add_config_file(CLI::App& app, agent_options& options) {
+  app.add_option("--config", options.config.path, "File with further options")
+      ->envname("ARTILLERY_CONFIG")
+      ->type_name("FILE")
+      ->configurable(false)
+      ->check([](const std::string& path) { return std::string{path.empty() ? "expected the path of a file" : ""}; });
+}
+
 }  // namespace
 
-void add_agent_command(CLI::App& app, std::optional<command>& chosen) {
+void add_agent_command(CLI::App& app, std::optional<command>& chosen, bool has_read_file) {
   auto options = std::make_shared<agent_options>();
   auto preset_given = std::make_shared<bool>(false);
   CLI::App* agent = app.add_subcommand("agent", "Run a node until SIGINT, SIGTERM or `artillery leave`");
   agent->footer(agent_footer + std::string{"\n\n"} + provider_help());
+  add_config_file(*agent, *options);
   add_where(*agent, *options);
   add_finding(*agent, *options);
   add_behaviour(*agent, *options, *preset_given);
   add_speed(*agent, *options);
+  add_scripts(*agent, *options);
   add_common_options(*agent, options->common);
-  agent->callback([options, preset_given, &chosen] {
+  agent->callback([options, preset_given, has_read_file, &chosen] {
+    if (!options->config.path.empty() && !has_read_file) {
+      chosen = *options;
+      return;
+    }
     require_interface("--bind", options->bind_interface, *options);
     require_interface("--advertise", options->advertise_interface, *options);
     if (!options->bind.is_loopback() && !is_guarded(*options))
@@ -287,6 +344,11 @@ void add_agent_command(CLI::App& app, std::optional<command>& chosen) {
                                                 "encrypted nor asked for a key: anyone who can reach the port could "
                                                 "read and write. For clients on another machine, run an agent there, "
                                                 "with --expect 0 and --redis 127.0.0.1");
+    if (options->http && !options->http->is_loopback() && !is_guarded(*options))
+      throw CLI::ValidationError("--http", artillery::to_string(*options->http) +
+                                               " is not a loopback address, so anyone who can reach the port could "
+                                               "see the addresses of a cluster that has no key. Use 127.0.0.1, or add "
+                                               "--key FILE. To go on without a key, add --insecure");
     if (!options->bind.is_loopback() && !*preset_given) options->preset = artillery::timing_preset::lan;
     chosen = *options;
   });

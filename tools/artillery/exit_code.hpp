@@ -9,7 +9,7 @@ namespace tool {
 enum class exit_code : int {
   done = 0,
   failed = 1,             ///< refused or failed; the text says why, and nothing changed unless it says so
-  wrong_use = 2,          ///< the command line is wrong
+  wrong_use = 2,          ///< the command line or the configuration file is wrong
   unreachable = 3,        ///< no agent listens there, it ended, or it belongs to another user
   timed_out = 4,          ///< no answer in time, or a write that was refused until then; nothing changed
   outcome_unknown = 5,    ///< a write or message may or may not have taken effect

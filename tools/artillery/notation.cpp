@@ -194,6 +194,14 @@ std::string to_text(const artillery::replication::consistency& value) {
   return "strong";
 }
 
+std::optional<artillery::log_level> parse_log_level(std::string_view text) noexcept {
+  using artillery::log_level;
+  for (log_level level : {log_level::debug, log_level::info, log_level::warning, log_level::error}) {
+    if (artillery::to_string(level) == text) return level;
+  }
+  return std::nullopt;
+}
+
 std::optional<std::uint8_t> parse_key_id(std::string_view text) noexcept {
   std::uint8_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "artillery/clock.hpp"
+#include "artillery/logging.hpp"
 #include "artillery/replication/types.hpp"
 
 /// Notation of values on the command line, in JSON and in tables.
@@ -54,6 +55,9 @@ namespace tool {
 /// Parses `strong`, `eventual`, `bounded:50ms` (age) or `bounded:3` (writes that may be missing).
 [[nodiscard]] std::optional<artillery::replication::consistency> parse_consistency(std::string_view text) noexcept;
 [[nodiscard]] std::string to_text(const artillery::replication::consistency& value);
+
+/// Parses `debug`, `info`, `warning` or `error`.
+[[nodiscard]] std::optional<artillery::log_level> parse_log_level(std::string_view text) noexcept;
 
 /// Parses the id of a key, as `artillery::key_id_text` writes it.
 [[nodiscard]] std::optional<std::uint8_t> parse_key_id(std::string_view text) noexcept;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -17,6 +18,7 @@
 #include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
 #include "bench/workload.hpp"
+#include "event_script.hpp"
 #include "providers.hpp"
 
 /// The parsed command line, as plain values.
@@ -57,8 +59,18 @@ struct host_port {
   std::string port;
 };
 
+/// Where the options of an agent with a configuration file come from. The names are those of the file, such as `bind`.
+struct config_source {
+  std::string path;                                        ///< empty: the agent has no file
+  std::vector<std::string> words;                          ///< of the command line, after `agent`
+  std::map<std::string, std::size_t> lines;                ///< of the settings that come from the file
+  std::set<std::string> overridden;                        ///< settings of the file that the command line has, too
+  std::map<std::string, std::vector<std::string>> values;  ///< of all options, from any source
+};
+
 struct agent_options {
   common_options common;
+  config_source config;
   artillery::endpoint bind = artillery::endpoint::v4(127, 0, 0, 1, 0);
   std::string bind_interface;  ///< takes the place of the address in `bind`, which may not exist yet; empty: none
   std::uint16_t replication_port = 0;
@@ -86,8 +98,11 @@ struct agent_options {
   bool in_memory = false;
   std::vector<artillery::endpoint> remote_links;
   std::optional<artillery::endpoint> redis;  ///< where clients of Redis connect
+  std::optional<artillery::endpoint> http;   ///< where metrics, health checks and the live page are served
   std::size_t threads = 1;
   artillery::duration busy_poll{0};
+  std::vector<event_script> scripts;
+  artillery::duration script_timeout = std::chrono::seconds{30};
 };
 
 /// When a command that prints events ends.
@@ -343,6 +358,26 @@ struct bench_options {
   std::string key_file;  ///< empty: none
 };
 
+/// Checks a configuration file. Needs no agent.
+struct config_check_options {
+  std::string file;
+  std::vector<std::string> words;  ///< further options of the agent
+  output_format format = output_format::table;
+};
+
+/// Makes the agent read its configuration file again.
+struct reload_options {
+  common_options common;
+  bool wait = false;  ///< for an agent that does not listen yet
+};
+
+/// Prints the agent's log messages.
+struct monitor_options {
+  common_options common;
+  artillery::log_level level = artillery::log_level::info;
+  stream_options stream;
+};
+
 struct version_options {
   common_options common;
 };
@@ -353,6 +388,6 @@ using command =
                  answer_options, status_options, metrics_options, can_stop_options, chain_options, key_options,
                  get_options, write_options, transaction_options, scan_options, erase_range_options, changes_options,
                  lock_options, backup_options, restore_options, discover_options, announce_options, seek_options,
-                 bench_options, version_options>;
+                 bench_options, config_check_options, reload_options, monitor_options, version_options>;
 
 }  // namespace tool

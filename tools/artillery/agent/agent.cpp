@@ -17,22 +17,25 @@
 #include <variant>
 #include <vector>
 
+#include "agent/agent_log.hpp"
 #include "agent/client_limits.hpp"
 #include "agent/configuration.hpp"
 #include "agent/control_server.hpp"
 #include "agent/event_loops.hpp"
 #include "agent/feed.hpp"
 #include "agent/line_printer.hpp"
-#include "agent/line_writer.hpp"
 #include "agent/redis_server.hpp"
+#include "agent/reloader.hpp"
 #include "agent/report.hpp"
 #include "agent/request_handler.hpp"
+#include "agent/script_runner.hpp"
 #include "agent/state_times.hpp"
 #include "artillery/interfaces.hpp"
 #include "artillery/node.hpp"
 #include "byte_json.hpp"
 #include "control/listener.hpp"
 #include "control/socket_path.hpp"
+#include "http/server.hpp"
 #include "key_support.hpp"
 #include "local_address.hpp"
 #include "notation.hpp"
@@ -55,11 +58,12 @@ std::string prepared_socket_path(const common_options& options) {
   return options.socket_path();
 }
 
-/// The writer for log messages on standard error.
-std::shared_ptr<agent::line_writer> make_log() {
-  return std::make_shared<agent::line_writer>(STDERR_FILENO, [](std::uint64_t lost) {
-    return "artillery: " + std::to_string(lost) + " log messages were dropped, since they were not read in time\n";
-  });
+/// Blocks or unblocks SIGHUP in this thread, and in those that it starts later.
+void mask_hangup(int how) {
+  sigset_t hangup;
+  ::sigemptyset(&hangup);
+  ::sigaddset(&hangup, SIGHUP);
+  ::pthread_sigmask(how, &hangup, nullptr);
 }
 
 class agent_process {
@@ -70,20 +74,25 @@ public:
               options.threads > 1 ? loops_.executors() : std::vector<asio::any_io_executor>{}},
         socket_path_{prepared_socket_path(options.common)},
         listener_{socket_path_, options.start_timeout},
-        handler_{{node_, feed_, times_, keys_, socket_path_, options.value_size_max,
+        handler_{{node_, feed_, *log_, times_, keys_, socket_path_, options.value_size_max,
                   [this](std::string reason, bool force) { leave(std::move(reason), force); },
-                  [this] { return leaving_; }}},
+                  [this] { return leaving_; }, [this] { return reloader_.reload(); }}},
         server_{io_.get_executor(), listener_.release(), handler_, feed_, options.value_size_max, *log_},
         printer_{options.common.format} {
     agent::add_seeds(options, node_);
     if (options.redis) redis_.emplace(loops_.executors(), options, node_, clients_.of_redis, *log_);
+    if (options.http) http_.emplace(*options.http, options.start_timeout, node_, *log_);
   }
+  agent_process(const agent_process&) = delete;
+  agent_process& operator=(const agent_process&) = delete;
+  ~agent_process() { log_->end_monitors(); }  // scripts may still log when the event loop is gone
 
   exit_code run();
 
 private:
   artillery::node_config node_configuration();
   void wait_for_signal();
+  void reload();
   void leave(std::string reason, bool force);
   void next_event();
   void report_ready();
@@ -91,7 +100,9 @@ private:
   void node_ended(std::error_code error);
 
   const agent_options& options_;
-  const std::shared_ptr<agent::line_writer> log_ = make_log();
+  const std::shared_ptr<agent::agent_log> log_ = std::make_shared<agent::agent_log>(options_.log_level);
+  // Begins before the limit on open files is raised, and ends when the ports and the socket are free.
+  agent::script_runner scripts_{options_, *log_};
   const std::shared_ptr<artillery::cluster_keys> keys_ = read_keys(options_.key_file);  ///< null: none
   const agent::client_limits clients_ = agent::make_room_for_clients(options_.redis.has_value(), options_.threads);
   agent::event_loops loops_{options_.threads, options_.busy_poll};
@@ -99,11 +110,13 @@ private:
   artillery::node node_;
   std::string socket_path_;
   control::listener listener_;
-  agent::feed feed_;
+  agent::feed feed_{[this](const agent::report& what) { scripts_.offer(what); }};
+  agent::reloader reloader_{options_, keys_, node_, *log_, scripts_};
   agent::state_times times_;
   agent::request_handler handler_;
   agent::control_server server_;
   std::optional<agent::redis_server> redis_;
+  std::optional<http::server> http_;
   agent::line_printer printer_;
   asio::signal_set signals_{io_, SIGINT, SIGTERM};
   asio::steady_timer leave_hint_timer_{io_};
@@ -124,7 +137,14 @@ artillery::node_config agent_process::node_configuration() {
 exit_code agent_process::run() {
   // With `nohup`, the agent ignores SIGHUP and outlives its terminal.
   struct sigaction inherited{};
-  if (::sigaction(SIGHUP, nullptr, &inherited) == 0 && inherited.sa_handler != SIG_IGN) signals_.add(SIGHUP);
+  const bool has_file = !options_.config.path.empty();
+  if (has_file || (::sigaction(SIGHUP, nullptr, &inherited) == 0 && inherited.sa_handler != SIG_IGN))
+    signals_.add(SIGHUP);
+  if (has_file) mask_hangup(SIG_UNBLOCK);
+  for (const std::string& name : options_.config.overridden) {
+    log_->write(artillery::log_level::warning, "config",
+                name + " in " + options_.config.path + " has no effect, since the command line has --" + name);
+  }
   wait_for_signal();
   node_.async_run([this](std::error_code error) { node_ended(error); });
   next_event();
@@ -133,6 +153,7 @@ exit_code agent_process::run() {
     if (!error) serve();
   });
   loops_.run();
+  if (has_file) mask_hangup(SIG_BLOCK);
   if (failure_) throw failure{*failure_};
   return result_;
 }
@@ -140,6 +161,10 @@ exit_code agent_process::run() {
 void agent_process::wait_for_signal() {
   signals_.async_wait([this](std::error_code error, int number) {
     if (error) return;
+    if (number == SIGHUP && !options_.config.path.empty()) {
+      reload();
+      return wait_for_signal();
+    }
     // SIGHUP often comes more than once, or together with SIGTERM, so it never ends the agent at once.
     const bool is_first = !leaving_ || std::exchange(is_hung_up_, false);
     if (number == SIGHUP) {
@@ -153,14 +178,22 @@ void agent_process::wait_for_signal() {
   });
 }
 
+/// The reloader logs its result.
+void agent_process::reload() {
+  if (!handler_.takes("reload")) return handler_.wait_for_start([this] { reload(); });
+  static_cast<void>(reloader_.reload());
+}
+
 /// Makes the node leave. It runs until another node has a copy of its data; its log says what it waits for.
 void agent_process::leave(std::string reason, bool force) {
   if (!std::exchange(leaving_, true)) {
     listener_.say_leaving();
+    if (http_) http_->note_leaving();
     leave_hint_timer_.expires_after(leave_hint_after);
     leave_hint_timer_.async_wait([this](std::error_code error) {
       if (error || node_.status().leave_remark.empty()) return;
-      log_->write("artillery: a second SIGINT or SIGTERM, or `artillery leave --force`, ends the agent at once\n");
+      log_->standard_error().write(
+          "artillery: a second SIGINT or SIGTERM, or `artillery leave --force`, ends the agent at once\n");
     });
   }
   const auto how = artillery::leave_options{artillery::duration::max()}.force(force);
@@ -189,6 +222,7 @@ void agent_process::next_event() {
       printer_.print(made.event);
     }
     feed_.publish(made);
+    if (http_) http_->note(made);
     next_event();
   });
 }
@@ -206,6 +240,7 @@ void agent_process::report_ready() {
   ready["pid"] = ::getpid();
   ready["socket"] = socket_path_;
   if (redis_) ready["redis"] = artillery::to_string(redis_->bound());
+  if (http_) ready["http"] = artillery::to_string(http_->bound());
   printer_.print(ready);
 }
 
@@ -265,7 +300,10 @@ void wait_for_address(agent_options& options) {
 
 exit_code run(const agent_options& given) {
   agent_options options = given;
+  // A reload during the start waits, and does not end the agent.
+  if (!options.config.path.empty()) mask_hangup(SIG_BLOCK);
   if (!options.bind_interface.empty()) wait_for_address(options);
+  if (!options.config.path.empty()) agent::check_file(options, nullptr);
   // If the reader of standard output ends, a write fails and the agent continues.
   std::signal(SIGPIPE, SIG_IGN);
   // A write beyond the limit on file sizes fails, too, and the log says so.

@@ -1,27 +1,45 @@
 #include "agent/configuration.hpp"
 
 #include <algorithm>
+#include <asio/io_context.hpp>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "agent/report.hpp"
-#include "notation.hpp"
-#include "output/table.hpp"
+#include "config/settings.hpp"
+#include "control/socket_path.hpp"
+#include "key_support.hpp"
 
 namespace tool::agent {
 
 namespace {
 
-artillery::log_sink log_to(std::shared_ptr<line_writer> out, artillery::log_level least) {
-  return
-      [out = std::move(out), least](artillery::log_level level, std::string_view component, std::string_view message) {
-        if (level < least) return;
-        out->write(time_text() + "  " + std::string{artillery::to_string(level)} + "  " + std::string{component} +
-                   ": " + output::printable(message) + '\n');
-      };
+/// Runs `check`, whose failures are about the option `name`.
+template <class Check>
+void check_option(const agent_options& options, const std::string& name, Check check) {
+  try {
+    check();
+  } catch (const failure& failed) {
+    const auto line = options.config.lines.find(name);
+    if (line == options.config.lines.end()) throw;
+    throw failure{failed.code(), config::mistake(options.config.path, line->second, failed.what()).what()};
+  }
+}
+
+/// The option that a text of `node_config::validate` is about: the first one that it names.
+std::string option_named_in(std::string problem, const config_source& source) {
+  std::replace(problem.begin(), problem.end(), '_', '-');
+  std::string first;
+  std::size_t first_at = std::string::npos;
+  for (const auto& [name, line] : source.lines) {
+    if (const std::size_t at = problem.find(name); at < first_at) {
+      first = name;
+      first_at = at;
+    }
+  }
+  return first;
 }
 
 std::string where(const agent_options& options) {
@@ -33,7 +51,7 @@ std::string where(const agent_options& options) {
 
 }  // namespace
 
-artillery::node_config configuration_of(const agent_options& options, std::shared_ptr<line_writer> log,
+artillery::node_config configuration_of(const agent_options& options, std::shared_ptr<agent_log> log,
                                         std::shared_ptr<artillery::cluster_keys> keys) {
   artillery::node_config config;
   config.cluster = options.common.cluster;
@@ -67,7 +85,10 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.start_patience = options.start_timeout;
   if (!options.uses_leases) config.leases = artillery::replication::lease_mode::none;
   config.keys = std::move(keys);
-  config.log = log_to(std::move(log), options.log_level);
+  if (log != nullptr) {
+    config.log = [to = std::move(log)](artillery::log_level level, std::string_view component,
+                                       std::string_view message) { to->write(level, component, message); };
+  }
   if (std::string problem = config.validate(); !problem.empty()) throw failure{exit_code::wrong_use, problem};
   return config;
 }
@@ -78,6 +99,24 @@ void add_seeds(const agent_options& options, artillery::node& to) {
     const std::string text = (is_v6 ? "[" + seed.host + "]" : seed.host) + ":" + seed.port;
     if (const auto error = to.add_seed(text))
       throw failure{exit_code::wrong_use, "--seed: cannot use '" + text + "': " + error.message()};
+  }
+}
+
+void check_file(const agent_options& options, std::shared_ptr<artillery::cluster_keys> keys) {
+  if (keys == nullptr) check_option(options, "key", [&] { keys = read_keys(options.key_file); });
+  check_option(options, "socket", [&] { control::require_bindable(options.common.socket_path()); });
+  check_option(options, "seed", [&] {
+    // Only a node can tell which names it accepts. This one never runs.
+    asio::io_context unused{1};
+    artillery::node_config plain;
+    plain.cluster = options.common.cluster;
+    artillery::node idle{unused.get_executor(), std::move(plain)};
+    add_seeds(options, idle);
+  });
+  try {
+    static_cast<void>(configuration_of(options, nullptr, std::move(keys)));
+  } catch (const failure& failed) {
+    check_option(options, option_named_in(failed.what(), options.config), [] { throw; });
   }
 }
 

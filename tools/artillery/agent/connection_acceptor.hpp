@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/line_writer.hpp"
+#include "agent/agent_log.hpp"
 #include "control/file_descriptor.hpp"
 
 namespace tool::agent {
@@ -24,7 +24,7 @@ public:
   using socket = typename Protocol::socket;
 
   /// `subject`: what connects, for the log.
-  connection_acceptor(acceptor listening, std::string subject, line_writer& log, std::function<void(socket)> welcome)
+  connection_acceptor(acceptor listening, std::string subject, agent_log& log, std::function<void(socket)> welcome)
       : listening_{std::move(listening)},
         pause_{listening_.get_executor()},
         subject_{std::move(subject)},
@@ -49,7 +49,7 @@ public:
     pause_.cancel();
   }
   [[nodiscard]] typename Protocol::endpoint bound() const { return listening_.local_endpoint(); }
-  void warn(const std::string& what) { log_.write("artillery: warning: " + what + '\n'); }
+  void warn(const std::string& what) { log_.announce(artillery::log_level::warning, "agent", what); }
 
 private:
   /// Accepts a connection, if there still is one. Asio itself would accept a socket that child processes inherit.
@@ -80,7 +80,7 @@ private:
   acceptor listening_;
   asio::steady_timer pause_;
   std::string subject_;
-  line_writer& log_;
+  agent_log& log_;
   std::function<void(socket)> welcome_;
   bool is_short_ = false;  ///< logged once for as long as it lasts
 };

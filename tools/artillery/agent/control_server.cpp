@@ -10,7 +10,7 @@
 namespace tool::agent {
 
 control_server::control_server(const asio::any_io_executor& executor, int listening, request_handler& handler,
-                               feed& events, std::size_t value_size_max, line_writer& log)
+                               feed& events, std::size_t value_size_max, agent_log& log)
     : acceptor_{{executor, asio::local::stream_protocol{}, listening},
                 "commands",
                 log,

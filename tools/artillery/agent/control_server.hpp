@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
+#include "agent/agent_log.hpp"
 #include "agent/connection_acceptor.hpp"
-#include "agent/line_writer.hpp"
 #include "agent/session.hpp"
 
 namespace tool::agent {
@@ -19,7 +19,7 @@ public:
 
   /// `listening` is the descriptor of a listening Unix socket. The server takes ownership. `log` receives warnings.
   control_server(const asio::any_io_executor& executor, int listening, request_handler& handler, feed& events,
-                 std::size_t value_size_max, line_writer& log);
+                 std::size_t value_size_max, agent_log& log);
 
   control_server(const control_server&) = delete;
   control_server& operator=(const control_server&) = delete;

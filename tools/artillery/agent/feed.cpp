@@ -18,16 +18,20 @@ bool interest::covers(const report& what) const {
 
 void subscription::offer(const report& what) {
   if (!wanted_.covers(what)) return;
+  std::string line = to_line(what.event) + '\n';
+  std::unique_lock guard{mutex_};
   const bool was_empty = lines_.empty();
   if (lines_.size() >= events_max) {
     lines_.pop_front();
     ++lost_;
   }
-  lines_.push_back(to_line(what.event) + '\n');
+  lines_.push_back(std::move(line));
+  guard.unlock();
   if (was_empty) wake_();
 }
 
 std::optional<std::string> subscription::take() {
+  const std::lock_guard guard{mutex_};
   if (const std::uint64_t lost = std::exchange(lost_, 0); lost > 0)
     return to_line({{"event", "overflow"}, {"lost", lost}, {"time", time_text()}}) + '\n';
   if (lines_.empty()) return std::nullopt;
@@ -43,6 +47,7 @@ std::shared_ptr<subscription> feed::subscribe(interest wanted, std::function<voi
 }
 
 void feed::publish(const report& what) {
+  observer_(what);
   std::erase_if(subscriptions_, [](const auto& one) { return one.expired(); });
   for (const auto& one : subscriptions_) {
     if (const auto alive = one.lock()) alive->offer(what);

@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,7 +24,7 @@ struct interest {
 };
 
 /// Queue of events for one subscriber. If the subscriber is too slow, the oldest events are dropped, and an `overflow`
-/// event counts them.
+/// event counts them. Thread-safe.
 class subscription {
 public:
   static constexpr std::size_t events_max = 1024;
@@ -38,6 +39,7 @@ public:
 private:
   interest wanted_;
   std::function<void()> wake_;
+  std::mutex mutex_;
   std::deque<std::string> lines_;
   std::uint64_t lost_ = 0;
 };
@@ -45,10 +47,14 @@ private:
 /// Passes each event to all subscriptions. A subscription ends when its owner releases it.
 class feed {
 public:
+  /// `observer` receives all events at once.
+  explicit feed(std::function<void(const report&)> observer) : observer_{std::move(observer)} {}
+
   [[nodiscard]] std::shared_ptr<subscription> subscribe(interest wanted, std::function<void()> wake);
   void publish(const report& what);
 
 private:
+  std::function<void(const report&)> observer_;
   std::vector<std::weak_ptr<subscription>> subscriptions_;
 };
 

@@ -3,66 +3,25 @@
 #include <algorithm>
 #include <asio/buffer.hpp>
 #include <asio/dispatch.hpp>
-#include <asio/steady_timer.hpp>
-#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "agent/client_limits.hpp"
+#include "agent/tcp_listener.hpp"
 #include "artillery/asio_endpoint.hpp"
-#include "exit_code.hpp"
 
 namespace tool::agent {
-namespace {
 
 using asio::ip::tcp;
 
-tcp::acceptor try_listen(const asio::any_io_executor& executor, const artillery::endpoint& at, std::error_code& error) {
-  const auto local = artillery::to_asio<tcp::endpoint>(at);
-  control::file_descriptor opened{
-      ::socket(local.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, local.protocol().protocol())};
-  tcp::acceptor made{executor};
-  if (!opened) {
-    error = {errno, std::system_category()};
-    return made;
-  }
-  made.assign(local.protocol(), opened.number(), error);
-  if (error) return made;
-  static_cast<void>(opened.release());
-  made.set_option(asio::socket_base::reuse_address{true}, error);
-  if (!error) made.bind(local, error);
-  if (!error) made.listen(asio::socket_base::max_listen_connections, error);
-  if (!error) made.non_blocking(true, error);
-  return made;
-}
-
-tcp::acceptor listen(const asio::any_io_executor& executor, const artillery::endpoint& at,
-                     artillery::duration patience) {
-  const auto until = std::chrono::steady_clock::now() + patience;
-  asio::steady_timer next_attempt{executor};
-  for (;;) {
-    std::error_code error;
-    tcp::acceptor made = try_listen(executor, at, error);
-    if (!error) return made;
-    const bool may_pass = error == std::errc::address_in_use || error == std::errc::address_not_available;
-    if (!may_pass || std::chrono::steady_clock::now() >= until)
-      throw failure{exit_code::failed, "cannot listen for clients of Redis at " + artillery::to_string(at) + ": " +
-                                           error.message() + ". Choose another address with --redis"};
-    next_attempt.expires_after(std::chrono::milliseconds{100});
-    next_attempt.wait();
-  }
-}
-
-}  // namespace
-
 redis_server::redis_server(const std::vector<asio::any_io_executor>& threads, const agent_options& options,
-                           artillery::node& node, std::size_t clients_max, line_writer& log)
+                           artillery::node& node, std::size_t clients_max, agent_log& log)
     : allowed_{.argument_size_max = std::max(options.value_size_max, artillery::replication::key_size_max),
                .request_size_max = options.value_size_max + (std::size_t{16} << 20U)},
       clients_max_{clients_max},
-      acceptor_{listen(threads.front(), options.redis.value(), options.start_timeout), "clients of Redis", log,
-                [this](tcp::socket socket) { welcome(std::move(socket)); }},
+      acceptor_{listen_at(threads.front(), options.redis.value(), options.start_timeout, "clients of Redis", "--redis"),
+                "clients of Redis", log, [this](tcp::socket socket) { welcome(std::move(socket)); }},
       bound_{artillery::from_asio(acceptor_.bound())} {
   for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, bound_.port(), clients_, shared_);
 }

@@ -22,7 +22,7 @@ public:
   /// Listens at `options.redis`. If another program uses the port, waits for at most `options.start_timeout`, and then
   /// throws `failure`. `threads` serve the connections in turn. The first one accepts them.
   redis_server(const std::vector<asio::any_io_executor>& threads, const agent_options& options, artillery::node& node,
-               std::size_t clients_max, line_writer& log);
+               std::size_t clients_max, agent_log& log);
   redis_server(const redis_server&) = delete;
   redis_server& operator=(const redis_server&) = delete;
   /// Closes all connections. The threads must have ended.

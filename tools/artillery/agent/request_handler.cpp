@@ -51,7 +51,7 @@ void request_handler::handle(const control::message& request, const answer& done
     std::string_view name;
     void (request_handler::*run)(const control::message&, const answer&);
   };
-  static constexpr std::array<operation, 20> operations{
+  static constexpr std::array<operation, 21> operations{
       {{"members", &request_handler::members},   {"tags", &request_handler::tags},
        {"join", &request_handler::join},         {"advertise", &request_handler::advertise},
        {"forget", &request_handler::forget},     {"leave", &request_handler::leave},
@@ -61,7 +61,8 @@ void request_handler::handle(const control::message& request, const answer& done
        {"get", &request_handler::get},           {"put", &request_handler::put},
        {"cas", &request_handler::cas},           {"del", &request_handler::del},
        {"txn", &request_handler::transact},      {"limits", &request_handler::limits},
-       {"chain", &request_handler::chain},       {"key", &request_handler::key}}};
+       {"chain", &request_handler::chain},       {"key", &request_handler::key},
+       {"reload", &request_handler::reload}}};
   try {
     const std::string name = text_field(request.head, "op");
     for (const operation& one : operations) {
@@ -70,14 +71,15 @@ void request_handler::handle(const control::message& request, const answer& done
     throw bad_field{
         "'op' must be one of members, tags, join, advertise, forget, leave, status, metrics, can_stop, event, send, "
         "query, answer, watch, get, put, cas, del, txn, read, scan, count, del_range, changes, lock, put_stream, "
-        "get_stream, limits, backup, chain and key"};
+        "get_stream, limits, backup, chain, key, reload and monitor"};
   } catch (const bad_field& wrong) {
     done(control::error_reply(control::bad_request, wrong.what()), std::nullopt);
   }
 }
 
 bool request_handler::takes(std::string_view operation) const noexcept {
-  return has_started_ || operation == "status" || operation == "watch" || operation == "leave";
+  return has_started_ || operation == "status" || operation == "watch" || operation == "monitor" ||
+         operation == "leave";
 }
 
 void request_handler::node_started() {
@@ -185,6 +187,10 @@ void request_handler::leave(const control::message& request, const answer& done)
   if (force != request.head.end() && !force->is_boolean()) throw bad_field{"'force' must be true or false"};
   done({{"ok", true}}, std::nullopt);
   of_.leave(std::move(reason), force != request.head.end() && force->get<bool>());
+}
+
+void request_handler::reload(const control::message&, const answer& done) {
+  done(of_.reload(), std::nullopt);
 }
 
 void request_handler::status(const control::message& request, const answer& done) {

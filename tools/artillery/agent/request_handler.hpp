@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/agent_log.hpp"
 #include "agent/feed.hpp"
 #include "agent/question.hpp"
 #include "agent/state_times.hpp"
@@ -30,12 +31,14 @@ public:
   struct subject {
     artillery::node& node;
     feed& events;
+    agent_log& log;
     state_times& times;
     std::shared_ptr<artillery::cluster_keys> keys;  ///< null: none
     std::string socket;
     std::size_t value_size_max = 0;
     std::function<void(std::string reason, bool force)> leave;  ///< begins to leave the cluster
     std::function<bool()> is_leaving;
+    std::function<nlohmann::json()> reload;  ///< reads the configuration file again, and returns the reply
   };
 
   explicit request_handler(subject of) : of_{std::move(of)} {}
@@ -53,6 +56,7 @@ public:
   /// Handles `read` and `scan`. `done` receives the encoded messages of the reply.
   void list(const control::message& request, const std::function<void(std::string)>& done);  // object_request.cpp
   [[nodiscard]] artillery::node& node() const noexcept { return of_.node; }
+  [[nodiscard]] agent_log& log() const noexcept { return of_.log; }
 
 private:
   void members(const control::message& request, const answer& done);
@@ -64,6 +68,7 @@ private:
   void status(const control::message& request, const answer& done);
   void can_stop(const control::message& request, const answer& done);
   void leave(const control::message& request, const answer& done);
+  void reload(const control::message& request, const answer& done);
   void put(const control::message& request, const answer& done);
   void cas(const control::message& request, const answer& done);
   void del(const control::message& request, const answer& done);

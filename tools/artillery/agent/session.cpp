@@ -1,12 +1,15 @@
 #include "agent/session.hpp"
 
 #include <asio/buffer.hpp>
+#include <asio/post.hpp>
 #include <asio/write.hpp>
 #include <utility>
 
 #include "agent/long_request.hpp"
 #include "agent/request_fields.hpp"
 #include "control/reply.hpp"
+#include "http/latency.hpp"
+#include "notation.hpp"
 
 namespace tool::agent {
 
@@ -103,18 +106,25 @@ void session::handle(const control::message& request) {
   if (is_named && !handler_.takes(op->get_ref<const std::string&>())) {
     return handler_.wait_for_start([self = shared_from_this(), request] { self->handle(request); });
   }
+  if (is_named && handler_.log().wants(artillery::log_level::debug))
+    handler_.log().write(artillery::log_level::debug, "control", "request " + op->get<std::string>());
+  if (op != request.head.end() && *op == "monitor") return monitor(request);
   if (op != request.head.end() && *op == "watch") return watch(request);
   if (op != request.head.end() && *op == "query") return ask(request);
   if (op != request.head.end() && *op == "backup") return back_up();
   if (is_named && is_long_request(op->get_ref<const std::string&>())) return begin_long(request);
+  const auto timed = is_named ? http::stopwatch::of_request(op->get_ref<const std::string&>()) : http::stopwatch{};
   if (is_named && (*op == "read" || *op == "scan")) {
-    return handler_.list(request, [self = shared_from_this()](std::string messages) {
+    return handler_.list(request, [self = shared_from_this(), timed](std::string messages) {
+      timed.stop();
       self->send(std::move(messages), [self] { self->proceed(); });
     });
   }
-  handler_.handle(request, [self = shared_from_this()](nlohmann::json reply, std::optional<artillery::bytes> body) {
-    self->answer(std::move(reply), std::move(body));
-  });
+  handler_.handle(request,
+                  [self = shared_from_this(), timed](nlohmann::json reply, std::optional<artillery::bytes> body) {
+                    timed.stop();
+                    self->answer(std::move(reply), std::move(body));
+                  });
 }
 
 void session::answer(nlohmann::json reply, std::optional<artillery::bytes> body) {
@@ -169,6 +179,22 @@ void session::watch(const control::message& request) {
   subscription_ = events_.subscribe(std::move(wanted), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->send_events();
   });
+  begin_events();
+}
+
+void session::monitor(const control::message& request) {
+  const nlohmann::json name = request.head.value("level", nlohmann::json("info"));
+  const auto level = name.is_string() ? parse_log_level(name.get<std::string>()) : std::nullopt;
+  if (!level) return finish_with(control::bad_request, "'level' must be one of debug, info, warning and error");
+  subscription_ = handler_.log().monitor(*level, [weak = weak_from_this(), executor = socket_.get_executor()] {
+    asio::post(executor, [weak] {
+      if (const auto self = weak.lock()) self->send_events();
+    });
+  });
+  begin_events();
+}
+
+void session::begin_events() {
   outgoing_ = control::encode({{"ok", true}});
   sending_ = true;
   asio::async_write(socket_, asio::buffer(outgoing_), [self = shared_from_this()](std::error_code error, std::size_t) {

@@ -17,9 +17,9 @@ namespace tool::agent {
 
 class long_request;
 
-/// One connection at the agent's socket. Answers requests one after the other. After a `watch` request it sends events
-/// until the client disconnects; after a `query` request it sends the answers of the members. A `backup` request has
-/// many replies. A `long_request` uses the connection until it is closed.
+/// One connection at the agent's socket. Answers requests one after the other. After a `watch` or `monitor` request it
+/// sends events until the client disconnects; after a `query` request it sends the answers of the members. A `backup`
+/// request has many replies. A `long_request` uses the connection until it is closed.
 class session : public std::enable_shared_from_this<session> {
 public:
   using socket_type = asio::local::stream_protocol::socket;
@@ -46,6 +46,8 @@ private:
   void back_up();
   void send_backup(const artillery::bytes& piece, const std::function<void(std::error_code)>& taken);
   void watch(const control::message& request);
+  void monitor(const control::message& request);
+  void begin_events();
   void ask(const control::message& request);
   void send_answer();
   void begin_long(const control::message& request);

@@ -36,6 +36,8 @@ namespace tool {
 [[nodiscard]] exit_code run(const announce_options& options);
 [[nodiscard]] exit_code run(const seek_options& options);
 [[nodiscard]] exit_code run(const bench_options& options);
+[[nodiscard]] exit_code run(const reload_options& options);
+[[nodiscard]] exit_code run(const monitor_options& options);
 [[nodiscard]] exit_code run(const version_options& options);
 
 }  // namespace tool

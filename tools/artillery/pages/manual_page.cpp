@@ -20,7 +20,8 @@ constexpr const char* introduction =
 constexpr const char* files = R"(  $XDG_RUNTIME_DIR/artillery/NAME@CLUSTER.sock    Socket of an agent.
   /tmp/artillery-UID/NAME@CLUSTER.sock    The same if XDG_RUNTIME_DIR names no directory.
   /run/artillery/agent.sock    Socket of the agent that `systemctl start artillery` runs.
-  /etc/default/artillery    Options of that agent.)";
+  /etc/artillery/agent.toml    Configuration file of that agent, if it was installed from the Debian package.
+  /etc/default/artillery    Its environment, and options that win over that file.)";
 
 /// Escapes text for man(7). Words between backticks become bold.
 std::string escaped(const std::string& text) {

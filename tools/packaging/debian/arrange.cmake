@@ -5,6 +5,9 @@ set(development "${CPACK_TEMPORARY_DIRECTORY}/development")
 
 file(MAKE_DIRECTORY "${command}/etc/default")
 file(COPY_FILE "${CMAKE_CURRENT_LIST_DIR}/artillery.default" "${command}/etc/default/artillery")
+file(COPY "${CMAKE_CURRENT_LIST_DIR}/../agent.toml" DESTINATION "${command}/etc/artillery" NO_SOURCE_PERMISSIONS)
+file(COPY "${CMAKE_CURRENT_LIST_DIR}/configuration.conf" DESTINATION "${command}/usr/lib/systemd/system/artillery.service.d"
+  NO_SOURCE_PERMISSIONS)
 file(RENAME "${command}/usr/share/zsh/site-functions" "${command}/usr/share/zsh/vendor-completions")
 execute_process(COMMAND gzip -9n "${command}/usr/share/man/man1/artillery.1" COMMAND_ERROR_IS_FATAL ANY)
 

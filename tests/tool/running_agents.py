@@ -1,0 +1,315 @@
+"""Reload, event scripts and the live log of real agents.
+
+Arguments: the command, the command of release 27cdf93, and the classes of tests to run.
+"""
+
+import json
+import os
+import pathlib
+import queue
+import re
+import resource
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+ARTILLERY, RELEASED = map(os.path.abspath, sys.argv[1:3])
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+PATIENCE = 30
+
+
+class Lines:
+    """The lines of a stream, as they arrive."""
+
+    def __init__(self, stream):
+        self.arrived, self.seen = queue.Queue(), []
+        threading.Thread(target=self.read, args=[stream], daemon=True).start()
+
+    def read(self, stream):
+        with stream:
+            for line in stream:
+                self.arrived.put(line.rstrip("\n"))
+
+    def until(self, pattern):
+        """Returns the match in the next line that has one."""
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            try:
+                self.seen.append(self.arrived.get(timeout=max(0, deadline - time.monotonic())))
+            except queue.Empty:
+                raise AssertionError(f"no line has {pattern!r}; the last ones: {self.seen[-10:]}") from None
+            if found := re.search(pattern, self.seen[-1]):
+                return found
+
+
+class Agent:
+    def __init__(self, test, name, *options, file=None, program=ARTILLERY, is_awaited=True, **how):
+        self.socket, self.file = test.scratch / f"{name}.sock", test.scratch / f"{name}.toml"
+        if file is not None:
+            self.file.write_text(file)
+            options += ("--config", self.file)
+        self.process = test.start(program, "agent", "--name", name, "--socket", self.socket, "--no-discovery",
+                                  "-o", "jsonl", *options, **how)
+        self.events, self.log = Lines(self.process.stdout), Lines(self.process.stderr)
+        if is_awaited:
+            self.address = json.loads(self.events.until('"ready"').string)["membership"]
+
+    def run(self, *words):
+        return subprocess.run([ARTILLERY, *words, "--socket", self.socket], capture_output=True, text=True,
+                              timeout=2 * PATIENCE)
+
+    def ask(self, *words):
+        done = self.run(*words, "-o", "json")
+        assert done.returncode == 0, done.stderr
+        return json.loads(done.stdout or "null")
+
+    def reload(self, text):
+        self.file.write_text(text)
+        return self.ask("reload")
+
+    def connect(self):
+        """Returns a function that sends a request and returns the reply, and the connection."""
+        with socket.socket(socket.AF_UNIX) as link:
+            link.settimeout(PATIENCE)
+            link.connect(str(self.socket))
+            stream = link.makefile("rwb")
+
+        def request(**head):
+            stream.write(json.dumps(head).encode() + b"\n")
+            stream.flush()
+            return json.loads(stream.readline())
+
+        return request, stream
+
+
+class WithAgents(unittest.TestCase):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory(prefix="artillery-test-")
+        self.addCleanup(directory.cleanup)
+        self.scratch = pathlib.Path(directory.name)
+
+    def start(self, *words, **how):
+        variables = {name: value for name, value in os.environ.items() if not name.startswith("ARTILLERY_")}
+        process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=self.scratch,
+                                   env=variables | how.pop("env", {}), **how)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def assert_fails(self, done, code, text):
+        self.assertEqual(done.returncode, code, done.stderr)
+        self.assertIn(text, done.stderr)
+
+
+class Reload(WithAgents):
+    def test_changes_are_applied_or_named(self):
+        other = Agent(self, "b", "--expect", "0")
+        agent = Agent(self, "a", file="tag = [kept=1, changed=1, removed=1]\n")
+        agent.ask("tags", "own=1")
+        text = f"tag = [kept=1, changed=2]\nseed = {other.address}\nthreads = 2\nexpect = 1\nname = x\n"
+        reply = agent.reload(text + "on-event = 'user=echo hello'\nlog-level = info\n")
+        self.assertEqual(reply["applied"], ["log-level", "on-event", "seed", "tag"])
+        self.assertEqual((reply["needs_restart"], reply["overridden"]), (["threads"], ["name"]))
+        self.assertEqual(agent.connect()[0](op="tags")["tags"], {"kept": "1", "changed": "2", "own": "1"})
+        other.events.until('"joined".*"name":"a"')
+        agent.ask("event", "topic")
+        agent.log.until("info  on-event: output: hello")
+        self.assertEqual(agent.reload(text)["needs_restart"], ["threads"])
+        self.assertEqual(agent.reload("")["needs_restart"], ["seed"])
+
+    def test_the_advertised_address_changes(self):
+        agent = Agent(self, "a", file="")
+        self.assertEqual(agent.reload("advertise = 127.0.0.2")["applied"], ["advertise"])
+        self.assertIn("127.0.0.2", agent.run("members").stdout)
+
+    def test_a_wrong_file_changes_nothing(self):
+        agent = Agent(self, "a", file="tag = a=1\n")
+        agent.ask("tags", "own=" + "x" * 100)
+        for wrong in ("log-levl = info", "tag = a=" + "x" * 2000, "seed = " + "x" * 300, "key = missing",
+                      "advertise = 0.0.0.0:1"):
+            agent.file.write_text(f"on-event = true\n{wrong}\n")
+            self.assert_fails(agent.run("reload"), 1, f"nothing was changed: {agent.file}:2: ")
+        agent.file.write_text("on-event = true\ntag = a=" + "x" * 100)
+        self.assert_fails(agent.run("reload"), 1, "together with those of `artillery tags`")
+        agent.file.unlink()
+        self.assert_fails(agent.run("reload"), 1, "No such file")
+        os.mkfifo(agent.file)
+        self.assert_fails(agent.run("reload"), 1, "expected a regular file")
+        agent.file.unlink()
+        self.assertEqual(agent.reload("tag = a=1")["applied"], [])
+        self.assertEqual(agent.connect()[0](op="tags")["tags"]["a"], "1")
+
+    def test_sighup_reloads_also_under_nohup_and_during_the_start(self):
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            agent = Agent(self, "a", file=f"bind = 127.0.0.1:{taken.getsockname()[1]}\n", is_awaited=False,
+                          preexec_fn=lambda: signal.signal(signal.SIGHUP, signal.SIG_IGN))
+            agent.log.until("cannot start")
+            agent.file.write_text(agent.file.read_text() + "tag = a=1")
+            agent.process.send_signal(signal.SIGHUP)
+        agent.log.until("Applied: tag")
+        agent.file.write_text("tga = a=2")
+        agent.process.send_signal(signal.SIGHUP)
+        agent.log.until("error  config: nothing was changed: .*did you mean 'tag'")
+        agent.process.terminate()
+        self.assertEqual(agent.process.wait(PATIENCE), 0)
+
+    def test_an_agent_without_a_file_says_so(self):
+        self.assert_fails(Agent(self, "a").run("reload"), 1, "start it with --config FILE")
+
+    def test_the_file_wins_over_the_environment(self):
+        (self.scratch / "file").write_text("cluster = shop")
+        agent = Agent(self, "a", env={"ARTILLERY_CLUSTER": "other", "ARTILLERY_CONFIG": "file"})
+        self.assertEqual(agent.ask("status")["cluster"], "shop")
+
+    def test_the_sample_is_valid_with_and_without_its_settings(self):
+        sample = (SOURCE / "tools/packaging/agent.toml").read_text()
+        filled = re.sub(r"(?m)^#(?!key)(?=\w)", "", sample)
+        for text, options in ((sample, []), (filled, ["--", "--insecure"])):
+            (self.scratch / "file").write_text(text)
+            shown = subprocess.check_output([ARTILLERY, "config", "check", "-o", "json", self.scratch / "file", *options])
+            self.assertEqual(len(json.loads(shown)["settings"]), len(re.findall(r"(?m)^\w", text)))
+
+
+class Scripts(WithAgents):
+    def test_scripts_receive_their_events_in_order(self):
+        agent = Agent(self, "a", "--log-level", "info", "--on-event", "user:one,joined=cat >>events",
+                      "--on-event", f"user:last='{ARTILLERY}' members >members; echo $ARTILLERY_EVENT_KIND is done")
+        Agent(self, "b", "--expect", "0", "--seed", agent.address)
+        agent.events.until('"joined".*"name":"b"')
+        payloads = ["$(touch bad)", "'\"\n\u202e", *map(str, range(5))]
+        for payload in payloads:
+            agent.ask("event", "one", payload)
+            agent.ask("event", "two", payload)
+        agent.ask("event", "last")
+        agent.log.until("output: user is done")
+        events = [json.loads(line) for line in (self.scratch / "events").read_text().splitlines()]
+        self.assertEqual([event["payload"] for event in events if event["event"] != "joined"], payloads)
+        self.assertEqual(events[-len(payloads) - 1]["member"]["name"], "b")
+        self.assertIn(agent.address, (self.scratch / "members").read_text())
+
+    def test_a_script_inherits_nothing(self):
+        def disturb():
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+            signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_NOFILE, (1000, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+
+        with open(os.devnull) as inherited:
+            agent = Agent(self, "a", "--on-event", "started=echo files $(ls /proc/self/fd) of $(ulimit -Sn); exit 3",
+                          "--on-event", "started=exec grep ^Sig /proc/self/status", "--log-level", "info",
+                          preexec_fn=disturb, pass_fds=[inherited.fileno()])
+        agent.log.until("warning  on-event: output: files 0 1 2 3 of 1000$")  # ls opens the fourth
+        agent.log.until("for the event started failed with exit code 3")
+        for mask in ("SigBlk", "SigIgn"):
+            self.assertEqual(int(agent.log.until(mask + ".*([0-9a-f]{16})")[1], 16) & 0x7FFFFFFF, 0)
+
+    def test_the_time_limit_ends_a_script_and_its_children(self):
+        os.mkfifo(self.scratch / "held")
+        agent = Agent(self, "a", "--on-event-timeout", "1s", "--on-event", "user=trap '' TERM; sleep 100 >held & wait",
+                      "--on-event", "user=no-such-program")
+        agent.ask("event", "topic")
+        self.assertEqual((self.scratch / "held").read_text(), "")  # ends with the child
+        agent.log.until("was ended after 1s")
+        agent.log.until("failed with exit code 127")
+        tasks = pathlib.Path(f"/proc/{agent.process.pid}/task")
+        self.assertEqual("".join(children.read_text() for children in tasks.glob("*/children")), "")
+
+    def test_a_background_program_and_much_output_delay_nothing(self):
+        os.mkfifo(self.scratch / "held")
+        agent = Agent(self, "a", "--on-event", "started=cat held & head -c 5000000 /dev/zero; echo; echo last; exit 1")
+        agent.log.until("output: last")
+        agent.log.until("failed with exit code 1")
+        (self.scratch / "held").write_text("")
+
+    def test_a_blocked_script_loses_the_oldest_events_and_not_the_node(self):
+        os.mkfifo(self.scratch / "held")
+        agent = Agent(self, "a", "--on-event", "started=cat held", "--on-event", "overflow=cat; exit 1",
+                      "--on-event", "message=sleep 100", "--on-event-timeout", "100s")
+        request, _ = Agent(self, "b", "--expect", "0", "--seed", agent.address).connect()
+        agent.events.until('"joined".*"name":"b"')
+        with open(self.scratch / "held", "w"):
+            for _ in range(1030):
+                self.assertTrue(request(op="send", to="a", topic="t")["ok"])
+                agent.events.until('"message"')
+        agent.log.until("6 events were dropped")
+        agent.log.until('output: .*"lost":6')
+        agent.process.terminate()
+        agent.log.until("was ended, since the agent has ended")
+        agent.log.until("1023 events were not passed")
+        self.assertEqual(agent.process.wait(PATIENCE), 0)
+
+    def test_each_documented_event_is_a_filter(self):
+        rows = re.findall(r"(?m)^\| `(\w+)` \| (`.*?) \|", (SOURCE / "docs/command.md").read_text().split("### Events")[1])
+        names = {kind for kind, _ in rows} | {name for _, cell in rows for name in re.findall(r"`(\w+)`", cell)}
+        self.assertIn("disk_full", names)
+        Agent(self, "a", "--on-event", ",".join(names) + "=true")
+
+
+class Monitor(WithAgents):
+    def test_a_monitor_has_its_own_level_and_ends_with_the_agent(self):
+        agent = Agent(self, "a", "--on-event", r"user=printf 'a\033b'")
+        monitor = self.start(ARTILLERY, "monitor", "--socket", agent.socket)
+        self.addCleanup(monitor.stderr.close)
+        lines = Lines(monitor.stdout)
+        deadline = time.monotonic() + PATIENCE
+        while lines.arrived.empty() and time.monotonic() < deadline:  # nothing else shows that it is connected
+            agent.ask("event", "topic")
+        lines.until(r"Z  info  on-event: output: a\\x1bb$")
+        agent.process.terminate()
+        self.assertEqual(monitor.wait(PATIENCE), 3)
+        self.assertIn("has ended", monitor.stderr.read())
+        self.assertEqual([line for line in lines.seen if "debug" in line], [])
+        self.assertTrue(agent.log.arrived.empty())
+
+    def test_a_slow_monitor_learns_how_many_messages_it_lost(self):
+        agent = Agent(self, "a")
+        subscribe, messages = agent.connect()
+        self.assertTrue(subscribe(op="monitor", level="debug")["ok"])
+        request, _ = agent.connect()
+        sent = 3000
+        for _ in range(sent):
+            request(op="x" * 200)
+        request(op="limits")
+        received = lost = 0
+        while (event := json.loads(messages.readline())).get("message") != "request limits":
+            received += event.get("component") == "control"
+            lost += event.get("lost", 0)
+        self.assertGreater(lost, 0)
+        self.assertIn(received + lost - sent, range(5))  # the node may have logged, too
+        self.assertEqual(agent.connect()[0](op="monitor", level=3)["error"]["code"], "bad_request")
+
+
+class OlderAgent(WithAgents):
+    def test_what_an_older_agent_cannot_do_is_explained(self):
+        old = Agent(self, "old", program=RELEASED)
+        (self.scratch / "large").write_bytes(bytes(2 << 20))
+        for words in (["monitor"], ["reload"], ["put", "k", "--file", self.scratch / "large"]):
+            self.assert_fails(old.run(*words), 1, "of an older release")
+
+    def test_what_an_older_head_cannot_do_is_explained(self):
+        old = Agent(self, "old", "--expect", "2", program=RELEASED)
+        Agent(self, "other", "--expect", "2", "--seed", old.address, program=RELEASED)
+        new = Agent(self, "new", "--expect", "0", "--seed", old.address)
+        new.ask("status", "--wait", "--timeout", f"{PATIENCE}s")
+        new.ask("put", "k", "v")
+        self.assert_fails(new.run("add", "counter"), 1, "older release")
+
+    def test_an_older_agent_does_not_return_the_descriptor_of_a_large_value(self):
+        new = Agent(self, "new", "--expect", "2")
+        other = Agent(self, "other", "--expect", "2", "--seed", new.address)
+        old = Agent(self, "old", "--expect", "0", "--seed", other.address, program=RELEASED)
+        (self.scratch / "large").write_bytes(bytes(2 << 20))
+        new.ask("status", "--wait", "--timeout", f"{PATIENCE}s")
+        new.ask("put", "k", "--file", self.scratch / "large", "--timeout", f"{PATIENCE}s")
+        self.assert_fails(old.run("get", "k", "--timeout", f"{PATIENCE}s"), 1, "of an older release")
+
+
+if __name__ == "__main__":
+    if sys.argv[3:] == ["OlderAgent"] and not os.path.exists(RELEASED):
+        print(f"skipped: there is no {RELEASED}")
+        sys.exit(77)
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
