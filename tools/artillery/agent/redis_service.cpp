@@ -7,33 +7,49 @@
 
 #include "agent/report.hpp"
 #include "artillery/version.hpp"
+#include "http/latency.hpp"
 
 namespace tool::agent {
 
+namespace {
+
+/// Returns a handler that runs on `executor`, and counts the time until then.
+template <class Handler>
+auto timed_on(const asio::any_io_executor& executor, http::operation_kind kind, Handler done) {
+  return asio::bind_executor(executor, http::stopwatch{kind}.stop_before(std::move(done)));
+}
+
+}  // namespace
+
 artillery::replication::local_read redis_service::try_read(std::string_view key) const {
-  return node_.try_read(key);
+  const http::stopwatch timed{http::operation_kind::read};
+  artillery::replication::local_read result = node_.try_read(key);
+  if (result.found() || result.absent()) timed.stop();
+  return result;
 }
 
 void redis_service::read(artillery::bytes key, read_done done) {
-  node_.async_read(std::move(key), artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
+  node_.async_read(std::move(key), artillery::replication::strong,
+                   timed_on(executor_, http::operation_kind::read, std::move(done)));
 }
 
 void redis_service::write(artillery::replication::write what, write_done done) {
-  node_.async_write(std::move(what), {}, asio::bind_executor(executor_, std::move(done)));
+  node_.async_write(std::move(what), {}, timed_on(executor_, http::operation_kind::write, std::move(done)));
 }
 
 void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
-  node_.async_read(std::move(keys), artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
+  node_.async_read(std::move(keys), artillery::replication::strong,
+                   timed_on(executor_, http::operation_kind::read, std::move(done)));
 }
 
 void redis_service::transact(artillery::replication::transaction what, transaction_done done) {
-  node_.async_transact(std::move(what), asio::bind_executor(executor_, std::move(done)));
+  node_.async_transact(std::move(what), timed_on(executor_, http::operation_kind::write, std::move(done)));
 }
 
 void redis_service::scan(artillery::replication::key_range range, artillery::replication::scan_options page,
                          objects_done done) {
   node_.async_scan(std::move(range), artillery::replication::strong, std::move(page),
-                   asio::bind_executor(executor_, std::move(done)));
+                   timed_on(executor_, http::operation_kind::read, std::move(done)));
 }
 
 void redis_service::count_objects(handler<artillery::replication::count_result> done) {

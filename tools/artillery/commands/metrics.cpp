@@ -28,8 +28,8 @@ std::string metrics_text(const json& metrics) {
 
 /// The agent's cluster and name are labels, since one machine may run several agents.
 std::string prometheus_page(const json& reply) {
-  const artillery::prometheus_text::label_list of_agent{{"cluster", field_text(reply, "cluster")},
-                                                        {"node", field_text(reply, "name")}};
+  const artillery::prometheus_text::label_list of_agent{{"cluster", output::printable(field_text(reply, "cluster"))},
+                                                        {"node", output::printable(field_text(reply, "name"))}};
   artillery::prometheus_text page;
   for (const json& one : reply.value("metrics", json::array())) {
     const std::string name = field_text(one, "name");

@@ -57,7 +57,8 @@ std::string ready_text(const json& event) {
   return "agent " + field_text(event, "name") + " (" + short_id(event, "id") + ") of cluster " +
          field_text(event, "cluster") + ", membership " + field_text(event, "membership") + ", replication " +
          field_text(event, "replication") + (event.contains("redis") ? ", Redis " + field_text(event, "redis") : "") +
-         ", socket " + field_text(event, "socket");
+         (event.contains("http") ? ", page http://" + field_text(event, "http") + "/" : "") + ", socket " +
+         field_text(event, "socket");
 }
 
 std::string details(const json& event, std::string_view name) {

@@ -29,6 +29,10 @@ std::size_t character_at(std::string_view text, std::size_t at) noexcept {
 bool is_control(std::string_view character) noexcept {
   const auto first = static_cast<unsigned char>(character[0]);
   if (character.size() == 1) return first < 0x20 || first == 0x7f;
+  // U+202A to U+202E and U+2066 to U+2069 set the direction of all text that follows in the line.
+  if (character.size() == 3)
+    return (character >= "\xe2\x80\xaa" && character <= "\xe2\x80\xae") ||
+           (character >= "\xe2\x81\xa6" && character <= "\xe2\x81\xa9");
   // U+0080 to U+009F, which some terminals treat like escape sequences.
   return character.size() == 2 && first == 0xc2 && static_cast<unsigned char>(character[1]) < 0xa0;
 }

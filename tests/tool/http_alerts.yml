@@ -1,0 +1,90 @@
+# Tests of the alert rules, for `promtool test rules`. Each series has one value per minute.
+rule_files: [../../tools/packaging/monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a restart of one agent raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", instance="c"}', values: 1 0 1x30}
+      - {series: 'artillery_agent_ready{cluster="shop", node="a"}', values: 1 0 1x30}
+      - {series: 'artillery_agent_ready{cluster="shop", node="c"}', values: 1 1 0 1x30}
+      - {series: 'artillery_chain_replicas_expected{cluster="shop", node="a"}', values: 3x32}
+      - {series: 'artillery_chain_replicas{cluster="shop", node="a"}', values: 3 2 2 2 3x30}
+      - {series: 'artillery_chain_voters{cluster="shop", node="a"}', values: 3x32}
+      - {series: 'artillery_chain_voters_present{cluster="shop", node="a"}', values: 3 2 3x30}
+      - {series: 'artillery_replication_views_total{cluster="shop", node="a"}', values: 1 2 3 4x30}
+      - {series: 'artillery_replication_client_timed_out_total{cluster="shop", node="a"}', values: 0 5x30}
+      - {series: 'artillery_replication_client_outcomes_unknown_total{cluster="shop", node="a"}', values: 0 1x30}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: one of three agents stays away
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", instance="c"}', values: 0x20}
+      - {series: 'up{job="other", instance="d"}', values: 0x20}
+      - {series: 'artillery_agent_ready{cluster="shop", node="a"}', values: 1x20}
+      - {series: 'artillery_chain_replicas_expected{cluster="shop", node="a"}', values: 3x20}
+      - {series: 'artillery_chain_replicas{cluster="shop", node="a"}', values: 2x20}
+      - {series: 'artillery_chain_voters{cluster="shop", node="a"}', values: 3x20}
+      - {series: 'artillery_chain_voters_present{cluster="shop", node="a"}', values: 2x20}
+      - {series: 'artillery_chain_voters{cluster="five", node="e"}', values: 5x20}
+      - {series: 'artillery_chain_voters_present{cluster="five", node="e"}', values: 4x20}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ArtilleryAgentDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: artillery, instance: c}
+            exp_annotations: {summary: "c does not answer. Check that its agent runs with --http."}
+      - eval_time: 6m
+        alertname: ArtilleryMajorityAtRisk
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: shop}
+            exp_annotations: {summary: "One more failure can stop shop. Start the missing voter, or see `artillery chain replace`."}
+      - eval_time: 11m
+        alertname: ArtilleryReplicasMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: shop}
+            exp_annotations: {summary: "shop lacks 1 of its replicas. Start their agents, or spare ones."}
+
+  - name: an agent that is not ready differs from a chain that is down
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{cluster="shop", node="a"}', values: 1x9 0x10}
+      - {series: 'artillery_agent_ready{cluster="shop", node="b"}', values: 0x20}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: ArtilleryChainDown, exp_alerts: []}
+      - eval_time: 6m
+        alertname: ArtilleryAgentNotReady
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: shop, node: b}
+            exp_annotations: {summary: "b does not serve, but others do. Its /readyz says why."}
+      - {eval_time: 18m, alertname: ArtilleryAgentNotReady, exp_alerts: []}
+      - eval_time: 12m
+        alertname: ArtilleryChainDown
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: shop}
+            exp_annotations: {summary: "No agent of shop serves writes. `artillery status` says why."}
+
+  - name: an agent has trouble
+    interval: 1m
+    input_series:
+      - {series: 'artillery_chain_disk_troubled{cluster="shop", node="a"}', values: 1x30}
+      - {series: 'artillery_agent_warnings{cluster="shop", node="a"}', values: 1x30}
+      - {series: 'artillery_chain_troubled{cluster="shop", node="a"}', values: 0x30}
+      - {series: 'artillery_chain_conflict{cluster="shop", node="a"}', values: 0x30}
+      - {series: 'artillery_replication_views_total{cluster="shop", node="a"}', values: 0+2x30}
+      - {series: 'artillery_replication_client_timed_out_total{cluster="shop", node="a"}', values: 0+3x30}
+      - {series: 'artillery_replication_client_outcomes_unknown_total{cluster="shop", node="a"}', values: 0x30}
+      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="0.5"}', values: 0+95x30}
+      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="1"}', values: 0+100x30}
+      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="+Inf"}', values: 0+100x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", cluster="shop"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryDiskTrouble"}', value: 1}
+          - {labels: '{alertname="ArtilleryNeedsAttention"}', value: 1}
+          - {labels: '{alertname="ArtilleryChainUnstable"}', value: 1}
+          - {labels: '{alertname="ArtilleryOperationsFail"}', value: 1}
+          - {labels: '{alertname="ArtillerySlowWrites"}', value: 1}

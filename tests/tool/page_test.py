@@ -1,0 +1,112 @@
+"""Uses the agent's live page in Chromium. Argument: the command."""
+
+import datetime
+import sys
+
+from http_agents import Cluster, check, wait_until
+from page_browser import Browser
+
+HOSTILE = '<img src=x onerror="hit=1">\'\x1b\u202eאב'
+SHOWN = '<img src=x onerror="hit=1">\'\\u001b\\u202eאב'
+CHAIN = "#chain .replica .name bdi"
+
+
+def shows(selector, *wanted):
+    wait_until(lambda: sorted(browser.texts(selector)) == sorted(wanted), f"{selector} shows {wanted}")
+
+
+def failure_and_healing():
+    browser.value("""new MutationObserver(() => {
+        const row = [...document.querySelectorAll("#members tr")].find(one => one.cells[0].textContent === "c");
+        if (row.cells[1].textContent === "failed") window.failedAt ??= Date.now();
+    }).observe(document.body, {subtree: true, childList: true})""")
+    c.kill()
+    reported = datetime.datetime.fromisoformat(a.event("failed", name="c")["time"].replace("Z", "+00:00")).timestamp()
+    delay = wait_until(lambda: browser.value("window.failedAt"), "the page shows the failure") / 1000 - reported
+    print(f"the page showed the failure {delay * 1000:.0f} ms after the agent's event")
+    check(delay < 1, "the page shows a failure within a second")
+    shows(CHAIN, "a", "b")
+    shows("#verdict", "Degraded")
+    check("c failed" in "".join(browser.texts("#events li")), "the events show the failure")
+    cluster.start("d", "--expect", "3")
+    shows(CHAIN, "a", "b", "d")
+    check(browser.texts("#chain .role") == ["head", "middle", "tail"] and browser.texts(CHAIN)[2] == "d", "d is the tail")
+
+
+def learners():
+    """A real learner is complete too soon, so the paused page gets a state with two of them."""
+    browser.value("""document.getElementById("pause").click(); fetchState(0).then(state => {
+        state.chain.learners = [{id: "1111", address: ""}, {id: "2222", address: ""}];
+        state.replica.learners = [{id: "1111", reachable: true, has_checkpoint: false, copied_percent: 40},
+                                  {id: "2222", reachable: true, has_checkpoint: true, lag: 1200}];
+        showChain(state);
+    })""")
+    shows("#chain .learner .fact", "Copied40 %", "Lag1,200 records")
+    browser.value('document.getElementById("pause").click()')
+
+
+def load():
+    def is_measured():
+        a.run("put", "k", "v")
+        return "median" in browser.texts("#write-latency .figure")[0] and browser.texts("#writes .figure")[0][0] in "123456789"
+    wait_until(is_measured, "the page shows rate and latency of writes")
+
+
+def hostile_text():
+    other = cluster.start(HOSTILE, "--expect", "0", "--tag", b"<i>=\xff</i>" + b"w" * 100)
+    wait_until(lambda: SHOWN in browser.texts("#members th > bdi"), "the name shows as text")
+    check(browser.texts("#members .tag")[0].startswith("<i>=\\xff</i>"), "the tag shows as text")
+    other.run("event", "<u>", "</script><script>hit=1</script>")
+    shows("#events span.code", "<u> </script><script>hit=1</script>")
+    check(browser.value("!window.hit && !document.querySelector('img, i, u') && document.scripts.length === 1"), "nothing is HTML")
+
+
+def phone_and_schemes():
+    def brightness():
+        return browser.value("+getComputedStyle(document.body).backgroundColor.match(/\\d+/)[0]")
+    browser.emulate(320, 640, "dark")
+    wait_until(lambda: brightness() < 50, "the page is dark")
+    check(browser.value("document.documentElement.scrollWidth") <= 320, "the page fits a phone")
+    check(browser.value("[...document.querySelectorAll('.scrolls')].every(one => one.scrollWidth <= one.clientWidth)"), "so do its lists")
+    browser.emulate(1200, 800, "light")
+    wait_until(lambda: brightness() > 200, "the page is light")
+
+
+def keyboard():
+    def tab():
+        browser.press("Tab")
+        check(browser.value("getComputedStyle(document.activeElement).outlineStyle") == "solid", "the focus is visible")
+        return browser.value("(one => one.id || one.getAttribute('aria-labelledby') || one.textContent)(document.activeElement)")
+    check(tab() == "pause", "the first stop is the button that pauses")
+    browser.press("Enter")
+    shows("#verdict", "Paused")
+    browser.press("Enter")
+    wait_until(lambda: browser.texts("#verdict") != ["Paused"], "the page goes on")
+    check(tab() == "theme", "the focus stays during updates")
+    browser.press("Enter")
+    check(browser.value("document.documentElement.classList.contains('dark')"), "the button makes the page dark")
+    check([tab() for _ in range(3)] == ["members-heading", "events-heading", "/metrics"], "lists and links can be reached")
+
+
+def restart_of_the_agent():
+    port = a.port
+    a.kill()
+    shows("#verdict", "No answer")
+    cluster.start("again", http=f"127.0.0.1:{port}")
+    shows("#agent bdi", "again")
+
+
+with Browser() as browser, Cluster(sys.argv[1]) as cluster:
+    a = cluster.start("a", "--expect", "3")
+    browser.emulate(1200, 800, "light")
+    browser.open(a)
+    shows("#verdict", "Waiting")
+    cluster.start("b", "--expect", "3")
+    c = cluster.start("c", "--expect", "3")
+    shows(CHAIN, "a", "b", "c")
+    shows("#verdict", "Healthy")
+    for part in (failure_and_healing, learners, load, hostile_text, phone_and_schemes, keyboard):
+        part()
+    check(not browser.problems, f"the console has no errors: {browser.problems}")
+    check(all(url.startswith((f"http://127.0.0.1:{a.port}/", "data:")) for url in browser.requests), "nothing else is loaded")
+    restart_of_the_agent()

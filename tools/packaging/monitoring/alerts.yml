@@ -1,0 +1,84 @@
+# Alert rules for Prometheus. docs/monitoring.md lists them; tests/tool/http_alerts.yml tests them.
+groups:
+  - name: artillery
+    rules:
+      - alert: ArtilleryAgentDown
+        expr: up{job=~".*artillery.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer. Check that its agent runs with --http."
+
+      - alert: ArtilleryChainDown
+        expr: max by (cluster) (artillery_agent_ready) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent of {{ $labels.cluster }} serves writes. `artillery status` says why."
+
+      - alert: ArtilleryAgentNotReady
+        expr: min by (cluster, node) (artillery_agent_ready) == 0 and on (cluster) max by (cluster) (artillery_agent_ready) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} does not serve, but others do. Its /readyz says why."
+
+      - alert: ArtilleryReplicasMissing
+        # An agent that is cut off keeps an old view, so only those that serve count.
+        expr: >
+          max by (cluster) ((artillery_chain_replicas_expected - artillery_chain_replicas) and artillery_agent_ready == 1) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} lacks {{ $value }} of its replicas. Start their agents, or spare ones."
+
+      - alert: ArtilleryMajorityAtRisk
+        expr: >
+          count by (cluster) (
+            artillery_chain_voters_present < artillery_chain_voters
+            and artillery_chain_voters_present - 1 <= artillery_chain_voters / 2
+          ) > count by (cluster) (artillery_chain_voters) / 2
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failure can stop {{ $labels.cluster }}. Start the missing voter, or see `artillery chain replace`."
+
+      - alert: ArtilleryDiskTrouble
+        expr: max by (cluster, node) (artillery_chain_disk_troubled) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.node }} is full, hangs or has failed. `artillery status` says what to do."
+
+      - alert: ArtilleryNeedsAttention
+        expr: max by (cluster, node) (artillery_agent_warnings + artillery_chain_troubled + artillery_chain_conflict) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "`artillery status` at {{ $labels.node }} shows a problem, and what to do."
+
+      - alert: ArtilleryChainUnstable
+        expr: max by (cluster) (increase(artillery_replication_views_total[30m])) > 30
+        labels: {severity: warning}
+        annotations:
+          summary: "The chain of {{ $labels.cluster }} changes often. Look for an overloaded machine or a lossy network."
+
+      - alert: ArtilleryOperationsFail
+        expr: >
+          sum by (cluster, node) (
+            rate(artillery_replication_client_timed_out_total[2m]) + rate(artillery_replication_client_outcomes_unknown_total[2m])
+          ) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Reads or writes at {{ $labels.node }} keep timing out. See `artillery status` there and at the head."
+
+      - alert: ArtillerySlowWrites
+        expr: >
+          histogram_quantile(0.99,
+            sum by (cluster, node, le) (rate(artillery_agent_operation_duration_seconds_bucket{kind="write"}[5m]))
+          ) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1 % of the writes at {{ $labels.node }} take more than 0.5 s. Check the disks and the network."
