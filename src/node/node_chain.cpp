@@ -27,6 +27,15 @@ std::vector<replication::voter_address> voters_of(const replication::view& in) {
   return voters;
 }
 
+void set_incarnation(membership::tag_map& tags, std::uint64_t incarnation) {
+  const auto text = tags.find(std::string{node_config::replica_tag});
+  if (text == tags.end()) return;
+  auto tag = parse_replica_tag(text->second);
+  if (!tag) return;
+  tag->incarnation = incarnation;
+  text->second = to_string(*tag);
+}
+
 }  // namespace
 
 /// Processes the list of members once for all events that have arrived by then.
@@ -157,6 +166,10 @@ void node_impl::publish_tags() {
   membership::tag_map tags = own_tags_;
   tags.merge(bootstrap_->tags());
   if (config_.directory.empty()) tell_fleeting_vote(tags);
+  // A replica starts with the incarnation on its disk, and gives it up if its copy does not count. Only the new one
+  // shows the other nodes that the replica which the view lists is gone.
+  if (!config_.directory.empty() && decides_ != nullptr && bootstrap_->belongs())
+    set_incarnation(tags, own_replica().incarnation);
   add_keys_tag(tags);
   if (tags == published_tags_) return;
   published_tags_ = tags;

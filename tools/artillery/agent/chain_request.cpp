@@ -47,7 +47,8 @@ nlohmann::json restart_refusal(std::error_code error, const artillery::node& nod
   if (error == errc::chain_in_use)
     return control::error_reply("chain_in_use",
                                 "a replica of the chain answers, so its data is not lost; nothing was "
-                                "changed. `artillery chain status` shows the chain");
+                                "changed. `artillery chain status` shows the chain. If all agents have just been "
+                                "started, try again in a few seconds");
   if (error == errc::not_serving)
     return control::error_reply("not_serving",
                                 "this agent knows of no chain to restart: " + node.status().chain_remark);
