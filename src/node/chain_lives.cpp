@@ -72,8 +72,9 @@ const chain_lives::life* chain_lives::find(const node_id& who) const noexcept {
   return found == lives_.end() ? nullptr : &*found;
 }
 
-/// A process uses the incarnation in its tag for its replica. Each time the replica is dropped, it takes the next
-/// number. A later process starts far above these numbers.
+/// A process uses the incarnation in its tag for its replica. Each time the replica is dropped, it takes a higher
+/// number. A later process starts far above these numbers, or with the number on its disk. So a node with a directory
+/// also publishes the higher numbers.
 replica_fate chain_lives::fate_of(const replication::replica_id& who) const noexcept {
   if (who.node == own_.node) return who == own_ ? replica_fate::here : replica_fate::restarted;
   const life* const one = find(who.node);
@@ -325,11 +326,11 @@ std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, 
     }
   }
   const std::string wanting = lives.names_of(incomplete) + verb(incomplete, " needs", " need") + " a complete copy";
-  const std::string admission = chain.learners.empty()
-                                    ? " (a node that failed repeatedly is admitted after a pause of "
-                                      "up to a minute, or by `artillery chain repair`)"
-                                    : " (it comes from the tail, " + lives.name_of(chain.replicas.back().id.node) +
-                                          ", whose status names any problem)";
+  const std::string tail = chain.replicas.empty() ? std::string{} : lives.name_of(chain.replicas.back().id.node);
+  const std::string admission = " (it comes from the tail, " + tail + ", whose status names any problem" +
+                                (chain.learners.empty() ? "; a node that failed repeatedly is admitted after a pause "
+                                                          "of up to a minute, or by `artillery chain repair`)"
+                                                        : ")");
   const std::string refusals = missing.empty() ? std::string{} : explain_refusals(chain, lives);
   const std::string also = (incomplete.empty() ? "" : "; " + wanting) + (refusals.empty() ? "" : "; " + refusals);
   if (complete.empty()) return "no available node has a complete copy of the data" + also;

@@ -435,13 +435,13 @@ node_status node_impl::status() const {
   add_warnings(status, lives);
   add_unreachable_learners(status, lives);
   add_readmissions(status, lives);
-  add_nodes_without_storage(status, lives);
   if (view && !status.replica.disk_failed) show_newest_view(*view, status);
   if (view) add_lost_voters(*view, lives, status);
   if (!view || status.chain != chain_state::formed)
     status.stop_remark = "no chain is in force" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);
   else
     status.stop_remark = why_not_to_stop(*view, config_.expect, lives);
+  add_nodes_without_storage(status, lives);
   if (view) status.vote_remark = explain_votes_without_directory(*view, lives);
   status.write_remark =
       why_no_writes({status, view.value_or(replication::view{}), status_of_client(), clock::now()}, lives);

@@ -36,6 +36,10 @@ std::string progress_of(const replication::replica_status& here, const node_id& 
     if (!one.has_checkpoint) return " has " + std::to_string(one.copied) + " % of the objects";
     return one.lag == 0 ? " has all objects" : " lacks " + std::to_string(one.lag) + " writes";
   }
+  const auto is_it = [&](const replication::replica_id& each) { return each.node == who; };
+  if (here.view.storage != replication::storage_mode::memory &&
+      std::any_of(here.without_storage.begin(), here.without_storage.end(), is_it))
+    return " runs an older release, which cannot join a chain on disks (upgrade it)";
   return " has not begun to copy";
 }
 

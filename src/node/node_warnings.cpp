@@ -56,6 +56,7 @@ void node_impl::add_unreachable_learners(node_status& status, const chain_lives&
 }
 
 /// Names the agents of the first release, if they keep a chain from storing its data, or cannot join one that does.
+/// The latter replaces `stop_remark`, since waiting does not help.
 void node_impl::add_nodes_without_storage(node_status& status, const chain_lives& lives) {
   std::vector<node_id> replicas;
   std::vector<node_id> others;
@@ -72,9 +73,13 @@ void node_impl::add_nodes_without_storage(node_status& status, const chain_lives
         "the chain keeps its objects in memory only, since an older release without storage "
         "runs at " +
         lives.names_of(replicas) + ". Upgrade it: then the chain stores them by itself");
-  if (!is_in_memory && !others.empty())
-    status.warnings.push_back("an older release without storage runs at " + lives.names_of(others) +
-                              ", so it cannot become a replica of this chain, which stores its objects: upgrade it");
+  if (is_in_memory || others.empty()) return;
+  status.warnings.push_back("an older release without storage runs at " + lives.names_of(others) +
+                            ", so it cannot become a replica of this chain, which stores its objects: upgrade it. To "
+                            "return to that release afterwards, first restart all nodes, one after the other, with "
+                            "`store_objects` false (artillery agent --in-memory)");
+  if (!status.stop_remark.empty() && chain.replicas.size() + chain.learners.size() < status.expect)
+    status.stop_remark = "a copy of the chain's data is missing: " + status.warnings.back();
 }
 
 /// Says when a node that failed repeatedly is admitted again, while the chain lacks a copy.

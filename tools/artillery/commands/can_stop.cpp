@@ -26,7 +26,8 @@ stop_answer ask(control::client& agent, const can_stop_options& options) {
   const json status = agent.request({{"op", "status"}}, options.common.timeout).head;
   if (!status.contains("stop_remark"))
     throw failure{exit_code::failed,
-                  "the agent runs an older version without can-stop; restart it with the installed version"};
+                  "the agent runs an older release without can-stop. Ask an agent that is already upgraded. If there "
+                  "is none, check that `artillery chain status` lists all agents as head, middle or tail"};
   const artillery::duration wait = std::min<artillery::duration>(options.common.timeout, answers_wait);
   return {.missing = output::field_text(agent.request({{"op", "can_stop"}}, wait).head, "missing"),
           .votes = output::field_text(status, "vote_remark")};
