@@ -1,0 +1,226 @@
+"""Replaces three agents of a released commit by today's, one after the other and under load, and back again."""
+
+import argparse
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from agents import PATIENCE, Failure, check, three_agents, wait_until
+from load import Load
+
+TIMEOUT = f"{PATIENCE}s"
+
+
+def check_text(text, *parts):
+    check(all(part in text for part in parts), f"expected {parts} in: {text}")
+
+
+class Cluster:
+    def __init__(self, arguments, folder):
+        self.old, self.new, self.judge = arguments.released, arguments.today, arguments.judge
+        self.head_first, self.hasty = arguments.first == "head", arguments.hasty
+        self.folder, self.begun = folder, time.monotonic()
+        self.agents = three_agents(folder)
+        self.load = Load(self.agents)
+
+    def say(self, text):
+        print(f"{time.monotonic() - self.begun:5.1f} s  {text}", flush=True)
+
+    def start(self, program):
+        for agent in self.agents:
+            agent.start(program)
+        self.wait_until_complete()
+
+    def kill(self):
+        for agent in self.agents:
+            if agent.process:
+                agent.process.send_signal(signal.SIGKILL)  # all at once, so that none continues alone
+        for agent in self.agents:
+            agent.kill()
+
+    def is_complete(self):
+        chains = [agent.status()["chain"] for agent in self.agents]
+        return all(chain.get("role") in ("head", "middle", "tail") and len(chain["replicas"]) == 3 for chain in chains)
+
+    def wait_until_complete(self):
+        wait_until("each agent is one of three replicas", self.is_complete)
+
+    def wait_as_operator(self, restarted):
+        """Waits as the documentation says. The released commit has no `can-stop`."""
+        asked = next((agent for agent in [restarted, *self.agents] if agent.program == self.new), None)
+        if asked is None:
+            return self.wait_until_complete()
+        asked.command("can-stop", "--wait", "--timeout", TIMEOUT)
+        check(len(asked.status()["chain"]["replicas"]) == 3, f"can-stop at {asked.name} agrees too early")
+
+    def storage(self):
+        return {agent.status()["chain"].get("storage") for agent in self.agents if agent.program == self.new}
+
+    def wait_for_storage(self, storage):
+        wait_until(f"the chain's storage is {storage}", lambda: self.storage() == {storage})
+
+    def in_order(self):
+        """Returns the agents from the head to the tail, then those that are no replicas."""
+        chain = max((agent.status()["chain"] for agent in self.agents), key=lambda chain: chain.get("epoch", 0))
+        ids = [replica["id"] for replica in chain.get("replicas", [])]
+        return sorted(self.agents, key=lambda agent: ids.index(agent.id) if agent.id in ids else len(ids))
+
+    def restart(self, agent, program, *options):
+        before = agent.status()
+        release = "today's" if program == self.new else "released"
+        self.say(f"{agent.name} ({before['chain'].get('role')}) restarts: {release} agent {' '.join(options)}")
+        with self.load.without(agent):
+            agent.stop()
+            if not self.hasty:
+                self.load.wait_for_rounds()  # so the agent misses writes
+            agent.start(program, *options)
+        check(agent.id == before["id"], f"{agent.name} has another id after its restart")
+
+    def roll(self, program, *options, agents=None):
+        """Restarts the agents one after the other."""
+        remaining = list(agents or self.agents)
+        while remaining:
+            agent = [each for each in self.in_order() if each in remaining][0 if self.head_first else -1]
+            remaining.remove(agent)
+            self.restart(agent, program, *options)
+            if not self.hasty:
+                self.wait_as_operator(agent)
+                self.load.wait_for_rounds()
+
+    def check_history(self):
+        history = self.folder / "history.jsonl"
+        self.load.write_history(history)
+        self.say(f"{len(self.load.history)} operations; the longest took {self.load.longest_seconds():.2f} s")
+        check(subprocess.run([self.judge, history]).returncode == 0, "the judge does not accept the history")
+
+
+def onto_disks(cluster):
+    """The plain upgrade. Afterwards the data outlives all processes."""
+    with cluster.load.running():
+        cluster.roll(cluster.new)
+        cluster.wait_for_storage("disk")
+        cluster.load.wait_for_rounds()
+    cluster.say("all agents are killed")
+    cluster.kill()
+    cluster.start(cluster.new)
+
+
+def and_back(cluster):
+    """With --in-memory, the way back stays open."""
+    with cluster.load.running():
+        cluster.roll(cluster.new, "--in-memory")
+        cluster.wait_for_storage("memory")
+        cluster.roll(cluster.old)
+
+
+def with_data_model(cluster):
+    """The released commit keeps lifetimes and large values, although it cannot use them (docs/data-model.md)."""
+    agent, large, copy = cluster.agents[0], cluster.folder / "large", cluster.folder / "copy"
+    large.write_bytes(os.urandom(3 << 20))
+    with cluster.load.running():
+        cluster.roll(cluster.new, "--in-memory")
+        agent.command("put", "large", "--file", str(large), "--timeout", TIMEOUT)
+        agent.command("put", "expiring", "value", "--expires", "1h", "--timeout", TIMEOUT)
+        cluster.roll(cluster.old)
+        check(agent.command("get", "expiring", "--raw", "--timeout", TIMEOUT) == "value", "an expiring object is lost")
+        descriptor = agent.command("get", "large", "--raw", "--timeout", TIMEOUT)
+        check("artillery:large" in descriptor, "the released agent does not return the descriptor of a large value")
+        cluster.roll(cluster.new)
+    agent.command("get", "large", "--output", str(copy), "--timeout", TIMEOUT)
+    check(copy.read_bytes() == large.read_bytes(), "the large value has changed")
+    check("expires_in_ms" in agent.command("get", "expiring", "-o", "json", "--timeout", TIMEOUT), "a lifetime is lost")
+
+
+def back_from_disks(cluster):
+    """A chain on disks keeps a released agent out, and says why. The remedy that it names works."""
+    with cluster.load.running():
+        cluster.roll(cluster.new)
+        cluster.wait_for_storage("disk")
+        head, middle, tail = cluster.in_order()
+        cluster.restart(head, cluster.old)
+        wait_until("the tail names the older release", lambda: "older release" in tail.status()["stop_remark"])
+        check_text(tail.command("can-stop", codes=[1]), f"without storage runs at {head.name} ", "--in-memory")
+        check_text(middle.command("can-stop", codes=[1]), f"the tail, {tail.name} ")
+        cluster.load.wait_for_rounds()  # it still serves its clients
+        cluster.roll(cluster.new, "--in-memory", agents=[head])
+        cluster.roll(cluster.new, "--in-memory", agents=[middle, tail])
+        cluster.wait_for_storage("memory")
+        cluster.roll(cluster.old)
+
+
+def killed_half_way(cluster):
+    """Nobody has waited for the disks yet. So the agents report a loss, and the operator chooses a copy."""
+    with cluster.load.running():
+        cluster.roll(cluster.new, agents=cluster.agents[:2])
+    with cluster.load.inspector.at(cluster.agents[0]) as client:
+        client.put("after the copy")
+    wait_until("one disk has a whole copy", lambda: cluster.agents[0].has_in_log(b"after the copy"))
+    cluster.say("all agents are killed")
+    cluster.kill()
+    for agent in cluster.agents:
+        agent.start(cluster.new)
+    for agent in cluster.agents:
+        wait_until(f"{agent.name} names the copies", lambda: "with an older copy" in agent.status()["chain"]["remark"])
+        check_text(agent.status()["chain"]["remark"], "data is lost", "artillery chain restart")
+    best = max(cluster.agents, key=lambda agent: agent.status()["replica"]["commit"])
+    # Right after their start, the agents answered under the names on their disks. That counts for a few seconds.
+    wait_until("the chain can be restarted", lambda: "a replica of the chain answers, so" not in best.command(
+        "chain", "restart", "--yes", "--timeout", TIMEOUT, codes=[0, 1]))
+    cluster.wait_until_complete()
+    # The newest writes may be lost, so only the first one is checked.
+    with cluster.load.inspector.at(best) as client:
+        key, name = next(iter(cluster.load.kept.items()))
+        check(client.read(key)[0] == name, "the chain has not begun again with the data on the disk")
+    cluster.load = None
+
+
+SCENARIOS = {each.__name__.replace("_", "-"): each
+             for each in (onto_disks, and_back, with_data_model, back_from_disks, killed_half_way)}
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("scenario", choices=SCENARIOS)
+    parser.add_argument("--first", choices=["head", "tail"], default="head", help="where each round of restarts begins")
+    parser.add_argument("--released", required=True, help="the command that build-agent.sh has built")
+    parser.add_argument("--today", required=True, help="the command of this checkout")
+    parser.add_argument("--judge", required=True, help="the program artillery_judge")
+    parser.add_argument("--hasty", action="store_true", help="do not wait between restarts; the test then fails")
+    return parser.parse_args()
+
+
+def main():
+    arguments = parse_arguments()
+    if not os.access(arguments.released, os.X_OK):
+        print(f"skipped: there is no {arguments.released}; build-agent.sh builds it, or says why it cannot")
+        return 77
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("failed: ended by SIGTERM"))  # so that the agents end, too
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="upgrade-"))
+    cluster = Cluster(arguments, folder)
+    try:
+        cluster.start(cluster.old)
+        cluster.load.add_ballast()
+        SCENARIOS[arguments.scenario](cluster)
+        if cluster.load:
+            cluster.load.check_data()
+            cluster.check_history()
+    except (Failure, OSError, subprocess.TimeoutExpired) as error:
+        for agent in cluster.agents:
+            if agent.process:
+                lines = agent.log.read_text(errors="replace").splitlines()
+                print(f"---- the end of {agent.log}", *lines[-25:], sep="\n")
+        cluster.say(f"failed: {error}")
+        return 1
+    finally:
+        cluster.kill()
+    shutil.rmtree(folder)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
