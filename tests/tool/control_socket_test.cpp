@@ -142,6 +142,17 @@ TEST_CASE("the sockets that killed agents left behind are not listed as other ag
   CHECK_THAT(failed->what(), Catch::Contains("no agent is running there") && !Catch::Contains("other agents"));
 }
 
+TEST_CASE("a write whose agent ends before it answers has an unknown outcome", "[tool][control]") {
+  tests::scratch_directory scratch;
+  const std::string operation = GENERATE("put", "txn", "get");
+  auto ending = std::make_optional<listener>(scratch.file("s.sock"));
+  tool::control::client client{scratch.file("s.sock")};
+  ending.reset();
+  const auto failed = failure_of([&] { (void)client.request({{"op", operation}}, std::chrono::seconds{5}); });
+  REQUIRE(failed);
+  CHECK(failed->code() == (operation == "get" ? tool::exit_code::unreachable : tool::exit_code::outcome_unknown));
+}
+
 TEST_CASE("a request to an agent that does not answer times out", "[tool][control]") {
   tests::scratch_directory scratch;
   listener silent{scratch.file("s.sock")};

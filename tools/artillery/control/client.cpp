@@ -35,6 +35,14 @@ constexpr std::chrono::milliseconds wait_max = std::chrono::hours{1};
 /// Where the agent of the systemd service listens.
 constexpr const char* service_socket = "/run/artillery/agent.sock";
 
+/// Whether a request changes objects.
+bool is_write(const nlohmann::json& head) {
+  constexpr std::array operations{"put", "cas", "del", "txn", "del_range", "finish"};
+  const auto operation = head.find("op");
+  return operation != head.end() &&
+         std::any_of(operations.begin(), operations.end(), [&](const char* each) { return *operation == each; });
+}
+
 bool is_absence(int number) noexcept {
   return number == ENOENT || number == ECONNREFUSED;
 }
@@ -200,17 +208,26 @@ bool client::wait_for_end(artillery::time_point deadline) {
 }
 
 message client::request(nlohmann::json head, artillery::duration timeout) {
-  return exchange(encode(with_deadline(std::move(head), timeout)), timeout);
+  const bool writes = is_write(head);
+  return exchange(encode(with_deadline(std::move(head), timeout)), writes, timeout);
 }
 
 message client::request(nlohmann::json head, std::string_view body, artillery::duration timeout) {
-  return exchange(encode(with_deadline(std::move(head), timeout), body), timeout);
+  const bool writes = is_write(head);
+  return exchange(encode(with_deadline(std::move(head), timeout), body), writes, timeout);
 }
 
-message client::exchange(const std::string& bytes, artillery::duration timeout) {
+message client::exchange(const std::string& bytes, bool writes, artillery::duration timeout) {
   const artillery::time_point deadline = artillery::clock::now() + timeout + grace;
   send(bytes, deadline);
-  message reply = receive(deadline);
+  message reply;
+  try {
+    reply = receive(deadline);
+  } catch (const failure& lost) {
+    if (!writes || (lost.code() != exit_code::unreachable && lost.code() != exit_code::timed_out)) throw;
+    throw failure{exit_code::outcome_unknown,
+                  std::string{lost.what()} + ". The write may or may not have happened: read the object to find out"};
+  }
   require_ok(reply.head);
   return reply;
 }

@@ -43,7 +43,7 @@ public:
 
   /// Sends a request and returns the reply. Adds `version` and `timeout_ms` to `head`. The agent gives up after
   /// `timeout`; this side waits slightly longer for its reply. An error reply is thrown as a `failure` with the
-  /// matching exit code.
+  /// matching exit code. A write without a reply ends with `outcome_unknown`.
   [[nodiscard]] message request(nlohmann::json head, artillery::duration timeout);
   [[nodiscard]] message request(nlohmann::json head, std::string_view body, artillery::duration timeout);
 
@@ -67,7 +67,7 @@ public:
   void end_with_reader() noexcept;
 
 private:
-  [[nodiscard]] message exchange(const std::string& bytes, artillery::duration timeout);
+  [[nodiscard]] message exchange(const std::string& bytes, bool writes, artillery::duration timeout);
   void wait_for(int descriptor, short events, artillery::time_point deadline) const;
 
   std::string path_;
