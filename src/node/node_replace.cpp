@@ -45,7 +45,8 @@ void node_impl::replace_vote(const node_id& gone, const node_id& by, time_point 
   const replication::view now = newest_view();
   const auto voter = voter_of(by);
   const std::size_t copies = now.replicas.size() - (is_listed(now.replicas, gone) ? 1 : 0);
-  const bool may_join = chain_lives{cluster_->members(), {}}.is_present(by) && copies < config_.expect;
+  const bool has_place = copies < config_.expect || is_listed(now.replicas, by);
+  const bool may_join = chain_lives{cluster_->members(), {}}.is_present(by) && has_place;
   if (!voter && may_join && clock::now() < until) {
     // Only nodes that belong to the chain publish where they vote. This one is about to.
     const auto timer = std::make_shared<asio::steady_timer>(strand_, look_again_after);
