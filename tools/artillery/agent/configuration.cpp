@@ -121,12 +121,14 @@ void check_file(const agent_options& options, std::shared_ptr<artillery::cluster
 }
 
 failure explain_end(const agent_options& options, const std::error_code& error) {
-  std::string text = "the node cannot run (" + where(options) + "): " + error.message();
+  std::string text = "the node cannot run (" + where(options) + "): " +
+                     (error == artillery::errc::invalid_configuration
+                          ? "the log message before this one names the setting or file that it cannot use"
+                          : error.message());
   if (error == std::errc::address_in_use)
     text += "; another program uses the port. Choose another port or 0, and give each agent its own --dir";
   if (error == artillery::errc::directory_in_use)
     text += " " + options.directory + ". End that process, or choose another --dir";
-  if (error == artillery::errc::invalid_configuration) text += "; the log message before this one names the setting";
   if (error == std::errc::address_not_available) text += "; no interface of this machine has the address";
   if (error == artillery::errc::node_id_in_use)
     text += ". The log names the id. A copied --dir contains the id of the original: use an empty directory";
