@@ -1,6 +1,6 @@
 #pragma once
 
-/// Includes all public headers of the library. Code inside the library includes the individual headers instead.
+/// Includes the main headers of all modules. Code inside the library includes the individual headers instead.
 
 #include "artillery/asio_endpoint.hpp"
 #include "artillery/bytes.hpp"
