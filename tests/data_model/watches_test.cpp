@@ -81,7 +81,10 @@ TEST_CASE("a watch at a node with a replica asks only that replica", "[watches]"
 TEST_CASE("a replica pushes changes to a client, but only a few that its user does not take", "[watches]") {
   data_nodes chain{3};
   const client remote = remote_client(chain);
-  watch all = remote.watch({}, chain.put("before", "v"));
+  watch all = remote.watch({}, {});
+  chain.put("before", "v");
+  REQUIRE(next_changes(chain, all, 1).size() == 1);
+  CHECK(metric_of_all(chain, "replication.watches") == 0);  // the first call gets only one answer
   const pending<change_batch> first;
   all.async_next(first);
   REQUIRE(chain.eventually([&] { return metric_of_all(chain, "replication.watches") == 1; }));
@@ -104,16 +107,18 @@ TEST_CASE("a replica pushes changes to a client, but only a few that its user do
 TEST_CASE("a client's watch loses and repeats nothing when the replica that pushes fails", "[watches]") {
   data_nodes chain{3};
   const client remote = remote_client(chain);
-  watch counter = remote.watch(key_range::only("n"), chain.put("n", "0"), routing::round_robin());
+  watch counter = remote.watch(key_range::only("n"), {}, routing::round_robin());
+  chain.put("n", "0");
+  REQUIRE(next_changes(chain, counter, 1).size() == 1);
   asio::cancellation_signal signal;
   const pending<change_batch> cancelled;
   counter.async_next(asio::bind_cancellation_slot(signal.slot(), cancelled));
-  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.watches") == 1; }));
+  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(1), "replication.watches") == 1; }));
   signal.emit(asio::cancellation_type::total);
   CHECK(chain.wait_for(cancelled).error == asio::error::operation_aborted);
   chain.transact(transaction{}.add("n", 1));
-  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(0), "replication.changes_sent") == 1; }));
-  chain.kill(0);
+  REQUIRE(chain.eventually([&] { return data_nodes::metric(chain.at(1), "replication.changes_sent") == 1; }));
+  chain.kill(1);
   chain.transact(transaction{}.add("n", 1));
   const std::vector<change> both = next_changes(chain, counter, 2);
   REQUIRE(both.size() == 2);

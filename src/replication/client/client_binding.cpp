@@ -193,7 +193,7 @@ void client_binding::run_query(std::shared_ptr<const query> asked, consistency l
 
 void client_binding::run_poll(query asked, const read_options& options, change_receiver&& early,
                               detail::completion<query_signature> done) {
-  asked.window = watch_window;
+  if (early) asked.window = watch_window;
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
   call next{number, options.timeout(),

@@ -55,13 +55,17 @@ private:
     is_asking_ = static_cast<bool>(done_);
     if (!is_asking_) return;
     query asked{.what = query::kind::changes, .range = range_, .after = reached_};
+    change_receiver early;
+    // A replica does not learn that a watch has ended. So one that is used only once gets only one answer.
+    if (calls_ > 1) {
+      early = [alive = shared_from_this(), this](query_result&& result) {
+        const std::lock_guard own{mutex_};
+        take(std::move(result));
+      };
+    }
     guard.unlock();
-    const auto early = [alive = shared_from_this(), this](query_result&& result) {
-      const std::lock_guard own{mutex_};
-      take(std::move(result));
-    };
     poll(
-        std::move(asked), read_options{poll_timeout}.where(where), early,
+        std::move(asked), read_options{poll_timeout}.where(where), std::move(early),
         [this](std::error_code error, query_result result) { ended(error, std::move(result)); }, cancellation_.slot());
   }
 
