@@ -374,10 +374,12 @@ void node_impl::view_changed() {
   const replication::view now = replica_->status().view;
   force_if_due();
   follow_detours();
-  if (bootstrap_ && (!is_serving_ || !bootstrap_->belongs() || lost_since_))
+  if (bootstrap_ && (!is_serving_ || !bootstrap_->belongs() || lost_since_)) {
     update_chain();
-  else if (bootstrap_)
+  } else if (bootstrap_) {
     look_at_keys();
+    publish_tags();  // a replica that was dropped has a new incarnation
+  }
   if (is_serving_ && now.epoch > told_.epoch) {
     told_ = now;
     events_.push(node_event{chain_changed{now, role_here(now)}});
