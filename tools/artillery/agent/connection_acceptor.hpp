@@ -38,8 +38,8 @@ public:
       if (!error) error = accept_into(accepted);
       if (error) return start_later(error);
       is_short_ = false;
+      start();  // first, since `welcome_` may throw
       if (accepted.is_open()) welcome_(std::move(accepted));
-      start();
     });
   }
   /// Stops accepting connections.

@@ -100,7 +100,8 @@ nlohmann::json reloader::apply(const agent_options& fresh) {
     }
   }
 
-  // Only the tags can still be refused, so they come first.
+  // Only a thread and the tags can still be refused, so they come first.
+  scripts_.prepare(fresh);
   if (const auto error = fresh.tags == tags_ ? std::error_code{} : node_.set_tags(tags_after(fresh))) {
     throw config::located(fresh.config, failure{exit_code::failed,
                                                 "--tag: together with those of `artillery tags`, the agent cannot "

@@ -56,11 +56,14 @@ script_runner::~script_runner() {
   }
 }
 
+void script_runner::prepare(const agent_options& options) {
+  if (options.scripts.empty() || thread_.joinable()) return;
+  std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the kernel discards exit codes
+  thread_ = std::thread{[this] { serve(); }};
+}
+
 void script_runner::configure(const agent_options& options) {
-  if (!options.scripts.empty() && !thread_.joinable()) {
-    std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the kernel discards exit codes
-    thread_ = std::thread{[this] { serve(); }};
-  }
+  prepare(options);
   const std::lock_guard guard{mutex_};
   scripts_ = options.scripts;
   limit_ = options.script_timeout;

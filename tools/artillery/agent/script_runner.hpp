@@ -36,6 +36,8 @@ public:
 
   /// Replaces the programs and their time limit, also for the events that wait.
   void configure(const agent_options& options);
+  /// Does the part of `configure` that can fail, and has no effect that a user sees.
+  void prepare(const agent_options& options);
   /// Queues an event if a program wants it. Never waits for a program.
   void offer(const report& what);
 
