@@ -163,6 +163,7 @@ void node_impl::tell_fleeting_vote(membership::tag_map& tags) {
 }
 
 void node_impl::publish_tags() {
+  if (is_going_) return;  // a member that has left cannot change its tags
   membership::tag_map tags = own_tags_;
   tags.merge(bootstrap_->tags());
   if (config_.directory.empty()) tell_fleeting_vote(tags);
