@@ -63,6 +63,8 @@ def requests(cluster):
     exposed.run("event", "topic", "secret" + "x" * 900)
     agent.run("event", "topic", "secret")
     agent.wait_for("/state", 200, "secretxxx")
+    agent.run("event", "own", "from here")
+    agent.wait_for("/state", 200, "from here")
     exposed.wait_for("/state", 200, '"event":"user"')
     check("west" in agent.get("/state").body and "x" * 200 not in agent.get("/state").body, "payloads are cut")
     state = exposed.get("/state", Host="db.example")
@@ -98,6 +100,15 @@ def health(cluster):
         other.process.send_signal(signal.SIGSTOP)
     a.process.terminate()
     a.wait_for("/readyz", 503, "leaving")
+
+
+def majority(cluster):
+    a, b, c = (cluster.start(name, "--expect", "3") for name in "abc")
+    a.wait_for("/readyz/can-stop", 200)
+    for other in (b, c):
+        other.run("leave")
+    a.wait_for("/readyz", 503, "majority")
+    a.wait_for("/metrics", 200, 'artillery_agent_ready{cluster="shop",node="a"} 0')
 
 
 def viewers(cluster):
@@ -175,4 +186,4 @@ def prometheus(cluster):
 
 
 with Cluster(artillery) as agents:
-    {"requests": requests, "health": health, "viewers": viewers, "prometheus": prometheus}[subject](agents)
+    {"requests": requests, "health": health, "majority": majority, "viewers": viewers, "prometheus": prometheus}[subject](agents)

@@ -110,7 +110,10 @@ private:
   artillery::node node_;
   std::string socket_path_;
   control::listener listener_;
-  agent::feed feed_{[this](const agent::report& what) { scripts_.offer(what); }};
+  agent::feed feed_{[this](const agent::report& what) {
+    scripts_.offer(what);
+    if (http_) http_->note(what);
+  }};
   agent::reloader reloader_{options_, keys_, node_, *log_, scripts_};
   agent::state_times times_;
   agent::request_handler handler_;
@@ -222,7 +225,6 @@ void agent_process::next_event() {
       printer_.print(made.event);
     }
     feed_.publish(made);
-    if (http_) http_->note(made);
     next_event();
   });
 }

@@ -14,6 +14,9 @@ std::string node_facts::why_not_ready() const {
   if (is_leaving) return "the agent is leaving" + (status.leave_remark.empty() ? "" : ": " + status.leave_remark);
   if (status.membership.is_none())
     return "the agent is starting" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);
+  // Writes need no voters while every replica is there, but strong reads do.
+  if (!chain.voters.empty() && 2 * present(chain.voters) <= chain.voters.size())
+    return status.chain_remark.empty() ? "no majority of the chain's voters is available" : status.chain_remark;
   // This remark stays until another write is answered. A load balancer sends none to an agent that is not ready.
   if (status.write_remark.starts_with("no write of this node was answered")) return {};
   return status.write_remark;
