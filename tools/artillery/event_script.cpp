@@ -53,7 +53,8 @@ std::string problem_of_filter(const event_filter& filter) {
         similar_name(filter.name.substr(filter.name.starts_with(of_serf) ? of_serf.size() : 0), names);
     return "there is no event '" + filter.name + "'; " + (meant.empty() ? "" : "did you mean '" + meant + "'? ") +
            (meant.empty() ? "a" : "A") +
-           " filter is the name of an event, or one of the kinds member, user, discovery, chain and agent";
+           " filter is the name of an event, or one of the kinds member, user, discovery, chain and agent. To set a "
+           "variable, write `env NAME=value program`";
   }
   const bool has_topics = filter.name == "user" || filter.name == "message" || filter.name == "query";
   if (filter.topic && (!has_topics || filter.topic->empty()))

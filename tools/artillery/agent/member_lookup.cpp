@@ -52,7 +52,9 @@ std::vector<member> gone(std::vector<member> members) {
 node_id only_one(const std::vector<member>& found, const std::string& text, const std::vector<member>& members) {
   if (found.size() == 1) return found.front().id;
   if (!found.empty()) {
-    throw bad_field{"there is more than one member '" + text + "': " + listed(found) + ". Give the id"};
+    const std::vector<member> former = gone(found);
+    throw bad_field{"there is more than one member '" + text + "': " + listed(found) + ". Give the id" +
+                    (former.empty() ? "" : ". No longer present: " + listed(former))};
   }
   if (const auto id = artillery::parse_node_id(text)) return *id;
   throw bad_field{"there is no member '" + text + "'; the members are: " + listed(members)};
