@@ -152,6 +152,10 @@ TEST_CASE("a second surviving replica reports a conflict and acts as a client of
   lossy_town town;
   const auto five = town.start_chain({"a", "b", "c", "d", "e"});
   REQUIRE_FALSE(town.put(*five[0], "k", "v"));
+  // On a busy machine, a node may have been reported as failed meanwhile, and be on its way back into the chain.
+  REQUIRE(town.all.until([&] {
+    return std::all_of(five.begin(), five.end(), [](const watched* one) { return lossy_town::is_replica(*one); });
+  }));
   for (const std::size_t gone : {0U, 2U, 4U}) lossy_town::kill(*five[gone]);
   watched& left = *five[1];
   watched& other = *five[3];
