@@ -30,6 +30,8 @@ constexpr int same_port_attempts_max = 16;
 // logged.
 constexpr duration stuck_pause = std::chrono::milliseconds{10};
 constexpr std::uint32_t stuck_before_logged = 10;
+// Time for which a timer that is due may wait behind other handlers.
+constexpr duration timer_late_max = std::chrono::milliseconds{2};
 // A shortage that did not occur for this long is over. The next one is logged again.
 constexpr duration shortage_over_after = std::chrono::minutes{1};
 // Likewise for a peer that has no key in common with this node.
@@ -489,11 +491,11 @@ void driver_base::state::poison(const char* what, const char* file, unsigned lin
 void driver_base::state::arm_timer(time_point now) {
   const auto deadline = self.core_deadline();
   if (!deadline) return;
-  // A later deadline leaves the timer as it is: if the timer fires too early, it is armed again. If the armed time has
-  // passed, the timer is set anew. It uses the steady clock, which stops while the machine is suspended; the protocol's
-  // clock does not.
+  // A later deadline leaves the timer as it is: if the timer fires too early, it is armed again. So does a time that
+  // has just passed. If it has passed for long, the timer is set anew. It uses the steady clock, which stops while the
+  // machine is suspended; the protocol's clock does not.
   const auto due = *deadline > now ? *deadline : now + (stuck == 0 ? duration::zero() : stuck_pause);
-  if (armed_for && *armed_for > now && *armed_for <= due) return;
+  if (armed_for && *armed_for + timer_late_max > now && *armed_for <= due) return;
   armed_for = due;
   timer.expires_after(std::chrono::ceil<std::chrono::microseconds>(due - now));
   timer.async_wait([weak = self.weak_from_this()](std::error_code error) {
