@@ -61,10 +61,22 @@ public:
     write(reply_writer{ready_, spoken_});
     if (ready_.size() > pushed_max) overrun();
   }
+  /// Loads what `push` needs into the processor's cache.
+  [[gnu::always_inline]] void prefetch() const noexcept {
+    __builtin_prefetch(this);
+    __builtin_prefetch(&spoken_);
+    __builtin_prefetch(&ready_);
+    __builtin_prefetch(&is_over_);
+  }
   /// Ends the conversation with an error that says so.
   void lose_notifications(const std::string& cause);
-  /// Lets the connection send what the two functions above have added.
-  void flush() { on_reply_(); }
+  /// Notes that `flush` must be called. Returns false if that is noted already.
+  [[nodiscard]] bool note_flush_due() noexcept { return !std::exchange(awaits_flush_, true); }
+  /// Lets the connection send what `push` and `lose_notifications` have added.
+  void flush() {
+    awaits_flush_ = false;
+    on_reply_();
+  }
 
   // --- for the commands ---
 
@@ -200,6 +212,7 @@ private:
   bool is_beginning_ = false;
   bool is_paused_ = false;  ///< until all tasks have ended
   bool may_be_subscribed_ = false;
+  bool awaits_flush_ = false;
   bool is_over_ = false;
   bool is_overrun_ = false;
   bool is_closed_ = false;

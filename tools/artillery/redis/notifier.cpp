@@ -53,14 +53,14 @@ void notifier::prepare(std::function<void(std::error_code)> ready) {
 }
 
 void notifier::add(conversation& subscriber, topic kind, std::string_view name) {
-  subscribers_[&subscriber][index_of(kind)].emplace(name);
-  audiences_[index_of(kind)][std::string{name}].insert(&subscriber);
+  const bool is_new = subscribers_[&subscriber][index_of(kind)].emplace(name).second;
+  if (is_new) audiences_[index_of(kind)][std::string{name}].push_back(&subscriber);
 }
 
 void notifier::remove(conversation& subscriber, topic kind, std::string_view name) {
   audience& all = audiences_[index_of(kind)];
   const auto listeners = all.find(name);
-  if (listeners == all.end() || listeners->second.erase(&subscriber) == 0) return;
+  if (listeners == all.end() || std::erase(listeners->second, &subscriber) == 0) return;
   subscribers_[&subscriber][index_of(kind)].erase(listeners->first);
   if (listeners->second.empty()) all.erase(listeners);
   if (count(subscriber) == 0) subscribers_.erase(&subscriber);
@@ -108,7 +108,7 @@ void notifier::changed(std::error_code error, const artillery::replication::chan
         error == artillery::errc::compacted ? "the agent fell too far behind the writes of the chain" : error.message();
     for (const auto& [each, topics] : std::exchange(subscribers_, {})) {
       each->lose_notifications(cause);
-      reached_.insert(each);
+      if (each->note_flush_due()) reached_.push_back(each->shared_from_this());
     }
     audiences_ = {};
     state_ = state::idle;
@@ -116,9 +116,7 @@ void notifier::changed(std::error_code error, const artillery::replication::chan
   const event_classes wanted = service_.shared().notified.load();
   for (const artillery::replication::change& each : batch.changes) report(each, wanted);
   // Each connection sends the whole batch at once. While it does, subscriptions may change.
-  std::vector<std::shared_ptr<conversation>> reached;
-  for (conversation* each : std::exchange(reached_, {})) reached.push_back(each->shared_from_this());
-  for (const auto& each : reached) each->flush();
+  for (const auto& each : std::exchange(reached_, {})) each->flush();
 }
 
 void notifier::report(const artillery::replication::change& what, event_classes wanted) {
@@ -144,13 +142,20 @@ void notifier::report(const artillery::replication::change& what, event_classes 
 }
 
 void notifier::publish(const std::string& channel, std::string_view message) {
-  const auto send = [&](const std::set<conversation*>& listeners, const std::string* pattern) {
-    for (conversation* each : listeners) {
-      reached_.insert(each);
-      each->push([&](reply_writer to) {
+  const auto send = [&](const std::vector<conversation*>& listeners, const std::string* pattern) {
+    std::array<std::string, 2> encoded;  // in each version of the protocol
+    for (std::size_t i = 0; i < listeners.size(); ++i) {
+      constexpr std::size_t ahead = 4;
+      if (i + ahead < listeners.size()) listeners[i + ahead]->prefetch();
+      conversation* const each = listeners[i];
+      std::string& text = encoded[each->spoken() == protocol::resp2 ? 0 : 1];
+      if (text.empty()) {
+        reply_writer to{text, each->spoken()};
         pattern == nullptr ? to.push(3).text("message") : to.push(4).text("pmessage").text(*pattern);
         to.text(channel).text(message);
-      });
+      }
+      each->push([&](reply_writer to) { to.encoded(text); });
+      if (each->note_flush_due()) reached_.push_back(each->shared_from_this());
     }
   };
   const audience& by_name = audiences_[index_of(topic::channel)];

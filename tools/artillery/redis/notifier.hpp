@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -55,7 +56,7 @@ public:
 
 private:
   enum class state : std::uint8_t { idle, beginning, watching };
-  using audience = std::map<std::string, std::set<conversation*>, std::less<>>;
+  using audience = std::map<std::string, std::vector<conversation*>, std::less<>>;
 
   void changed(std::error_code error, const artillery::replication::change_batch& batch);
   void begun(std::error_code error);
@@ -68,7 +69,7 @@ private:
   std::vector<std::function<void(std::error_code)>> preparing_;  ///< at most one of each connection
   std::array<audience, 2> audiences_;                            ///< for each kind of topic
   std::map<conversation*, std::array<names, 2>> subscribers_;
-  std::set<conversation*> reached_;  ///< by the batch that is being reported
+  std::vector<std::shared_ptr<conversation>> reached_;  ///< by the batch that is being reported
 };
 
 }  // namespace tool::redis
