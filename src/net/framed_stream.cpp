@@ -135,13 +135,16 @@ bool framed_stream::is_all_written() const noexcept {
 }
 
 std::size_t framed_stream::write_queued(std::error_code& error) {
-  std::array<bytes_view, write_queue::pieces_max> views;
-  std::array<asio::const_buffer, write_queue::pieces_max> pieces;
-  const std::size_t count = queue_.gather(views);
-  for (std::size_t i = 0; i < count; ++i) pieces[i] = asio::const_buffer{views[i].data(), views[i].size()};
-  const std::size_t written =
-      count == 1 ? socket_.write_some(pieces.front(), error)  // a cheaper system call
-                 : socket_.write_some(std::span<const asio::const_buffer>{pieces.data(), count}, error);
+  std::size_t written = 0;
+  if (const bytes_view only = queue_.only_piece(); !only.empty()) {
+    written = socket_.write_some(asio::const_buffer{only.data(), only.size()}, error);  // a cheaper system call
+  } else {
+    std::array<bytes_view, write_queue::pieces_max> views;
+    std::array<asio::const_buffer, write_queue::pieces_max> pieces;
+    const std::size_t count = queue_.gather(views);
+    for (std::size_t i = 0; i < count; ++i) pieces[i] = asio::const_buffer{views[i].data(), views[i].size()};
+    written = socket_.write_some(std::span<const asio::const_buffer>{pieces.data(), count}, error);
+  }
   if (!error) queue_.consume(written);
   return written;
 }

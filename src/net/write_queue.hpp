@@ -29,6 +29,10 @@ public:
   /// Sets `pieces` to the front of the queue, for one write. Returns how many were set. They stay valid until
   /// `consume`.
   std::size_t gather(std::array<bytes_view, pieces_max>& pieces) const noexcept;
+  /// Returns the whole queue if it is one piece for one write. Otherwise the result is empty.
+  [[nodiscard]] bytes_view only_piece() const noexcept {
+    return segments_.size() == 1 && size_ <= write_size_max ? segments_.front().view : bytes_view{};
+  }
   /// Removes the first `count` bytes, which have been written.
   void consume(std::size_t count) noexcept;
   void clear() noexcept;

@@ -104,7 +104,10 @@ std::optional<read_reply> decode_read_reply(const bytes& in) {
 
 void encode(frame& out, std::uint64_t epoch, const write_request& message) {
   constexpr std::size_t size_max = 2 + 7 * varint_size_max + sizeof(std::uint32_t);
-  detail::direct_writer header = begin_directly(out, frame_kind::write, epoch, size_max + message.key.size());
+  // A small value is copied, so that the frame is one piece for the socket.
+  const bytes_view copied = message.value.size() <= inline_value_max ? message.value.view() : bytes_view{};
+  detail::direct_writer header =
+      begin_directly(out, frame_kind::write, epoch, size_max + message.key.size() + copied.size());
   const unsigned kind = static_cast<unsigned>(message.what) | (message.is_acked_by_head ? acked_by_head : 0U);
   header.put_varint(message.request).put(static_cast<std::uint8_t>(kind)).put_varint(message.session);
   if (message.what == write_request::kind::open_session || message.what == write_request::kind::close_session)
@@ -116,8 +119,8 @@ void encode(frame& out, std::uint64_t epoch, const write_request& message) {
     header.put_varint(message.key.size()).put_raw(message.key);
   }
   if (message.what == write_request::kind::erase) return header.finish();
-  header.put_u32(message.checksum).finish();
-  out.body.push_back(message.value);
+  header.put_u32(message.checksum).put_raw(copied).finish();
+  if (copied.size() != message.value.size()) out.body.push_back(message.value);
 }
 
 std::optional<write_request> decode_write_request(const bytes& in) {

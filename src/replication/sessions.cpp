@@ -46,7 +46,10 @@ void sessions::apply(const record& next) {
   const auto place = place_of(found->kept, next.number);
   const bool is_there = place != found->kept.end() && place->number == next.number;
   if (next.number < found->lowest || is_there) return;
-  found->kept.insert(place, {next.number, next.seq, next.result, next.outcome});
+  answered result{next.number, next.seq, next.result, next.outcome};
+  // In an empty deque, `insert` adds at the front, which allocates each time.
+  if (place == found->kept.end()) return found->kept.push_back(std::move(result));
+  found->kept.insert(place, std::move(result));
 }
 
 void sessions::restore(session_row row) {
