@@ -88,6 +88,8 @@ TEST_CASE("a scan with bad input fails with the cause", "[scans]") {
   CHECK(chain.try_scan({}, scan_options{}.cursor("x")).error == errc::invalid_cursor);
   CHECK(chain.try_scan({"b", "a"}).error == errc::invalid_range);
   CHECK(chain.try_scan({}, scan_options{}.limit(0)).error == errc::invalid_argument);
+  CHECK(mentions(chain.try_scan({}, scan_options{}.limit(10'001)).result.problem, "10001; it must be 1 to 10000"));
+  CHECK(mentions(chain.try_scan({"b", "a"}).result.problem, "begins at 'b', after its end 'a'"));
   CHECK(chain.try_scan(key_range::prefix(std::string(1025, 'k'))).error == errc::invalid_argument);
 }
 

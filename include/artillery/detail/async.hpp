@@ -160,6 +160,8 @@ public:
   completion(Handler&& handler, const asio::any_io_executor& executor)
       : held_{held_handler_of<std::decay_t<Handler>, std::decay_t<Args>...>::make(
             std::decay_t<Handler>{std::forward<Handler>(handler)}, executor)} {}
+  /// Takes ownership of `held`.
+  explicit completion(held_handler<std::decay_t<Args>...>* held) noexcept : held_{held} {}
   completion(completion&& other) noexcept : held_{std::exchange(other.held_, nullptr)} {}
   completion& operator=(completion&& other) noexcept {
     completion moved{std::move(other)};

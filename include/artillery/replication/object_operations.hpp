@@ -63,9 +63,13 @@ public:
 
   /// Writes an object that the chain erases by itself: see `expires_after` and `ends_with`.
   template <std::same_as<lifetime> Lifetime, class Token>
-  auto async_put(bytes key, bytes value, const Lifetime& lasts, Token&& token) {
-    return async_transact(std::move(transaction{}.put(std::move(key), std::move(value), lasts)),
+  auto async_put(bytes key, bytes value, const Lifetime& lasts, const write_options& options, Token&& token) {
+    return async_transact(std::move(transaction{}.put(std::move(key), std::move(value), lasts)), options,
                           std::forward<Token>(token));
+  }
+  template <std::same_as<lifetime> Lifetime, class Token>
+  auto async_put(bytes key, bytes value, const Lifetime& lasts, Token&& token) {
+    return async_put(std::move(key), std::move(value), lasts, write_options{}, std::forward<Token>(token));
   }
   /// Adds to a counter. `numbers[0]` of the result is the sum.
   template <class Token>

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,8 @@ struct objects_result {
   bool committed = true;  ///< all writes up to `as_of` are committed; false only for an eventual read
   /// Only of a scan: pass it to `scan_options::cursor` for the next page. Empty if this is the last page.
   bytes cursor{};
+  /// If the call is refused for its arguments: the cause, with the key or the limit.
+  std::string problem{};
 };
 
 /// Selects a page of a scan.

@@ -130,7 +130,10 @@ public:
   }
   /// Adds an operation of any kind.
   transaction& with(operation next) {
-    (is_otherwise_ ? on_failure_ : on_success_).push_back(std::move(next));
+    constexpr std::size_t usual_size = 4;
+    std::vector<operation>& list = is_otherwise_ ? on_failure_ : on_success_;
+    if (list.empty()) list.reserve(usual_size);
+    list.push_back(std::move(next));
     return *this;
   }
 

@@ -10,7 +10,7 @@ namespace artillery::replication {
 void client_core::query(request_id request, const replication::query& asked, const consistency& level,
                         const routing& where, const session_token& after, std::optional<time_point> deadline,
                         time_point now, client_effects& out) {
-  if (const std::error_code error = check_query(asked)) return out.answer(request, error, read_result{});
+  if (const std::error_code error = check_query(asked).error) return out.answer(request, error, read_result{});
   if (queued_ >= config_.queue_max) return out.answer(request, errc::would_overflow, read_result{});
   operation op;
   op.key = request;

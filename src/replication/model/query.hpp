@@ -8,6 +8,7 @@
 
 #include "artillery/replication/queries.hpp"
 #include "replication/message.hpp"
+#include "replication/model/request.hpp"
 
 // Reads of several objects, scans, and the polls of watches (docs/wire-format.md, "Queries").
 
@@ -29,6 +30,8 @@ struct query {
   /// The replica pushes answers of this weight in all before the last one. With 0, the first answer ends the query.
   std::size_t window = 0;
 };
+
+inline constexpr std::size_t cursor_size_max = key_size_max + 16;
 
 /// The window of a client's watch. The client keeps this much for a user who does not call `async_next`.
 inline constexpr std::size_t watch_window = std::size_t{32} << 10U;
@@ -62,7 +65,7 @@ struct query_reply {
 };
 
 /// Returns why a replica would take the query for malformed.
-[[nodiscard]] std::error_code check_query(const query& asked);
+[[nodiscard]] objection check_query(const query& asked);
 
 [[nodiscard]] bytes encode_query(const query& asked);
 [[nodiscard]] std::optional<query> decode_query(bytes_view in);

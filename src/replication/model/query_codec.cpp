@@ -4,7 +4,6 @@
 #include "base/crc32c.hpp"
 #include "replication/model/model_fields.hpp"
 #include "replication/model/query.hpp"
-#include "replication/model/request.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -12,7 +11,6 @@ namespace {
 /// The position in this list, from 1 on, is the code on the wire.
 constexpr std::array query_errors{errc::too_large, errc::invalid_cursor, errc::compacted, errc::future_version};
 
-constexpr std::size_t cursor_size_max = key_size_max + 16;
 constexpr std::size_t changes_per_reply_max = 1U << 16U;
 constexpr std::uint8_t page_descends = 1;
 constexpr std::uint8_t page_lacks_values = 2;
@@ -129,15 +127,6 @@ std::size_t query_result::weight() const noexcept {
   for (const entry& each : found.objects) sum += overhead + each.key.size() + (each.value ? each.value->size() : 0);
   for (const change& each : changes) sum += overhead + each.key.size() + (each.value ? each.value->size() : 0);
   return sum;
-}
-
-std::error_code check_query(const query& asked) {
-  const auto is_invalid = [](const bytes& key) { return key.empty() || key.size() > key_size_max; };
-  if (asked.keys.size() > keys_per_read_max) return errc::too_large;
-  if (std::any_of(asked.keys.begin(), asked.keys.end(), is_invalid)) return errc::invalid_argument;
-  if (asked.page.limit() == 0 || asked.page.limit() > scan_options::limit_max) return errc::invalid_argument;
-  if (asked.page.cursor().size() > cursor_size_max) return errc::invalid_cursor;
-  return check_range(asked.range).error;
 }
 
 bytes encode_query(const query& asked) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "replication/model/model_fields.hpp"
+#include "replication/model/query.hpp"
 #include "replication/model/request.hpp"
 #include "replication/model/reserved.hpp"
 
@@ -12,6 +13,23 @@ objection above_limit(const std::string& what, std::size_t count, std::string_vi
           what + " has " + std::to_string(count) + " " + std::string{unit} + "; the limit is " + std::to_string(limit)};
 }
 
+std::optional<std::string_view> repeated_key(const std::vector<transaction::operation>& all) {
+  constexpr std::size_t few = 8;  // comparing all pairs of these is faster than sorting them
+  if (all.size() <= few) {
+    for (auto each = all.begin(); each != all.end(); ++each) {
+      if (std::any_of(all.begin(), each, [&](const auto& other) { return other.key == each->key; }))
+        return each->key.text();
+    }
+    return std::nullopt;
+  }
+  std::vector<std::string_view> keys;
+  keys.reserve(all.size());
+  for (const transaction::operation& each : all) keys.push_back(each.key.text());
+  std::sort(keys.begin(), keys.end());
+  const auto twice = std::adjacent_find(keys.begin(), keys.end());
+  return twice == keys.end() ? std::nullopt : std::optional{*twice};
+}
+
 objection check_operations(const std::vector<transaction::operation>& all, std::size_t value_size_max,
                            std::size_t& size) {
   if (all.size() > transaction::operations_max)
@@ -21,13 +39,8 @@ objection check_operations(const std::vector<transaction::operation>& all, std::
     if (objection why = check_value(each.key, each.value.size(), value_size_max)) return why;
     size += each.key.size() + each.value.size();
   }
-  if (all.size() < 2) return {};
-  std::vector<std::string_view> keys;
-  keys.reserve(all.size());
-  for (const transaction::operation& each : all) keys.push_back(each.key.text());
-  std::sort(keys.begin(), keys.end());
-  const auto twice = std::adjacent_find(keys.begin(), keys.end());
-  if (twice == keys.end()) return {};
+  const std::optional<std::string_view> twice = repeated_key(all);
+  if (!twice) return {};
   return {errc::duplicate_key, "a list of the transaction names the key " + text_of_key(*twice) + " twice"};
 }
 
@@ -92,6 +105,21 @@ objection check_transaction(const transaction& what, std::size_t value_size_max)
   if (objection why = check_operations(what.on_failure(), value_size_max, size)) return why;
   const std::size_t size_max = value_size_max + transaction::extra_bytes_max;
   return size <= size_max ? objection{} : above_limit("the transaction", size, "bytes of keys and values", size_max);
+}
+
+objection check_query(const query& asked) {
+  if (asked.keys.size() > keys_per_read_max)
+    return above_limit("the read", asked.keys.size(), "keys", keys_per_read_max);
+  for (const bytes& key : asked.keys) {
+    if (key.empty() || key.size() > key_size_max) return check_key(key);  // reserved objects may be read
+  }
+  if (asked.page.limit() == 0 || asked.page.limit() > scan_options::limit_max) {
+    return {errc::invalid_argument, "the limit of a page is " + std::to_string(asked.page.limit()) +
+                                        "; it must be 1 to " + std::to_string(scan_options::limit_max)};
+  }
+  if (asked.page.cursor().size() > cursor_size_max)
+    return {errc::invalid_cursor, "the cursor is longer than any that a scan returns"};
+  return check_range(asked.range);
 }
 
 objection check_call(const command_call& what, std::size_t value_size_max) {

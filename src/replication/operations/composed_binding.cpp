@@ -32,7 +32,7 @@ detail::completion<query_signature> composed::resume(std::function<void(std::err
 std::shared_ptr<chain_access> composed::admit(const query& asked, const read_options& options,
                                               detail::completion<query_signature>& done) const {
   auto to = chain();
-  std::error_code error = check_query(asked);
+  std::error_code error = check_query(asked).error;
   if (!error && options.timeout() <= duration{0}) error = errc::invalid_argument;
   if (!error && to == nullptr) error = errc::not_running;
   if (!error) return to;

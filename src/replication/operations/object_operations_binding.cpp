@@ -1,6 +1,7 @@
 // The calls of `object_operations` that have a result and no object of their own.
-#include <asio/bind_cancellation_slot.hpp>
 #include <asio/error.hpp>
+#include <memory>
+#include <tuple>
 #include <utility>
 
 #include "artillery/replication/object_operations.hpp"
@@ -9,30 +10,56 @@
 namespace artillery::replication {
 namespace {
 
+/// A handler that only converts its result, and completes another call with it. That completion is posted, so this
+/// one need not be. `Convert`: Result(std::error_code&, Raw&&).
+template <class Raw, class Result, class Convert>
+class converting_handler final : public detail::held_handler<std::error_code, Raw> {
+public:
+  converting_handler(detail::completion<void(std::error_code, Result)> done, Convert convert) noexcept
+      : detail::held_handler<std::error_code, Raw>{done.slot()}, done_{std::move(done)}, convert_{convert} {}
+  ~converting_handler() override = default;
+
+  void post(std::tuple<std::error_code, Raw>&& values) override {
+    const std::unique_ptr<converting_handler> self{this};
+    auto [error, raw] = std::move(values);
+    Result result = convert_(error, std::move(raw));
+    done_(error, std::move(result));
+  }
+  void drop() noexcept override { delete this; }
+
+private:
+  detail::completion<void(std::error_code, Result)> done_;
+  Convert convert_;
+};
+
+template <class Raw, class Result, class Convert>
+detail::completion<void(std::error_code, Raw)> converted(detail::completion<void(std::error_code, Result)> done,
+                                                         Convert convert) {
+  return detail::completion<void(std::error_code, Raw)>{
+      new converting_handler<Raw, Result, Convert>{std::move(done), convert}};
+}
+
 /// Sends a plan, and completes with `convert(plan_answer)`.
 template <class Result, class Convert>
 void send_once(chain_access& chain, bytes plan, const write_options& options,
                detail::completion<void(std::error_code, Result)> done, Convert convert) {
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, {});
-  const asio::cancellation_slot slot = done.slot();
-  auto ended = [done = std::move(done), convert](std::error_code error, const plan_result& raw) mutable {
-    plan_answer answer = decode_answer(error, raw);
-    done(error, convert(std::move(answer)));
+  const auto decode = [convert](std::error_code& error, const plan_result& raw) {
+    return convert(decode_answer(error, raw));
   };
-  chain.run_plan(std::move(plan), options,
-                 {asio::bind_cancellation_slot(slot, std::move(ended)), chain.access_executor()});
+  chain.run_plan(std::move(plan), options, converted<plan_result>(std::move(done), decode));
 }
 
 void ask_once(chain_access& chain, query asked, consistency level, const read_options& options,
               detail::completion<object_operations::objects_signature> done) {
-  if (const std::error_code error = check_query(asked)) return done(error, {});
+  if (objection why = check_query(asked)) return done(why.error, {.problem = std::move(why.text)});
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, {});
-  const asio::cancellation_slot slot = done.slot();
-  auto ended = [done = std::move(done)](std::error_code error, query_result result) mutable {
-    done(error ? error : result.refusal, std::move(result.found));
+  const auto unwrap = [](std::error_code& error, query_result result) {
+    if (!error) error = result.refusal;
+    return std::move(result.found);
   };
   chain.run_query(std::make_shared<query>(std::move(asked)), level, options,
-                  {asio::bind_cancellation_slot(slot, std::move(ended)), chain.access_executor()});
+                  converted<query_result>(std::move(done), unwrap));
 }
 
 class range_count final : public composed {
