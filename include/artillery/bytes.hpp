@@ -86,7 +86,10 @@ public:
 
   /// Returns a slice of at most `count` bytes, starting at `offset`. The slice shares this object's memory. If the
   /// range extends beyond the end, the slice stops at the end.
-  [[nodiscard]] bytes slice(std::size_t offset, std::size_t count = static_cast<std::size_t>(-1)) const noexcept;
+  [[nodiscard]] bytes slice(std::size_t offset, std::size_t count = static_cast<std::size_t>(-1)) const noexcept {
+    const std::size_t start = offset < size_ ? offset : size_;
+    return shared(block_, data_ + start, count < size_ - start ? count : size_ - start);
+  }
 
   /// Returns a copy in its own memory if this slice keeps more than twice its own size alive. Otherwise returns the
   /// slice itself.
@@ -111,6 +114,16 @@ public:
 private:
   friend class bytes_buffer;
 
+  /// An empty result keeps no memory alive.
+  [[nodiscard]] static bytes shared(detail::bytes_block* block, const std::byte* data, std::size_t size) noexcept {
+    bytes result;
+    if (size == 0) return result;
+    result.block_ = block;
+    result.data_ = data;
+    result.size_ = size;
+    result.retain();
+    return result;
+  }
   void retain() const noexcept {
     if (block_ != nullptr) block_->owners.fetch_add(1, std::memory_order_relaxed);
   }
@@ -137,7 +150,10 @@ public:
     std::swap(block_, other.block_);
     return *this;
   }
-  ~bytes_buffer();
+  ~bytes_buffer() {
+    bytes last;
+    last.block_ = block_;
+  }
 
   [[nodiscard]] std::byte* data() noexcept { return reinterpret_cast<std::byte*>(block_ + 1); }
   [[nodiscard]] const std::byte* data() const noexcept { return reinterpret_cast<const std::byte*>(block_ + 1); }
@@ -145,7 +161,9 @@ public:
 
   /// Returns the bytes `[offset, offset + count)` as a slice that shares the buffer's memory. Do not write to these
   /// bytes afterwards.
-  [[nodiscard]] bytes share(std::size_t offset, std::size_t count) const noexcept;
+  [[nodiscard]] bytes share(std::size_t offset, std::size_t count) const noexcept {
+    return bytes::shared(block_, data() + offset, count);
+  }
 
   /// Returns true if no shared slice of the buffer exists any more. The whole buffer may then be written again.
   [[nodiscard]] bool sole_owner() const noexcept {

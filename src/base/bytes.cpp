@@ -1,6 +1,5 @@
 #include "artillery/bytes.hpp"
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <new>
@@ -49,18 +48,6 @@ bytes bytes::over(bytes_view view, std::function<void()> release) {
   return result;
 }
 
-bytes bytes::slice(std::size_t offset, std::size_t count) const noexcept {
-  bytes result;
-  const std::size_t start = std::min(offset, size_);
-  const std::size_t length = std::min(count, size_ - start);
-  if (length == 0) return result;  // an empty slice keeps no memory alive
-  result.block_ = block_;
-  result.data_ = data_ + start;
-  result.size_ = length;
-  result.retain();
-  return result;
-}
-
 bytes bytes::compact() const {
   if (retained() / 2 <= size_) return *this;
   return copy(view());
@@ -76,21 +63,6 @@ void bytes::destroy(detail::bytes_block* block) noexcept {
 }
 
 bytes_buffer::bytes_buffer(std::size_t capacity) : block_{allocate(capacity)} {}
-
-bytes_buffer::~bytes_buffer() {
-  bytes last;
-  last.block_ = block_;
-}
-
-bytes bytes_buffer::share(std::size_t offset, std::size_t count) const noexcept {
-  bytes result;
-  if (count == 0) return result;
-  result.block_ = block_;
-  result.data_ = data() + offset;
-  result.size_ = count;
-  result.retain();
-  return result;
-}
 
 bytes bytes_buffer::freeze(std::size_t size) && noexcept {
   bytes result;

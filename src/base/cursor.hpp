@@ -22,6 +22,10 @@ public:
   writer& put(Integer value) {
     using bits = std::make_unsigned_t<std::conditional_t<std::is_same_v<Integer, bool>, unsigned char, Integer>>;
     const auto raw = static_cast<bits>(value);
+    if constexpr (sizeof(bits) == 1) {
+      out_->push_back(static_cast<std::byte>(raw));
+      return *this;
+    }
     std::byte little[sizeof(bits)];
     for (std::size_t i = 0; i < sizeof(bits); ++i) little[i] = static_cast<std::byte>((raw >> (8 * i)) & 0xffU);
     out_->insert(out_->end(), little, little + sizeof(bits));

@@ -21,7 +21,12 @@ public:
     for (const T& each : other) push_back(each);
   }
   short_list(short_list&& other) noexcept { take(other); }
-  short_list& operator=(short_list other) noexcept {
+  short_list& operator=(const short_list& other) {
+    if (this != &other) *this = short_list(other);
+    return *this;
+  }
+  short_list& operator=(short_list&& other) noexcept {
+    if (this == &other) return *this;
     release();
     take(other);
     return *this;
@@ -41,12 +46,12 @@ public:
   [[nodiscard]] T& operator[](std::size_t index) noexcept { return begin()[index]; }
   [[nodiscard]] const T& operator[](std::size_t index) const noexcept { return begin()[index]; }
 
-  T& push_back(T next) {
-    if (size_ == capacity_) grow();
-    T* const added = std::construct_at(begin() + size_, std::move(next));
-    ++size_;
-    return *added;
+  void reserve(std::size_t capacity) {
+    if (capacity > capacity_) grow(capacity);
   }
+  T& push_back(T next) { return append(std::move(next)); }
+  /// Appends an element with its default value.
+  T& emplace_back() { return append(); }
   void clear() noexcept {
     std::destroy(begin(), end());
     size_ = 0;
@@ -64,8 +69,14 @@ public:
   }
 
 private:
-  void grow() {
-    const std::size_t capacity = 4 * capacity_;
+  template <class... Value>
+  T& append(Value&&... value) {
+    if (size_ == capacity_) grow(4 * capacity_);
+    T* const added = std::construct_at(begin() + size_, std::forward<Value>(value)...);
+    ++size_;
+    return *added;
+  }
+  void grow(std::size_t capacity) {
     T* const more = std::allocator<T>{}.allocate(capacity);
     std::uninitialized_move(begin(), end(), more);
     const std::size_t count = size_;

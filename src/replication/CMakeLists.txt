@@ -23,11 +23,10 @@ artillery_library(replication
     client/client_queries.cpp client/client_routing.cpp replica_reads_binding.cpp sorted_records.cpp
     model/change_history.cpp model/command_run.cpp model/draft.cpp model/evaluation.cpp model/key_range.cpp
     model/lifetimes.cpp model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp
-    model/reserved.cpp model/waiting_watches.cpp
+    model/deadline_queue.cpp model/reserved.cpp model/short_deadlines.cpp model/waiting_watches.cpp
     operations/composed_binding.cpp operations/download_binding.cpp operations/lock_binding.cpp
     operations/object_operations_binding.cpp operations/session_binding.cpp operations/upload_binding.cpp
     operations/watch_binding.cpp
   LINKS base net)
-# The store's private class has members whose types are in an anonymous namespace. g++ accepts that only in a main
-# source file, so this file compiles alone even in a unity build.
+# This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.
 set_source_files_properties(memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/prefetch.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -32,6 +33,7 @@ void backlog::push(const record& next) {
   block& into = blocks_.back();
   encode_record(into.encoded, next.epoch, next);
   const std::size_t weight = next.weight();
+  detail::prefetch_end(into.encoded.header, weight);
   into.weight += weight;
   weight_ += weight;
   ++into.count;

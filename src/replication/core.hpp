@@ -329,7 +329,10 @@ private:
   void tend_restart(const step_context& at);
   [[nodiscard]] std::optional<time_point> stands_alone_at() const noexcept;
 
-  // core_store.cpp: a store that fails
+  // core_store.cpp: writes to the store, and a store that fails
+  [[nodiscard]] bool needs_long_form(const record& next, const step_context& at) const;
+  void apply(record& next, bool commits, const step_context& at);
+  [[nodiscard]] bool apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to);
   void commit_object(const object_effect& effect, const record& of, const step_context& at);
   void refuse_write(const asker& who, const bytes& key, const store_failure& why, const step_context& at);
   void fail_read(const asker& who, const step_context& at);
@@ -345,8 +348,7 @@ private:
   void handle_append(const connection& from, const bytes& frame, const step_context& at);
   void handle_ack(const connection& from, const bytes& frame, const step_context& at);
   [[nodiscard]] bool admissible(const record& next) const;
-  void take(record next, detail::short_list<asker> waiting, const step_context& at);
-  void apply(const record& next, bool commits, const step_context& at);
+  void take(record&& next, detail::short_list<asker> waiting, const step_context& at);
   void advance_commit(std::uint64_t watermark, const step_context& at);
   void send_records(const step_context& at);
 
@@ -374,8 +376,8 @@ private:
   // core_writes.cpp: at the head
   void handle_write(const connection& from, const frame_header& header, const bytes& frame, const step_context& at);
   void write_object(const asker& who, write_request request, const step_context& at);
-  void write_new(const asker& who, bool is_acked_by_head, record next, const step_context& at);
-  void take_write(const asker& who, bool is_acked_by_head, record next, const step_context& at);
+  void write_new(const asker& who, bool is_acked_by_head, record&& next, const step_context& at);
+  void take_write(const asker& who, bool is_acked_by_head, record&& next, const step_context& at);
   void refuse_busy(const asker& who, const step_context& at);
   void open_session(const asker& who, const step_context& at);
   void close_session(const asker& who, std::uint64_t session, const step_context& at);
@@ -420,7 +422,7 @@ private:
   void ask_still(const step_context& at);
   void still_told(const authority_renewed& told, const step_context& at);
   void still_lost(const step_context& at);
-  [[nodiscard]] bool stale_enough(const bytes& key, const consistency& level, const step_context& at) const;
+  [[nodiscard]] bool stale_enough(const bytes& key, const consistency& level, const step_context& at);
   void count_local_read(const consistency& level) noexcept;
   void answer_read(const asker& who, reply_status status, const stored& found, const extent& counted, bool local,
                    const step_context& at);

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "replication/core.hpp"
+#include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -28,7 +29,7 @@ std::error_code core::begin_backup(const step_context& at) {
 }
 
 void core::back_up_committed(const record& next, const step_context& at) {
-  if (next.seq > backup_->base().seq) at.out.back_up(kept_record{next});
+  if (next.seq > backup_->base().seq) at.out.back_up(kept_record{in_long_form(next)});
 }
 
 /// Passes the next objects. All records up to the watermark with which a part is copied were passed before. So the

@@ -5,19 +5,11 @@
 #include "base/assert.hpp"
 #include "base/crc32c.hpp"
 #include "replication/core.hpp"
+#include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
 #include "replication/next_view.hpp"
 
 namespace artillery::replication {
-namespace {
-
-stored version_made_by(const object_effect& effect, const record& of) {
-  stored written{.version = of.version(), .value = {}, .checksum = effect.checksum};
-  if (effect.what == object_effect::kind::put) written.value = effect.value;
-  return written;
-}
-
-}  // namespace
 
 void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const step_context& at) {
   std::error_code error;
@@ -128,11 +120,11 @@ bool core::admissible(const record& next) const {
 void core::handle_append(const connection& from, const bytes& frame, const step_context& at) {
   const bool feeds_me = is_learner() && is_whole_ && from.number == to_tail_.number();
   if (from.number != predecessor_ && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, at);
-  auto records = decode_append(frame, value_size_in_log_max(), std::move(arrived_));
+  auto records = decode_append(frame, value_size_in_log_max(), std::move(arrived_), at.direct != nullptr);
   if (!records) return malformed(from, at);
-  std::size_t announced = 0;
+  std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
-    if (i == announced) announced += at.out.will_write(std::span{*records}.subspan(i));
+    if (i == prefetched && at.direct != nullptr) prefetched += at.direct->prefetch(std::span{*records}.subspan(i));
     record& next = (*records)[i];
     if (is_again_ && next.seq <= log_.last_seq()) continue;  // taken before the store failed
     if (!admissible(next)) {
@@ -150,24 +142,30 @@ void core::handle_append(const connection& from, const bytes& frame, const step_
   arrived_ = *std::move(records);
 }
 
-void core::take(record next, detail::short_list<asker> waiting, const step_context& at) {
+void core::take(record&& next, detail::short_list<asker> waiting, const step_context& at) {
   // R5: only the tail commits. Once it has opened, it commits at once.
   const bool is_committing_tail = is_tail() && opening_.commits() && !waits_for_disks();
   const bool commits = is_committing_tail || (mutant(mutation::commit_in_the_middle) && has_predecessor());
   const std::uint64_t seq = next.seq;
   ARTILLERY_INVARIANT(seq == log_.last_seq() + 1);
+  if (needs_long_form(next, at)) next = in_long_form(std::move(next));
+  if (is_head() && at.direct != nullptr) at.direct->prefetch({&next, 1});
   // Readers on other threads must not see one effect committed while another one is missing.
   const bool passes = commits && log_.empty() && next.effects.size() <= 1;
-  note_former(next, at);
+  if (at.direct == nullptr) note_former(next, at);
   // The store comes first: a write that it does not take must change nothing.
   apply(next, passes, at);
   if (!mutant(mutation::sessions_at_head_only) || is_head()) sessions_.apply(next);
   if (disk_.on_disk()) {
     // With an engine, only the engine knows what it has.
     if (!disk_.has_engine() && disk_.notes_commit(commit_)) keep(kept_committed{commit_}, at);
-    kept_item kept = kept_record{std::move(next)};
-    keep(kept, at);
-    next = std::get<kept_record>(std::move(kept)).record;
+    if (has_short_deadlines(next)) {
+      keep(kept_record{in_long_form(next)}, at);
+    } else {
+      kept_item kept = kept_record{std::move(next)};
+      keep(kept, at);
+      next = std::get<kept_record>(std::move(kept)).record;
+    }
     disk_.holds(seq);
     hurry_disk_copy(next);
   }
@@ -185,28 +183,6 @@ void core::take(record next, detail::short_list<asker> waiting, const step_conte
   log_.append({.record = std::move(next), .arrived = at.now, .waiting = std::move(waiting)});
   if (commits) return advance_commit(seq, at);
   if (!disk_.on_disk()) commit_durable(at);  // no report of a disk follows
-}
-
-void core::apply(const record& next, bool commits, const step_context& at) {
-  for (const object_effect& effect : next.effects) {
-    // A new write of the head is in no log yet, so the store may refuse it, but only before any of it has happened.
-    const bool may_refuse = is_head() && at.for_new_writes != nullptr && &effect == next.effects.begin();
-    store& objects = may_refuse ? *at.for_new_writes : at.objects;
-    const stored written = version_made_by(effect, next);
-    // A checkpoint may have brought the object with the effect of a later record.
-    if ((wants_feed() || passive_) && at.objects.fetch(effect.key.text()).version.seq >= next.seq) continue;
-    if (commits) {
-      objects.apply_committed(effect.key.text(), written);
-    } else {
-      objects.apply(effect.key.text(), written);
-    }
-    trouble_.is_over();
-    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, written, at.now);
-    if (commits) continue;
-    // A learner cannot tell when a record was written. It may have been at any time before.
-    constexpr time_point long_ago = time_point{} - consistency::staleness_max / 2;
-    dirty_.add(effect.key, next.seq, wants_feed() || passive_ ? long_ago : at.now);
-  }
 }
 
 void core::handle_ack(const connection& from, const bytes& frame, const step_context& at) {
@@ -248,21 +224,6 @@ void core::advance_commit(std::uint64_t watermark, const step_context& at) {
     }
     for (const asker& who : waiting) answer_record(who, next, at);
     note_committed(next, at);
-  }
-}
-
-/// Commits the newest version of an object. If the store loses versions in doing so, they are written to it again.
-void core::commit_object(const object_effect& effect, const record& of, const step_context& at) {
-  try {
-    at.objects.commit(effect.key.text(), mutant(mutation::drops_version_early) ? log_.last_seq() : of.seq);
-  } catch (const store_failure&) {
-    at.objects.apply_committed(effect.key.text(), version_made_by(effect, of));
-    for (std::uint64_t seq = of.seq + 1; seq <= log_.last_seq(); ++seq) {
-      const record& newer = log_.at(seq).record;
-      for (const object_effect& each : newer.effects) {
-        if (each.key == effect.key) at.objects.apply(each.key.text(), version_made_by(each, newer));
-      }
-    }
   }
 }
 

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <system_error>
 
@@ -10,6 +9,7 @@
 #include "artillery/effects.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
+#include "replication/direct_store.hpp"
 #include "replication/durability.hpp"
 #include "replication/model/query.hpp"
 #include "replication/view_authority.hpp"
@@ -55,9 +55,6 @@ public:
   /// Only with `storage::engine`: makes everything durable that is committed now. `core::copied` follows as a later
   /// input, without objects.
   virtual void sync_engine(copy_id /*which*/) {}
-  /// The first of these records are about to be written to the store. A driver may load their objects into a cache.
-  /// Returns for how many records it needs no further call.
-  virtual std::size_t will_write(std::span<const record> next) { return next.size(); }
   /// Returns the time at this call. The last step of a strong read must not use a time sampled before the read.
   [[nodiscard]] virtual time_point sample_clock() = 0;
 };
@@ -69,6 +66,8 @@ struct step_context {
   core_effects& out;
   /// The same store for writes that are not in the log yet. It may throw `store_failure`. If null, `objects` is used.
   store* for_new_writes = nullptr;
+  /// The same store, if it is the replica's own. Either all steps of a core have it, or none.
+  direct_store* direct = nullptr;
 };
 
 }  // namespace artillery::replication

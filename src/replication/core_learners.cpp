@@ -7,6 +7,7 @@
 #include "base/assert.hpp"
 #include "base/crc32c.hpp"
 #include "replication/core.hpp"
+#include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
 #include "replication/next_view.hpp"
 
@@ -19,7 +20,7 @@ constexpr std::uint64_t lag_max = 256;
 
 /// Whether a record after `seq` has more effects than a replica of an older release takes.
 bool has_large_record(const log& records, std::uint64_t seq) {
-  const auto is_large = [](const record& each) { return each.effects.size() > effects_of_older_max; };
+  const auto is_large = [](const record& each) { return effects_in_long_form(each) > effects_of_older_max; };
   while (seq < records.committed().seq) {
     const std::vector<record> some = records.committed_after(seq);
     if (std::any_of(some.begin(), some.end(), is_large)) return true;
@@ -388,7 +389,11 @@ void core::handle_checkpoint(const connection& from, const bytes& frame, const s
       ++counters_.checksum_mismatches;
       return drop(from, at);
     }
-    at.objects.apply_committed(each.key.text(), each.newest);
+    if (at.direct != nullptr) {
+      at.direct->write({each.key.text(), each.newest.version, &*each.newest.value, each.newest.checksum}, true);
+    } else {
+      at.objects.apply_committed(each.key.text(), each.newest);
+    }
     if (is_reserved(each.key.text())) lifetimes_.note(each.key, each.newest, at.now);
     // The object may include the effect of a record after the checkpoint. So there is no version here for an earlier
     // watermark.

@@ -6,6 +6,7 @@
 
 #include "replication/core.hpp"
 #include "replication/model/evaluation.hpp"
+#include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -28,6 +29,7 @@ std::size_t core::effects_taken() const noexcept {
 
 head_state core::newest_state(const step_context& at) const {
   return {.objects = at.objects,
+          .direct = at.direct,
           .lifetimes = lifetimes_,
           .config = config_,
           .next = {epoch(), log_.last_seq() + 1},
@@ -37,7 +39,8 @@ head_state core::newest_state(const step_context& at) const {
 }
 
 void core::write_plan_of(const asker& who, const write_request& request, const step_context& at) {
-  const auto plan = decode_plan(request.value);
+  // The record shares a small plan. Without a copy, it would keep the stream from reusing its buffer.
+  const auto plan = decode_plan(request.value.size() <= inline_value_max ? bytes::copy(request.value) : request.value);
   if (!plan) return answer_write(who, reply_status::invalid, {}, at);
   record next{.seq = log_.last_seq() + 1,
               .epoch = epoch(),
@@ -49,7 +52,7 @@ void core::write_plan_of(const asker& who, const write_request& request, const s
   // Do not run a command while no record is taken at all.
   if (!window_takes(next)) return refuse_busy(who, at);
   evaluate_plan(*plan, newest_state(at), random_, next);
-  if (next.effects.size() > std::max(effects_taken(), effects_of_older_max)) {
+  if (effects_in_long_form(next) > std::max(effects_taken(), effects_of_older_max)) {
     if (effects_taken() == 0) return refuse_busy(who, at);
     refuse_plan({errc::too_large, "the chain has a replica of an older release, which takes at most " +
                                       std::to_string(effects_of_older_max) +
@@ -67,10 +70,13 @@ void core::write_plan_of(const asker& who, const write_request& request, const s
 
 /// A plain write ends the lifetime of its object.
 void core::drop_terms(record& next, const step_context& at) const {
-  if (next.effects.empty() || lifetimes_.find(next.effects.front().key) == nullptr) return;
+  if (next.effects.empty()) return;
+  object_effect& effect = next.effects.front();
+  if (lifetimes_.short_deadline(at.direct, effect.key) != duration{0}) effect.deadline = duration{0};
+  if (lifetimes_.find(effect.key) == nullptr) return;
   const head_state state = newest_state(at);
   draft cleanup{state};
-  cleanup.drop_terms(next.effects.front().key, next.effects.front().what == object_effect::kind::put);
+  cleanup.drop_terms(effect.key, effect.what == object_effect::kind::put);
   cleanup.finish(next);
 }
 

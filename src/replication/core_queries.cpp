@@ -15,6 +15,7 @@ void core::query(request_id request, std::shared_ptr<const replication::query> a
 
 looked_up core::look_up_at(const replication::query& asked, std::uint64_t seq, const step_context& at) const {
   looked_up found = look_up(asked, {.objects = at.objects,
+                                    .direct = at.direct,
                                     .watermark = seq,
                                     .chain_tag = cluster_ + static_cast<std::uint32_t>(config_.chain),
                                     .bytes_max = config_.answer_bytes_max,

@@ -145,7 +145,7 @@ void core::still_lost(const step_context& at) {
   for (const found_read& read : stills_.take_all()) refuse_read(read.who, reply_status::not_serving, at);
 }
 
-bool core::stale_enough(const bytes& key, const consistency& level, const step_context& at) const {
+bool core::stale_enough(const bytes& key, const consistency& level, const step_context& at) {
   const time_point now = at.out.sample_clock();
   if (mutant(mutation::answers_clean_when_dirty)) return true;
   if (level.what() == consistency::kind::bounded_records) {

@@ -1,10 +1,86 @@
-// How the core handles a store that fails. The rules are in artillery/replication/store.hpp.
+// How the core writes to its store, and handles one that fails. The rules are in artillery/replication/store.hpp.
+#include <algorithm>
 #include <utility>
 
 #include "replication/core.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
+namespace {
+
+stored version_made_by(const object_effect& effect, const record& of) {
+  stored written{.version = of.version(), .value = {}, .checksum = effect.checksum};
+  if (effect.what == object_effect::kind::put) written.value = effect.value;
+  return written;
+}
+
+}  // namespace
+
+// --- writes ---
+
+/// A deadline stays short only for a direct store, and only while the object's terms are no reserved object there. A
+/// checkpoint may bring an object and its terms as of different records, so a learner needs an effect for each.
+bool core::needs_long_form(const record& next, const step_context& at) const {
+  const auto needs_it = [&](const object_effect& effect) {
+    return effect.deadline && (at.direct == nullptr || wants_feed() || lifetimes_.find(effect.key) != nullptr);
+  };
+  return std::any_of(next.effects.begin(), next.effects.end(), needs_it);
+}
+
+void core::apply(record& next, bool commits, const step_context& at) {
+  const bool is_copy = wants_feed() || passive_;
+  for (object_effect& effect : next.effects) {
+    // A checkpoint may have brought the object with the effect of a later record.
+    if (is_copy && at.objects.fetch(effect.key.text()).version.seq >= next.seq) continue;
+    // A new write of the head is in no log yet, so the store may refuse it, but only before any of it has happened.
+    const bool may_refuse = is_head() && at.for_new_writes != nullptr && &effect == next.effects.begin();
+    store& objects = may_refuse ? *at.for_new_writes : at.objects;
+    bool was_clean = false;  // for certain
+    if (at.direct != nullptr) {
+      was_clean = apply_directly(effect, next.version(), commits, *at.direct);
+    } else if (commits) {
+      objects.apply_committed(effect.key.text(), version_made_by(effect, next));
+    } else {
+      objects.apply(effect.key.text(), version_made_by(effect, next));
+    }
+    trouble_.is_over();
+    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, version_made_by(effect, next), at.now);
+    if (commits) continue;
+    // A learner cannot tell when a record was written. It may have been at any time before.
+    constexpr time_point long_ago = time_point{} - consistency::staleness_max / 2;
+    const time_point arrived = is_copy ? long_ago : at.now;
+    was_clean ? dirty_.add_clean(effect.key, next.seq, arrived) : dirty_.add(effect.key, next.seq, arrived);
+  }
+}
+
+/// Returns whether the object had no uncommitted version.
+bool core::apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to) {
+  const bytes* const value = effect.what == object_effect::kind::put ? &effect.value : nullptr;
+  const direct_store::new_version written{effect.key.text(), as, value, effect.checksum, effect.deadline};
+  const direct_store::found_version former = to.write(written, commits);
+  if (former.has_value && !is_reserved(written.key)) effect.former = former.version;
+  lifetimes_.note(written, former);
+  return former.version.seq <= commit_;
+}
+
+/// Commits the newest version of an object. If the store loses versions in doing so, they are written to it again.
+void core::commit_object(const object_effect& effect, const record& of, const step_context& at) {
+  const std::uint64_t committed = mutant(mutation::drops_version_early) ? log_.last_seq() : of.seq;
+  if (at.direct != nullptr) return at.direct->commit_version(effect.key.text(), committed);
+  try {
+    at.objects.commit(effect.key.text(), committed);
+  } catch (const store_failure&) {
+    at.objects.apply_committed(effect.key.text(), version_made_by(effect, of));
+    for (std::uint64_t seq = of.seq + 1; seq <= log_.last_seq(); ++seq) {
+      const record& newer = log_.at(seq).record;
+      for (const object_effect& each : newer.effects) {
+        if (each.key == effect.key) at.objects.apply(each.key.text(), version_made_by(each, newer));
+      }
+    }
+  }
+}
+
+// --- reads and new writes that fail ---
 
 /// The answer `busy` does not end the write, since an earlier attempt may still be in flight and may succeed.
 void core::refuse_write(const asker& who, const bytes& key, const store_failure& why, const step_context& at) {

@@ -98,7 +98,7 @@ void core::write_object(const asker& who, write_request request, const step_cont
   }
 }
 
-void core::write_new(const asker& who, bool is_acked_by_head, record next, const step_context& at) {
+void core::write_new(const asker& who, bool is_acked_by_head, record&& next, const step_context& at) {
   if (!next.result.applied) ++counters_.failed_conditions;
   if (mutant(mutation::failed_condition_not_recorded) && !next.result.applied) {
     return answer_write(who, reply_status::ok, next.result, at);
@@ -108,7 +108,7 @@ void core::write_new(const asker& who, bool is_acked_by_head, record next, const
   take_write(who, is_acked_by_head, std::move(next), at);
 }
 
-void core::take_write(const asker& who, bool is_acked_by_head, record next, const step_context& at) {
+void core::take_write(const asker& who, bool is_acked_by_head, record&& next, const step_context& at) {
   if (is_acked_by_head) {
     const record answer{.result = next.result, .effects = {}, .outcome = next.outcome};
     take(std::move(next), {}, at);

@@ -7,6 +7,9 @@
 #include "base/cursor.hpp"
 #include "base/wire.hpp"
 #include "replication/frame_parts.hpp"
+#include "replication/model/model_fields.hpp"
+#include "replication/model/reserved.hpp"
+#include "replication/model/short_deadlines.hpp"
 
 namespace artillery::replication {
 
@@ -78,6 +81,7 @@ struct view_body {
 
 constexpr std::uint8_t record_is_applied = 1;
 constexpr std::uint8_t record_has_outcome = 2;
+constexpr unsigned effect_has_deadline = 32;
 
 void put_handshake_start(writer& out, frame_kind kind, std::uint32_t cluster, std::uint8_t newest) {
   detail::put_handshake(out, {detail::module::replication, static_cast<std::uint8_t>(kind), 0}, cluster, newest);
@@ -190,11 +194,12 @@ std::optional<frame_header> decode_header(bytes_view in) noexcept {
 
 // --- down and up the chain ---
 
-void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uint8_t speaks) {
-  const bool knows_plans = speaks >= stream_version_with_plans;
+namespace {
+
+void put_record_fields(frame& out, std::uint64_t epoch, const record& next, bool knows_plans) {
   const bool has_outcome = knows_plans && !next.outcome.empty();
   constexpr std::size_t fields_size_max = 2 + 8 * varint_size_max;
-  constexpr std::size_t effect_fields_size_max = 1 + sizeof(std::uint32_t) + 2 * varint_size_max;
+  constexpr std::size_t effect_fields_size_max = 1 + sizeof(std::uint32_t) + 3 * varint_size_max;
   std::size_t size_max = fields_size_max + next.outcome.size();
   for (const object_effect& effect : next.effects) {
     size_max += effect_fields_size_max + effect.key.size() + std::min(effect.value.size(), inline_value_max);
@@ -208,9 +213,11 @@ void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uin
   if (has_outcome) fields.put_varint(next.outcome.size()).put_raw(next.outcome);
   fields.put_varint(next.effects.size());
   for (const object_effect& effect : next.effects) {
-    fields.put(knows_plans ? effect.tag() : static_cast<std::uint8_t>(effect.what));
+    const unsigned tag = effect.tag() | (effect.deadline ? effect_has_deadline : 0U);
+    fields.put(static_cast<std::uint8_t>(knows_plans ? tag : static_cast<unsigned>(effect.what)));
     fields.put_varint(effect.key.size()).put_raw(effect.key);
     if (effect.what == object_effect::kind::erase) continue;
+    if (effect.deadline) fields.put_varint(static_cast<std::uint64_t>(effect.deadline->count()));
     fields.put_u32(effect.checksum).put_varint(effect.value.size());
     if (effect.value.size() <= inline_value_max) {
       fields.put_raw(effect.value);
@@ -219,6 +226,14 @@ void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uin
     }
   }
   fields.finish();
+}
+
+}  // namespace
+
+void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uint8_t speaks) {
+  const bool knows_plans = speaks >= stream_version_with_plans;
+  if (!knows_plans && has_short_deadlines(next)) return put_record_fields(out, epoch, in_long_form(next), false);
+  put_record_fields(out, epoch, next, knows_plans);
 }
 
 append_encoder::append_encoder(frame& out, std::uint64_t epoch, std::uint64_t first_seq, std::uint8_t speaks)
@@ -246,16 +261,29 @@ struct trailing_value {
   std::size_t size;
 };
 
-object_effect take_effect(reader& body, std::size_t value_size_max, std::size_t& trails) {
-  object_effect effect;
-  if (!effect.set_tag(body.take<std::uint8_t>())) body.fail();
+/// What the decoder of records knows besides their bytes.
+struct record_source {
+  const bytes& whole;  ///< contains what the reader reads
+  std::size_t value_size_max = 0;
+  bool shares_memory = false;  ///< small keys and values are slices of `whole`
+};
+
+/// Returns the size of a value that follows all headers of the frame, or 0.
+std::size_t take_effect(reader& body, const record_source& from, object_effect& effect) {
+  const unsigned tag = body.take<std::uint8_t>();
+  if (!effect.set_tag(tag & ~effect_has_deadline)) body.fail();
   const bytes_view key = body.take_sized(key_size_max);
   if (key.empty()) body.fail();
+  if ((tag & effect_has_deadline) != 0) {
+    if (key.size() > expiring_key_size_max || is_reserved(as_text(key))) body.fail();
+    effect.deadline = effect.what == object_effect::kind::put ? take_time(body) : duration{0};
+  }
   bytes_view value;
+  std::size_t trails = 0;
   if (effect.what == object_effect::kind::put && !body.failed()) {
     effect.checksum = body.take<std::uint32_t>();
     const std::uint64_t size = body.take_varint();
-    if (size > value_size_max) {
+    if (size > from.value_size_max) {
       body.fail();
     } else if (size <= inline_value_max) {
       value = body.take_raw(static_cast<std::size_t>(size));
@@ -263,14 +291,18 @@ object_effect take_effect(reader& body, std::size_t value_size_max, std::size_t&
       trails = static_cast<std::size_t>(size);
     }
   }
-  if (body.failed()) return effect;
-  copy_both(key, value, effect.key, effect.value);
-  return effect;
+  if (body.failed()) return 0;
+  if (from.shares_memory) {
+    effect.key = slice_of(from.whole, key);
+    if (!value.empty()) effect.value = slice_of(from.whole, value);
+  } else {
+    copy_both(key, value, effect.key, effect.value);
+  }
+  return trails;
 }
 
-record take_record(reader& body, std::uint64_t frame_epoch, std::uint64_t seq) {
-  record next;
-  next.seq = seq;
+/// `outcome`: that of an earlier record. Most outcomes are equal, and then share their memory.
+void take_record(reader& body, std::uint64_t frame_epoch, bytes& outcome, record& next) {
   const auto kind = body.take<std::uint8_t>();
   if (kind > static_cast<std::uint8_t>(record::kind::close_session)) body.fail();
   next.what = static_cast<record::kind>(kind);
@@ -286,32 +318,36 @@ record take_record(reader& body, std::uint64_t frame_epoch, std::uint64_t seq) {
   next.lowest = next.number - below;
   next.result.applied = (flags & record_is_applied) != 0;
   next.result.version = next.result.applied ? next.version() : take_version(body);
-  if ((flags & record_has_outcome) != 0) next.outcome = bytes::copy(body.take_sized(outcome_size_limit));
-  return next;
+  if ((flags & record_has_outcome) == 0) return;
+  const bytes_view own = body.take_sized(outcome_size_limit);
+  if (as_text(own) != outcome.text()) outcome = bytes::copy(own);
+  next.outcome = outcome;
 }
 
-/// Reads `count` records. `whole` contains what `body` reads.
-std::optional<std::vector<record>> take_records(reader& body, const bytes& whole, const version& first,
-                                                std::uint32_t count, std::size_t value_size_max,
-                                                std::vector<record> memory) {
+std::optional<std::vector<record>> take_records(reader& body, const record_source& from, const version& first,
+                                                std::uint32_t count, std::vector<record> memory) {
   constexpr std::size_t effect_size_min = 3;
   std::vector<record> records = std::move(memory);
   records.clear();
   records.reserve(count);
   std::vector<trailing_value> trailing;
+  bytes outcome;
   for (std::uint32_t i = 0; i < count && !body.failed(); ++i) {
-    record& next = records.emplace_back(take_record(body, first.epoch, first.seq + i));
+    record& next = records.emplace_back();
+    next.seq = first.seq + i;
+    take_record(body, first.epoch, outcome, next);
     const std::size_t effects = body.take_count(effects_max, effect_size_min);
+    next.effects.reserve(effects);
     for (std::size_t k = 0; k < effects && !body.failed(); ++k) {
-      std::size_t trails = 0;
-      next.effects.push_back(take_effect(body, value_size_max, trails));
+      const std::size_t trails = take_effect(body, from, next.effects.emplace_back());
       if (trails > 0) trailing.push_back({i, k, trails});
     }
+    if (effects > effects_max / 2 && effects_in_long_form(next) > effects_max) body.fail();
   }
   for (const trailing_value& value : trailing) {
     const bytes_view raw = body.take_raw(value.size);
     if (body.failed()) return std::nullopt;
-    records[value.record].effects[value.effect].value = slice_of(whole, raw).compact();
+    records[value.record].effects[value.effect].value = slice_of(from.whole, raw).compact();
   }
   if (!body.complete()) return std::nullopt;
   return records;
@@ -320,7 +356,7 @@ std::optional<std::vector<record>> take_records(reader& body, const bytes& whole
 }  // namespace
 
 std::optional<std::vector<record>> decode_append(const bytes& in, std::size_t value_size_max,
-                                                 std::vector<record> memory) {
+                                                 std::vector<record> memory, bool shares_memory) {
   constexpr std::size_t record_size_min = 7;
   const auto header = decode_header(in);
   if (!header) return std::nullopt;
@@ -331,7 +367,7 @@ std::optional<std::vector<record>> decode_append(const bytes& in, std::size_t va
       count > body.left() / record_size_min) {
     return std::nullopt;
   }
-  return take_records(body, in, {header->epoch, first}, count, value_size_max, std::move(memory));
+  return take_records(body, {in, value_size_max, shares_memory}, {header->epoch, first}, count, std::move(memory));
 }
 
 std::vector<record> decode_records(const frame& encoded, const version& first, std::uint32_t count) {
@@ -339,7 +375,7 @@ std::vector<record> decode_records(const frame& encoded, const version& first, s
   for (const bytes& value : encoded.body) writer{all}.put_raw(value);
   const bytes whole = bytes::copy(all);
   reader body{whole};
-  auto records = take_records(body, whole, first, count, static_cast<std::size_t>(-1), {});
+  auto records = take_records(body, {whole, static_cast<std::size_t>(-1)}, first, count, {});
   ARTILLERY_INVARIANT(records.has_value());
   return *std::move(records);
 }

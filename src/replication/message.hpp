@@ -240,8 +240,10 @@ void encode_view_body(std::vector<std::byte>& out, const view& message);
 [[nodiscard]] std::optional<frame_header> decode_header(bytes_view in) noexcept;
 /// Decodes records. Large values share the memory of `in`, and small ones are copied.
 /// `memory`: its elements are replaced; its memory is used again.
+/// `shares_memory`: small keys and values are not copied. Whoever keeps one of them for long must copy it.
 [[nodiscard]] std::optional<std::vector<record>> decode_append(const bytes& in, std::size_t value_size_max,
-                                                               std::vector<record> memory = {});
+                                                               std::vector<record> memory = {},
+                                                               bool shares_memory = false);
 [[nodiscard]] std::optional<watermark_ack> decode_ack(bytes_view in) noexcept;
 [[nodiscard]] std::optional<std::uint64_t> decode_durable(bytes_view in) noexcept;
 [[nodiscard]] std::optional<watermark_query> decode_watermark_query(bytes_view in) noexcept;

@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
 #include "artillery/replication/types.hpp"
 #include "base/short_list.hpp"
 
@@ -25,6 +27,9 @@ struct object_effect {
   std::uint32_t checksum = 0;  // of the value, computed by the client
   effect_remark remark{};
   version former{};  // of the object; each replica notes it for its own watches
+  /// If set, the effect also replaces the object's terms: by this deadline, or with 0 by none. That is short for a
+  /// second effect on a reserved object: see model/short_deadlines.hpp.
+  std::optional<duration> deadline{};
 
   [[nodiscard]] change::kind cause() const noexcept {
     return what == kind::erase && remark.cause == change::kind::put ? change::kind::erase : remark.cause;
@@ -44,7 +49,8 @@ struct object_effect {
   }
 
   friend bool operator==(const object_effect& a, const object_effect& b) noexcept {
-    return a.what == b.what && a.key == b.key && a.value == b.value && a.checksum == b.checksum;
+    return a.what == b.what && a.key == b.key && a.value == b.value && a.checksum == b.checksum &&
+           a.deadline == b.deadline;
   }
 };
 
@@ -71,8 +77,12 @@ struct record {
   /// What the record counts in the window: its bytes, and the overhead of keeping them.
   [[nodiscard]] std::size_t weight() const noexcept {
     constexpr std::size_t overhead = 128;
+    constexpr std::size_t terms_overhead = 32;
     std::size_t sum = overhead + outcome.size();
-    for (const object_effect& effect : effects) sum += effect.key.size() + effect.value.size();
+    for (const object_effect& effect : effects) {
+      sum += effect.key.size() + effect.value.size();
+      if (effect.deadline) sum += terms_overhead + effect.key.size();  // a receiver may need the long form
+    }
     return sum;
   }
 

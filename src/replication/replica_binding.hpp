@@ -114,7 +114,6 @@ private:
     void sync_engine(copy_id which) override { owner_.sync_engine(which); }
     void back_up(const kept_item& what) override { owner_.add_to_backup(what); }
     void backup_failed(std::error_code why) override { owner_.lose_backup(why); }
-    std::size_t will_write(std::span<const record> next) override { return owner_.prefetch(next); }
     [[nodiscard]] time_point sample_clock() override { return clock::now(); }
 
   private:
@@ -187,7 +186,6 @@ private:
 
   // replica_store_binding.cpp
   [[nodiscard]] std::error_code begin_store();
-  [[nodiscard]] std::size_t prefetch(std::span<const record> next) const noexcept;
   void settle_store(time_point now);
   void memory_changed(bool is_full) noexcept;
   void store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept;
@@ -212,6 +210,7 @@ private:
   const std::error_code fault_;
   const bool has_authority_;
   const std::unique_ptr<memory_store> own_objects_;
+  direct_store* const direct_ = own_objects_ == nullptr ? nullptr : &direct_store::of(*own_objects_);
 
   // used on any thread, as long as the handle exists
   guarded_store objects_;
@@ -276,7 +275,7 @@ template <class Function>
 void replica_binding::with_core(time_point now, Function&& function) {
   const std::lock_guard guard{mutex_};
   if (user_objects_ == nullptr) return;
-  const step_context at{now, objects_, sink_, &objects_.for_new_writes()};
+  const step_context at{now, objects_, sink_, &objects_.for_new_writes(), direct_};
   if (has_authority_ && std::exchange(checked_at_, now) != now) check_clock(at);  // once for all frames of a read
   function(core_, at);
 }

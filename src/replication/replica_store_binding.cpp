@@ -1,6 +1,5 @@
 // A replica and its user's store: exceptions, copies, and the exclusive right to use it.
 #include <algorithm>
-#include <array>
 #include <asio/post.hpp>
 #include <string>
 #include <utility>
@@ -57,20 +56,6 @@ void replica_binding::store_threw(std::string_view call, std::string_view key, s
     });
   } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; it is counted
   }
-}
-
-std::size_t replica_binding::prefetch(std::span<const record> next) const noexcept {
-  if (own_objects_ == nullptr || (next.size() == 1 && next.front().effects.size() <= 1)) return next.size();
-  std::array<std::string_view, 16> keys;
-  std::size_t records = 0;
-  std::size_t count = 0;
-  for (; records < next.size() && count < keys.size(); ++records) {
-    for (const object_effect& each : next[records].effects) {
-      if (count < keys.size()) keys[count++] = each.key.text();
-    }
-  }
-  own_objects_->prefetch(std::span{keys}.first(count));
-  return records;
 }
 
 void replica_binding::settle_store(time_point now) {

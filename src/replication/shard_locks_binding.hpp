@@ -6,13 +6,13 @@
 #include <span>
 #include <thread>
 
+#include "replication/memory_record.hpp"
 #include "replication/reader_stripe_binding.hpp"
 
 // The locks with which the readers and the writer of a `memory_store` exclude each other.
 
 namespace artillery::replication::memory {
 
-inline constexpr std::size_t cache_line = 64;
 inline constexpr std::size_t shards_bits = 8;
 inline constexpr std::size_t shards_count = std::size_t{1} << shards_bits;
 

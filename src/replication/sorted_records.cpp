@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <iterator>
 #include <span>
+#include <utility>
+
+#include "base/crc32c.hpp"
 
 namespace artillery::replication::memory {
 namespace {
@@ -10,7 +13,7 @@ namespace {
 /// Returns the number of records in the leaf whose keys are below `key`.
 std::size_t rank_of(const leaf& in, std::string_view key) noexcept {
   const auto used = std::span{in.order}.first(in.count);
-  const auto is_below = [&](std::uint8_t slot) { return key_of(*in.slots[slot]) < key; };
+  const auto is_below = [&](std::uint8_t slot) { return key_less{}(key_of(*in.slots[slot]), key); };
   return static_cast<std::size_t>(std::partition_point(used.begin(), used.end(), is_below) - used.begin());
 }
 
@@ -23,15 +26,24 @@ void move_records(leaf& from, std::size_t rank, leaf& to) noexcept {
 template <class Leaves>
 auto leaf_for(Leaves& leaves, std::string_view key) noexcept {
   const auto last = std::prev(leaves.end());  // keys often come in ascending order
-  return key >= last->first ? last : std::prev(leaves.upper_bound(key));
+  return key_less{}(key, last->first) ? std::prev(leaves.upper_bound(key)) : last;
 }
 
 }  // namespace
 
+sorted_records::leaf_map::iterator sorted_records::leaf_for_new(std::string_view key) noexcept {
+  constexpr std::size_t changing_bytes = 3;
+  const std::string_view stem = key.substr(0, key.size() - std::min(key.size(), changing_bytes));
+  leaf_map::iterator& hint = hints_[detail::crc32c(as_bytes(stem)) % hints_.size()];
+  const std::string* const end = hint->second.end;
+  if (key_less{}(key, hint->first) || (end != nullptr && !key_less{}(key, *end))) hint = leaf_for(leaves_, key);
+  return hint;
+}
+
 sorted_records::place sorted_records::place_for(std::string_view key) {
-  const auto found = leaf_for(leaves_, key);
+  const auto found = leaf_for_new(key);
   leaf& home = found->second;
-  const bool is_last = home.count == 0 || key_of(*home.at(home.count - 1)) < key;
+  const bool is_last = home.count == 0 || key_less{}(key_of(*home.at(home.count - 1)), key);
   const std::size_t rank = is_last ? home.count : rank_of(home, key);
   if (home.count < leaf::capacity) return {&home, rank};
   // Ascending keys would leave each leaf half empty.
@@ -41,6 +53,7 @@ sorted_records::place sorted_records::place_for(std::string_view key) {
   const auto shared = std::mismatch(below.begin(), below.end(), above.begin(), above.end()).first - below.begin();
   const auto next =
       leaves_.try_emplace(std::next(found), std::string{above.substr(0, static_cast<std::size_t>(shared) + 1)});
+  next->second.end = std::exchange(home.end, &next->first);
   move_records(home, staying, next->second);
   return key < next->first ? place{&home, rank} : place{&next->second, rank - staying};
 }
@@ -58,14 +71,18 @@ void sorted_records::insert(const place& at, record& added) noexcept {
 void sorted_records::erase(const record& gone) noexcept {
   leaf& in = *gone.sorted_in;
   auto* const place_in_order = std::find(in.order.begin(), in.order.end(), gone.slot);
-  std::rotate(place_in_order, place_in_order + 1, in.order.begin() + in.count);
-  // A small leaf is merged with a neighbour, so that erases free the memory of leaves, too.
-  if (--in.count > leaf::capacity / 4) return;
+  *std::copy(place_in_order + 1, in.order.begin() + in.count, place_in_order) = gone.slot;
+  --in.count;
+  // A small leaf is merged with a neighbour, so that erases free the memory of leaves, too. Finding the
+  // neighbours takes long, so not every erase tries that.
+  if (in.count > leaf::capacity / 4 || in.count % (leaf::capacity / 8) != 0) return;
   const auto own = leaf_for(leaves_, key_of(gone));
   const auto merges = [this](auto lower, auto upper) {
     const std::size_t sum = lower->second.count + upper->second.count;
     if (sum > leaf::capacity * 3 / 4 && lower->second.count != 0 && upper->second.count != 0) return false;
     move_records(upper->second, 0, lower->second);
+    lower->second.end = upper->second.end;
+    std::replace(hints_.begin(), hints_.end(), upper, lower);
     leaves_.erase(upper);
     return true;
   };
@@ -76,6 +93,8 @@ void sorted_records::erase(const record& gone) noexcept {
 void sorted_records::clear() noexcept {
   leaves_.erase(std::next(leaves_.begin()), leaves_.end());
   leaves_.begin()->second.count = 0;
+  leaves_.begin()->second.end = nullptr;
+  hints_.fill(leaves_.begin());
 }
 
 std::vector<const record*> sorted_records::first(const key_range& range, key_order order, std::size_t count_max) const {

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <cstring>
 #include <map>
 #include <string>
 #include <string_view>
@@ -14,6 +16,31 @@
 
 namespace artillery::replication::memory {
 
+/// The order of keys. For short keys, a call of `memcmp` costs more than the comparison.
+struct key_less {
+  using is_transparent = void;
+
+  bool operator()(std::string_view a, std::string_view b) const noexcept {
+    const std::size_t shared = std::min(a.size(), b.size());
+    std::size_t at = 0;
+    for (; at + sizeof(std::uint64_t) <= shared; at += sizeof(std::uint64_t)) {
+      if (word_at(a, at) != word_at(b, at)) return word_at(a, at) < word_at(b, at);
+    }
+    for (; at < shared; ++at) {
+      if (a[at] != b[at]) return static_cast<unsigned char>(a[at]) < static_cast<unsigned char>(b[at]);
+    }
+    return a.size() < b.size();
+  }
+
+private:
+  /// The first byte is the highest.
+  static std::uint64_t word_at(std::string_view text, std::size_t at) noexcept {
+    std::uint64_t word = 0;
+    std::memcpy(&word, text.data() + at, sizeof word);
+    return std::endian::native == std::endian::little ? __builtin_bswap64(word) : word;
+  }
+};
+
 /// Records with neighbouring keys. A record keeps its slot while others come and go.
 struct leaf {
   static constexpr std::size_t capacity = 64;
@@ -23,6 +50,7 @@ struct leaf {
   }
   [[nodiscard]] record* at(std::size_t rank) const noexcept { return slots[order[rank]]; }
 
+  const std::string* end = nullptr;  // lowest key that belongs into the next leaf; null: there is none
   std::size_t count = 0;
   std::array<std::uint8_t, capacity> order;  // the used slots in the order of their keys, then the free ones
   std::array<record*, capacity> slots{};
@@ -38,7 +66,7 @@ public:
     std::size_t rank = 0;
   };
 
-  sorted_records() { leaves_[{}]; }
+  sorted_records() { hints_.fill(leaves_.try_emplace({}).first); }
   sorted_records(const sorted_records&) = delete;
   sorted_records& operator=(const sorted_records&) = delete;
 
@@ -57,8 +85,15 @@ public:
   [[nodiscard]] std::vector<const record*> first(const key_range& range, key_order order, std::size_t count_max) const;
 
 private:
+  using leaf_map = std::map<std::string, leaf, key_less>;
+
+  [[nodiscard]] leaf_map::iterator leaf_for_new(std::string_view key) noexcept;
+
   /// By the lowest key that belongs into each. The first leaf has the empty key, and always exists.
-  std::map<std::string, leaf, std::less<>> leaves_;
+  leaf_map leaves_;
+  /// The leaf of the last new key, by a hash of all but its last bytes. Many applications write several sequences of
+  /// keys that end with a counter or a time. A wrong hint costs only its check.
+  std::array<leaf_map::iterator, 512> hints_;
 };
 
 }  // namespace artillery::replication::memory

@@ -7,6 +7,7 @@
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
 #include "base/indexed.hpp"
+#include "base/ring.hpp"
 #include "base/state_hash.hpp"
 #include "base/text_hash.hpp"
 
@@ -14,23 +15,30 @@ namespace artillery::replication {
 
 /// The index of dirty objects (section 2.3 of the CRAQ paper). For each object with records above this replica's
 /// commit, it knows how many there are and when they arrived. The objects and their values are in the store.
+///
+/// Most objects have one such record, and nobody asks about it. They only pass a queue, and enter the table when it is
+/// needed.
 class dirty_objects {
 public:
   explicit dirty_objects(std::uint64_t hash_key) : hash_{hash_key} {}
 
   void add(const bytes& key, std::uint64_t seq, time_point arrived);
+  /// The same for an object that is known to have no other record.
+  void add_clean(const bytes& key, std::uint64_t seq, time_point arrived) { queued_.push_back({key, {seq, arrived}}); }
   /// The record `seq` of `key` is committed, and with it every older record of that key.
   void commit(const bytes& key, std::uint64_t seq);
   /// The same, unless a newer record of that key up to `watermark` is committed, too. Returns whether there is none.
   bool commit_newest(const bytes& key, std::uint64_t seq, std::uint64_t watermark);
-  void clear() noexcept { table_.clear(); }
+  void clear() noexcept {
+    table_.clear();
+    queued_ = {};
+  }
 
-  [[nodiscard]] std::size_t size() const noexcept { return table_.size(); }
-  [[nodiscard]] bool dirty(const bytes& key) const noexcept { return table_.contains(named(key)); }
+  [[nodiscard]] std::size_t size() const noexcept { return table_.size() + queued_.size(); }
   /// Number of records of `key` above the commit.
-  [[nodiscard]] std::size_t count(const bytes& key) const noexcept;
+  [[nodiscard]] std::size_t count(const bytes& key);
   /// When the oldest of them arrived here.
-  [[nodiscard]] std::optional<time_point> since(const bytes& key) const noexcept;
+  [[nodiscard]] std::optional<time_point> since(const bytes& key);
 
   void hash(detail::state_hash& into, time_point now) const;
 
@@ -75,6 +83,10 @@ private:
     hashed_key key;
     pending_records records;
   };
+  struct queued_object {
+    bytes key;
+    pending record;
+  };
   struct known_hash {
     template <class Key>
     [[nodiscard]] std::uint64_t operator()(const Key& key) const noexcept {
@@ -83,10 +95,13 @@ private:
   };
 
   [[nodiscard]] name named(const bytes& key) const noexcept { return {key, hash_(key.text())}; }
+  [[nodiscard]] row* find(const bytes& key);
+  void index_queued();
   void drop_up_to(row& from, std::uint64_t seq);
 
   detail::text_hash hash_;
   detail::indexed<row, known_hash> table_;
+  detail::ring<queued_object> queued_;  // oldest first; none of them is in the table
 };
 
 }  // namespace artillery::replication

@@ -1,3 +1,4 @@
+#include "artillery/replication/memory_store.hpp"
 #include "data_model/data_nodes.hpp"
 
 namespace data_model {
@@ -28,6 +29,38 @@ TEST_CASE("a put ends the lifetime of an object, while add and append keep it", 
   for (const entry& each : chain.read({"plain", "put", "endless"})) CHECK_FALSE(each.expires_in.has_value());
   for (const entry& each : chain.read({"kept", "add", "append"})) CHECK(each.expires_in > 59min);
   CHECK(data_nodes::metric(chain.at(0), "replication.expiring_objects") == 3);
+}
+
+TEST_CASE("replicas with their own store and with the application's agree on every lifetime", "[lifetimes]") {
+  const std::size_t with_users_store = GENERATE(0U, 1U, 2U);
+  data_nodes chain{3, [&](node_config& config, std::size_t i) {
+                     if (i == with_users_store) config.objects = std::make_shared<memory_store>();
+                   }};
+  const client_session session = chain.open_session(chain.tail(), session_options{1h});
+  transaction all;
+  for (const char* key : {"brief", "erased", "longer", "owned", "plain"}) all.put(key, "1", expires_after(1h));
+  chain.transact(all.put("released", "1", ends_with(session)));
+  chain.put("plain", "2");
+  transaction changes;
+  changes.erase("erased").set_lifetime("longer", expires_after(2h)).set_lifetime("owned", ends_with(session));
+  chain.transact(changes.set_lifetime("released", expires_after(2h)));
+  chain.run<transaction_result>(
+      [&](auto done) { chain.tail().async_put("brief", "2", expires_after(50ms), call_options{20s}, done); });
+  for (std::size_t place = 0; place < 3; ++place) {
+    node& here = chain.at(place);
+    REQUIRE(chain.eventually([&] { return here.try_read("brief").absent(); }));
+    const std::vector<entry> found =
+        chain
+            .run<objects_result>([&](auto done) {
+              here.async_read(std::vector<bytes>{"longer", "released", "owned", "plain"}, strong, done);
+            })
+            .objects;
+    CHECK(found[0].expires_in > 119min);
+    CHECK(found[1].expires_in > 119min);
+    CHECK(found[2].session == session.id());
+    CHECK_FALSE((found[2].expires_in || found[3].expires_in));
+    CHECK(data_nodes::metric(here, "replication.expiring_objects") == 3);
+  }
 }
 
 TEST_CASE("objects outlive their session's time to live, and end when it is closed", "[lifetimes]") {

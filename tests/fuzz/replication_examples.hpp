@@ -126,6 +126,10 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
   all.push_back(encoded_records(
       epoch, {storage_items::put(seq, "a", "small"), storage_items::put(seq + 1, "b", std::string(600, 'x')),
               storage_items::erase(seq + 2, "a")}));
+  std::vector<record> expiring{storage_items::put(seq, "a", "brief"), storage_items::erase(seq + 1, "a")};
+  expiring[0].effects.front().deadline = std::chrono::seconds{2};
+  expiring[1].effects.front().deadline = artillery::duration{0};
+  all.push_back(encoded_records(epoch, expiring));
   all.push_back(encoded_frame(epoch, watermark_ack{.watermark = seq, .tail_opened = true}));
   all.push_back(encoded_frame(epoch, watermark_query{17}));
   all.push_back(encoded_frame(epoch, watermark_reply{17, reply_status::ok, seq}));

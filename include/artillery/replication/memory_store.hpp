@@ -51,9 +51,6 @@ public:
   void apply(std::string_view key, const stored& written) override;
   void commit(std::string_view key, std::uint64_t seq) override;
   void apply_committed(std::string_view key, const stored& written) override;
-  /// Loads these objects into the processor's cache, since they are about to be written. Call it only on the thread
-  /// that writes. Only the first 16 keys count.
-  void prefetch(std::span<const std::string_view> keys) const noexcept;
 
   [[nodiscard]] std::size_t size() const noexcept override;
   /// Returns the bytes of all keys and values, including versions that are not committed yet. May be called on any
@@ -66,6 +63,8 @@ public:
   [[nodiscard]] std::error_code admits(std::string_view key, const bytes& value) const override;
 
 private:
+  friend class direct_store;
+
   struct table;
   std::unique_ptr<table> table_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/prefetch.hpp"
 #include "replication/model/model_fields.hpp"
 #include "replication/model/reserved.hpp"
 #include "replication/mutant.hpp"
@@ -24,13 +25,19 @@ void change_history::restart(std::uint64_t seq) {
 }
 
 change_history::block& change_history::open_block() {
-  if (blocks_.empty() || blocks_.back().weight >= history_block_bytes) blocks_.push_back(std::exchange(spare_, {}));
+  if (blocks_.empty() || blocks_.back().weight >= history_block_bytes) {
+    // The next block probably needs about as much as the last one.
+    const std::size_t needed = blocks_.empty() ? 0 : std::min(blocks_.back().text.size(), history_block_bytes);
+    if (spare_.text.capacity() < needed) spare_.text.reserve(needed + 2 * inline_value_max);
+    blocks_.push_back(std::exchange(spare_, {}));
+  }
   return blocks_.back();
 }
 
 void change_history::add(const record& next) {
   if (next.seq <= start_) return;
   block* into = nullptr;  // a record is not split
+  const std::size_t weight_before = weight_;
   for (const object_effect& effect : next.effects) {
     if (is_reserved(effect.key.text())) continue;
     if (into == nullptr) into = &open_block();
@@ -54,6 +61,7 @@ void change_history::add(const record& next) {
     weight_ += weight;
     added_ += weight;
   }
+  if (into != nullptr) detail::prefetch_end(into->text, weight_ - weight_before);
 }
 
 void change_history::trim(std::size_t bytes_max) {

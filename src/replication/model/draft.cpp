@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/crc32c.hpp"
+#include "replication/message.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -14,6 +15,8 @@ namespace {
 constexpr duration replaced_pieces_stay = std::chrono::seconds{30};
 /// A deadline that has always passed.
 constexpr duration at_once{1};
+/// Size of a request that its record may keep alive.
+constexpr std::size_t shared_bytes_max = 1024;
 
 }  // namespace
 
@@ -36,7 +39,7 @@ stored draft::get(const bytes& key) const {
 object_terms draft::terms_of(const bytes& key) const {
   if (const changed* const own = find(key)) return own->terms;
   const lifetimes::known_object* const known = on_.lifetimes.find(key);
-  if (known == nullptr) return {};
+  if (known == nullptr) return {.deadline = on_.lifetimes.short_deadline(on_.direct, key)};
   const stored object = on_.objects.fetch(key.text());
   return object.value && object.version.seq == known->seq ? known->terms : object_terms{};
 }
@@ -63,6 +66,8 @@ void draft::set(changed next) {
     throw plan_refused{
         {errc::too_large, "one write may change at most " + std::to_string(transaction::operations_max) + " objects"}};
   }
+  constexpr std::size_t usual_size = 4;
+  if (changes_.empty()) changes_.reserve(usual_size);
   changes_.push_back(std::move(next));
 }
 
@@ -143,6 +148,16 @@ void draft::end_session(session_id session) {
   put_session(session, {.deadline = at_once, .piece_size = known.terms->piece_size, .pieces = pieces});
 }
 
+/// Puts the change of an object's terms into the object's own effect. Returns false if that needs a reserved object.
+bool draft::shorten_terms(const object_terms& next, object_effect& carrier) {
+  if (on_.direct == nullptr || next.session != session_id::none || next.pieces != session_id::none) return false;
+  if (on_.lifetimes.find(carrier.key) != nullptr) return false;
+  if (next.deadline != duration{0}) tell_time();
+  if (next.deadline != duration{0} || on_.lifetimes.short_deadline(on_.direct, carrier.key) != duration{0})
+    carrier.deadline = next.deadline;
+  return true;
+}
+
 void draft::replace_terms(const bytes& key, const object_terms& next, bool is_overwritten) {
   const lifetimes::known_object* const before = on_.lifetimes.find(key);
   if (!next.is_none()) {
@@ -162,19 +177,31 @@ void draft::replace_terms(const bytes& key, const object_terms& next, bool is_ov
 
 // --- the record ---
 
+/// Keys and values may be slices of a large request, which the log and the store must not keep. But small ones are
+/// copied by a direct store, and leave the log soon.
+bytes draft::for_log(const bytes& part) const {
+  const bool may_share =
+      on_.direct != nullptr && part.size() <= inline_value_max && part.retained() <= shared_bytes_max;
+  return may_share ? part : part.compact();
+}
+
 void draft::finish(record& into) {
   std::size_t size = 0;
+  into.effects.reserve(into.effects.size() + changes_.size() + reserved_.size());
   for (const changed& each : changes_) {
-    const effect_remark remark{each.cause, each.terms.is_endless()};
     size += each.key.size();
-    // Keys and values may be slices of a large request, which the log and the store must not keep.
-    if (each.value) {
-      admit(each.key, *each.value);
-      size += each.value->size();
-      into.effects.push_back(
-          {object_effect::kind::put, each.key.compact(), each.value->compact(), detail::crc32c(*each.value), remark});
-    } else if (on_.objects.fetch(each.key.text()).value) {
-      into.effects.push_back({object_effect::kind::erase, each.key.compact(), {}, 0, remark});
+    if (each.value) admit(each.key, *each.value);
+    if (each.value || on_.objects.fetch(each.key.text()).value) {
+      object_effect& effect = into.effects.emplace_back();
+      effect.what = each.value ? object_effect::kind::put : object_effect::kind::erase;
+      effect.key = for_log(each.key);
+      effect.remark = {each.cause, each.terms.is_endless()};
+      if (each.value) {
+        size += each.value->size();
+        effect.value = for_log(*each.value);
+        effect.checksum = detail::crc32c(effect.value);
+      }
+      if (shorten_terms(each.terms, effect)) continue;
     }
     replace_terms(each.key, each.terms, each.value.has_value());
   }

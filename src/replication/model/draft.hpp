@@ -29,6 +29,7 @@ inline void expect_no(objection why) {
 /// The head's newest state, and the limits for the next record.
 struct head_state {
   const store& objects;
+  const direct_store* direct = nullptr;  ///< the same store; null if it is not direct
   const replication::lifetimes& lifetimes;
   const replica_config& config;
   version next;  ///< of the record
@@ -89,6 +90,8 @@ private:
   void admit(const bytes& key, const bytes& value) const;
   void put_reserved(bytes key, bytes value);
   void erase_reserved(bytes key);
+  [[nodiscard]] bytes for_log(const bytes& part) const;
+  [[nodiscard]] bool shorten_terms(const object_terms& next, object_effect& carrier);
   void replace_terms(const bytes& key, const object_terms& next, bool is_overwritten);
 
   const head_state& on_;

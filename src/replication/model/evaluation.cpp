@@ -16,10 +16,10 @@ namespace {
 constexpr std::size_t piece_size_max = std::size_t{128} << 10U;
 constexpr duration session_time_to_live_min = std::chrono::milliseconds{100};
 /// Number of expired objects in one record. Other requests are handled between two records.
-constexpr std::size_t expired_at_once_max = 12;
+constexpr std::size_t expired_at_once_max = 32;
 /// If expiry is this late, it takes larger records, which cost less for each object.
 constexpr duration expiry_late_after = std::chrono::milliseconds{100};
-constexpr std::size_t late_at_once_max = 96;
+constexpr std::size_t late_at_once_max = 128;
 
 /// Number of objects or sessions that the store cannot read, and that one record passes over.
 constexpr std::size_t unreadable_max = 64;
@@ -59,8 +59,9 @@ public:
                                 [&](const transaction::test& each) { return is_met(each, changes_.get(each.key)); });
     if (mutant(mutation::one_condition_suffices) && plan.conditions().size() > 1)
       has_succeeded = is_met(plan.conditions().front(), changes_.get(plan.conditions().front().key));
-    for (const transaction::operation& each : has_succeeded ? plan.on_success() : plan.on_failure())
-      outcome.numbers.push_back(apply(each));
+    const std::vector<transaction::operation>& chosen = has_succeeded ? plan.on_success() : plan.on_failure();
+    outcome.numbers.reserve(chosen.size());
+    for (const transaction::operation& each : chosen) outcome.numbers.push_back(apply(each));
   }
 
   void operator()(const command_call& plan) { outcome.value = run_command(plan, changes_); }
@@ -207,6 +208,32 @@ private:
   detail::random& random_;
 };
 
+/// Erases objects whose deadlines are in the direct store. The queue is exact, so the store is not read.
+void erase_due(const deadline_queue& queue, duration time, std::size_t count_max, record& into) {
+  std::size_t count = 0;
+  std::size_t size = 0;
+  queue.visit_due(time, [&](std::string_view key) {
+    if (count == count_max) return false;
+    ++count;
+    size += key.size();
+    return true;
+  });
+  if (count == 0) return;
+  into.effects.reserve(count);
+  bytes_buffer keys{size};
+  std::size_t used = 0;
+  queue.visit_due(time, [&](std::string_view key) {
+    std::copy_n(as_bytes(key).data(), key.size(), keys.data() + used);
+    object_effect& effect = into.effects.emplace_back();
+    effect.what = object_effect::kind::erase;
+    effect.key = keys.share(used, key.size());
+    effect.remark.cause = change::kind::expire;
+    effect.deadline = duration{0};
+    used += key.size();
+    return used < size;
+  });
+}
+
 }  // namespace
 
 void evaluate_plan(const write_plan& plan, const head_state& on, detail::random& random, record& into) {
@@ -231,23 +258,26 @@ void refuse_plan(objection why, record& into) {
 void evaluate_expiry(const head_state& on, record& into) {
   draft changes{on};
   const duration time = changes.time();
-  const auto& objects = on.lifetimes.object_deadlines();
-  const bool is_late = !objects.empty() && objects.begin()->first.first + expiry_late_after < time;
+  const bool is_late = on.lifetimes.objects_due().value_or(time) + expiry_late_after < time;
   const std::size_t count_max = std::min(is_late ? late_at_once_max : expired_at_once_max, changes.objects_max());
   // An object that the store cannot read must not keep the others from expiring.
-  const auto end_due = [&](const auto& deadlines, const auto& end) {
-    std::size_t unreadable = 0;
-    for (const auto& [place, which] : deadlines) {
-      if (place.first > time || changes.size() >= count_max || unreadable == unreadable_max) return;
-      try {
-        end(which);
-      } catch (const store_failure&) {
-        ++unreadable;
-      }
+  std::size_t unreadable = 0;
+  const auto try_ending = [&](const auto& end) {
+    if (changes.size() >= count_max || unreadable == unreadable_max) return false;
+    try {
+      end();
+    } catch (const store_failure&) {
+      ++unreadable;
     }
+    return true;
   };
-  end_due(on.lifetimes.session_deadlines(), [&](session_id session) { changes.end_session(session); });
-  end_due(objects, [&](const bytes& key) { changes.expire(key); });
+  for (const auto& due : on.lifetimes.session_deadlines()) {
+    if (due.first > time || !try_ending([&] { changes.end_session(due.second); })) break;
+  }
+  unreadable = 0;
+  on.lifetimes.long_deadlines().visit_due(
+      time, [&](std::string_view key) { return try_ending([&] { changes.expire(key); }); });
+  erase_due(on.lifetimes.short_deadlines(), time, count_max - std::min(count_max, changes.size()), into);
   changes.tell_time();
   changes.finish(into);
   into.result = {true, on.next};

@@ -22,9 +22,8 @@ void lifetimes::change_session(session_id session, const Change& change) {
   const duration before = end_of(known);
   change(known);
   if (const duration after = end_of(known); after != before) {
-    const auto number = static_cast<std::uint64_t>(session);
-    session_ends_.erase({before, number});
-    if (after != duration{0}) session_ends_.emplace(std::pair{after, number}, session);
+    session_ends_.erase({before, session});
+    if (after != duration{0}) session_ends_.emplace(after, session);
   }
   if (!known.terms && known.keys.empty()) sessions_.erase(session);
 }
@@ -32,7 +31,9 @@ void lifetimes::change_session(session_id session, const Change& change) {
 void lifetimes::note(const bytes& key, const stored& written, time_point now) {
   if (key.size() <= reserved_prefix.size()) return;
   switch (static_cast<reserved_kind>(key.text()[reserved_prefix.size()])) {
-    case reserved_kind::terms: return note_object(key.slice(reserved_prefix.size() + 1), written);
+    case reserved_kind::terms:
+      return note_object(key.slice(reserved_prefix.size() + 1),
+                         written.value ? decode_object_terms(*written.value) : std::nullopt, written.version.seq);
     case reserved_kind::clock:
       if (const auto reading = written.value ? decode_clock_reading(*written.value) : std::nullopt)
         clock.note(*reading, now);
@@ -47,28 +48,28 @@ void lifetimes::note(const bytes& key, const stored& written, time_point now) {
   }
 }
 
-void lifetimes::note_object(bytes key, const stored& written) {
+void lifetimes::note_object(bytes key, const std::optional<object_terms>& terms, std::uint64_t seq) {
   const std::uint64_t hash = hash_(key.text());
   hashed_key name{std::move(key), hash};
   if (const known_object* const before = objects_.find(name)) {
-    // Most objects leave the queue at its front.
-    const std::pair place{before->terms.deadline, before->ticket};
-    if (!object_ends_.empty() && object_ends_.begin()->first == place)
-      object_ends_.erase(object_ends_.begin());
-    else
-      object_ends_.erase(place);
+    if (before->terms.deadline != duration{0})
+      long_ends_.remove(before->terms.deadline, before->ticket, name.text.text());
     if (before->terms.session != session_id::none)
       change_session(before->terms.session, [&](known_session& known) { known.keys.erase(name.text); });
     objects_.erase(name);
   }
-  const auto terms = written.value && !name.text.empty() ? decode_object_terms(*written.value) : std::nullopt;
-  if (!terms) return;
-  // Most deadlines are later than all others.
-  if (terms->deadline != duration{0})
-    object_ends_.emplace_hint(object_ends_.end(), std::pair{terms->deadline, tickets_}, name.text);
+  if (!terms || name.text.empty()) return;
+  name.text = name.text.compact();  // it may be a slice of a large frame
+  if (terms->deadline != duration{0}) long_ends_.add(terms->deadline, tickets_, name.text.text());
   if (terms->session != session_id::none)
     change_session(terms->session, [&](known_session& known) { known.keys.insert(name.text); });
-  objects_.insert({std::move(name), *terms, written.version.seq, tickets_++});
+  objects_.insert({std::move(name), *terms, seq, tickets_++});
+}
+
+void lifetimes::note_deadline(const direct_store::new_version& written, const direct_store::found_version& former) {
+  if (former.deadline != duration{0}) short_ends_.remove(former.deadline, former.version.seq, written.key);
+  if (!written.deadline) return note_object(written.key, object_terms{.deadline = former.deadline}, former.version.seq);
+  if (*written.deadline != duration{0}) short_ends_.add(*written.deadline, written.version.seq, written.key);
 }
 
 void lifetimes::load(const store& objects, time_point now) {
@@ -99,11 +100,18 @@ const lifetimes::known_session* lifetimes::find(session_id session) const {
   return found == sessions_.end() || !found->second.terms ? nullptr : &found->second;
 }
 
+std::optional<duration> lifetimes::objects_due() const noexcept {
+  const std::optional<duration> one = long_ends_.first_due();
+  const std::optional<duration> other = short_ends_.first_due();
+  return one && other ? std::min(*one, *other) : one ? one : other;
+}
+
 std::optional<time_point> lifetimes::next_work_at() const noexcept {
-  if (object_ends_.empty() && session_ends_.empty()) return std::nullopt;
+  const std::optional<duration> due = objects_due();
+  if (!due && session_ends_.empty()) return std::nullopt;
   time_point next = clock.next_reading_at();
-  if (!object_ends_.empty()) next = std::min(next, clock.moment_of(object_ends_.begin()->first.first));
-  if (!session_ends_.empty()) next = std::min(next, clock.moment_of(session_ends_.begin()->first.first));
+  if (due) next = std::min(next, clock.moment_of(*due));
+  if (!session_ends_.empty()) next = std::min(next, clock.moment_of(session_ends_.begin()->first));
   return next;
 }
 

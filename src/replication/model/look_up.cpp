@@ -37,6 +37,11 @@ stored at_watermark(const bytes& key, stored newest, const look_up_context& in, 
 
 void add_lifetime(entry& to, const look_up_context& in) {
   if (to.key.size() > expiring_key_size_max) return;
+  const duration deadline = in.direct == nullptr ? duration{0} : in.direct->find(to.key.text(), in.watermark).deadline;
+  if (deadline != duration{0}) {
+    to.expires_in = std::max(deadline - in.chain_time, duration{0});
+    return;
+  }
   const stored row = in.objects.fetch_at(reserved_key(reserved_kind::terms, to.key.text()).text(), in.watermark);
   const auto terms = row.value && row.version == to.version ? decode_object_terms(*row.value) : std::nullopt;
   if (!terms) return;

@@ -5,16 +5,18 @@
 #include <vector>
 
 #include "artillery/replication/store.hpp"
+#include "replication/direct_store.hpp"
 #include "replication/model/query.hpp"
 
 namespace artillery::replication {
 
 struct look_up_context {
   const store& objects;
-  std::uint64_t watermark = 0;  ///< the objects are read as of this record
-  std::uint32_t chain_tag = 0;  ///< binds cursors to this chain
-  std::size_t bytes_max = 0;    ///< for several values of a list of keys
-  bool has_lifetimes = false;   ///< false: no object has terms
+  const direct_store* direct = nullptr;  ///< the same store; null if it is not direct
+  std::uint64_t watermark = 0;           ///< the objects are read as of this record
+  std::uint32_t chain_tag = 0;           ///< binds cursors to this chain
+  std::size_t bytes_max = 0;             ///< for several values of a list of keys
+  bool has_lifetimes = false;            ///< false: no object has terms
   duration chain_time{};
 };
 

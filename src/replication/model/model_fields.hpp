@@ -32,9 +32,12 @@ inline session_id take_session_id(reader& in) noexcept {
 }
 
 /// Zigzag encoding: small negative numbers are short, too.
-inline void put_signed(writer& out, std::int64_t number) {
+inline std::uint64_t zigzag(std::int64_t number) noexcept {
   const auto bits = static_cast<std::uint64_t>(number);
-  out.put_varint(number < 0 ? ~(bits << 1U) : bits << 1U);
+  return number < 0 ? ~(bits << 1U) : bits << 1U;
+}
+inline void put_signed(writer& out, std::int64_t number) {
+  out.put_varint(zigzag(number));
 }
 inline std::int64_t take_signed(reader& in) noexcept {
   const std::uint64_t bits = in.take_varint();

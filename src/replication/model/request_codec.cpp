@@ -11,13 +11,15 @@ namespace {
 constexpr std::array outcome_errors{
     errc::invalid_argument, errc::too_large,     errc::invalid_range,   errc::duplicate_key,  errc::not_a_number,
     errc::number_overflow,  errc::session_ended, errc::unknown_command, errc::command_failed, errc::budget_exceeded};
+constexpr std::size_t usual_plan_size = 1000;
 constexpr std::size_t problem_size_max = 1000;
 constexpr std::size_t command_name_size_max = 255;
 
-void put_lifetime(writer& out, const lifetime& lasts) {
+template <class Writer>
+void put_lifetime(Writer& out, const lifetime& lasts) {
   out.put(static_cast<std::uint8_t>(lasts.what()));
-  if (lasts.what() == lifetime::kind::expires) put_time(out, lasts.time());
-  if (lasts.what() == lifetime::kind::ends_with_session) put_session_id(out, lasts.session());
+  if (lasts.what() == lifetime::kind::expires) out.put_varint(static_cast<std::uint64_t>(lasts.time().count()));
+  if (lasts.what() == lifetime::kind::ends_with_session) out.put_varint(static_cast<std::uint64_t>(lasts.session()));
 }
 
 lifetime take_lifetime(reader& in) noexcept {
@@ -30,15 +32,20 @@ lifetime take_lifetime(reader& in) noexcept {
   return {};
 }
 
-void put_operations(writer& out, const std::vector<transaction::operation>& all) {
+void put_operations(std::vector<std::byte>& text, const std::vector<transaction::operation>& all) {
   using kind = transaction::operation::kind;
+  constexpr std::size_t fields_size_max = 2 + 3 * varint_size_max;
+  std::size_t size_max = varint_size_max;
+  for (const transaction::operation& each : all) size_max += fields_size_max + each.key.size() + each.value.size();
+  detail::direct_writer out{text, size_max};
   out.put_varint(all.size());
   for (const transaction::operation& each : all) {
-    out.put(static_cast<std::uint8_t>(each.what)).put_sized(each.key.view());
-    if (each.what == kind::put || each.what == kind::append) out.put_sized(each.value.view());
-    if (each.what == kind::add) put_signed(out, each.amount);
+    out.put(static_cast<std::uint8_t>(each.what)).put_varint(each.key.size()).put_raw(each.key);
+    if (each.what == kind::put || each.what == kind::append) out.put_varint(each.value.size()).put_raw(each.value);
+    if (each.what == kind::add) out.put_varint(zigzag(each.amount));
     if (each.what == kind::put || each.what == kind::set_lifetime) put_lifetime(out, each.lifetime);
   }
+  out.finish();
 }
 
 void take_operations(reader& in, const bytes& whole, transaction& into) {
@@ -72,15 +79,6 @@ transaction take_transaction(reader& in, const bytes& whole) {
   return result;
 }
 
-void put_plan(writer& out, const transaction& plan) {
-  out.put_varint(plan.conditions().size());
-  for (const transaction::test& each : plan.conditions()) {
-    out.put(static_cast<std::uint8_t>(each.what)).put_sized(each.key.view());
-    if (each.what == transaction::test::kind::version) put_version(out, each.expected);
-  }
-  put_operations(out, plan.on_success());
-  put_operations(out, plan.on_failure());
-}
 void put_plan(writer& out, const command_call& plan) {
   out.put_sized(plan.name).put_sized(plan.argument.view());
 }
@@ -113,9 +111,23 @@ void put_plan(writer& out, const upload_ending& plan) {
 template <class Plan>
 bytes plan_with_kind(std::size_t kind, const Plan& plan) {
   std::vector<std::byte> text;
-  text.reserve(1000);
+  text.reserve(usual_plan_size);
   writer out{text};
   put_plan(out.put(static_cast<std::uint8_t>(kind)), plan);
+  return bytes::copy(text);
+}
+
+bytes plan_with_kind(std::size_t kind, const transaction& plan) {
+  std::vector<std::byte> text;
+  text.reserve(usual_plan_size);
+  writer out{text};
+  out.put(static_cast<std::uint8_t>(kind)).put_varint(plan.conditions().size());
+  for (const transaction::test& each : plan.conditions()) {
+    out.put(static_cast<std::uint8_t>(each.what)).put_sized(each.key.view());
+    if (each.what == transaction::test::kind::version) put_version(out, each.expected);
+  }
+  put_operations(text, plan.on_success());
+  put_operations(text, plan.on_failure());
   return bytes::copy(text);
 }
 

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/crc32c.hpp"
 #include "replication/model/model_fields.hpp"
 
 namespace artillery::replication {
@@ -58,6 +59,14 @@ bytes encode_row(const object_terms& row) {
     put_session_id(out, row.session);
     put_session_id(out, row.pieces);
   });
+}
+
+object terms_object(std::string_view key, const version& of, duration deadline) {
+  object made{reserved_key(reserved_kind::terms, key), {of, std::nullopt, 0}};
+  if (deadline == duration{0}) return made;
+  made.newest.value = encode_row(object_terms{.deadline = deadline});
+  made.newest.checksum = detail::crc32c(*made.newest.value);
+  return made;
 }
 
 std::optional<object_terms> decode_object_terms(bytes_view in) noexcept {

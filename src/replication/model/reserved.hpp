@@ -8,6 +8,7 @@
 #include "artillery/clock.hpp"
 #include "artillery/node_id.hpp"
 #include "artillery/replication/key_range.hpp"
+#include "artillery/replication/store.hpp"
 #include "artillery/replication/transaction.hpp"
 
 // The objects under `reserved_prefix` (docs/storage-format.md, "Reserved objects"). They are ordinary objects, so every
@@ -64,6 +65,8 @@ struct large_value {
 [[nodiscard]] bytes encode_row(const session_terms& row);
 [[nodiscard]] bytes encode_row(const clock_reading& row);
 [[nodiscard]] bytes encode_row(const large_value& row);
+/// Returns the terms of this version of an object, which consist only of a deadline. With 0, they have no value.
+[[nodiscard]] object terms_object(std::string_view key, const version& of, duration deadline);
 // Later releases may append fields to the first three.
 [[nodiscard]] std::optional<object_terms> decode_object_terms(bytes_view in) noexcept;
 [[nodiscard]] std::optional<session_terms> decode_session_terms(bytes_view in) noexcept;

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/assert.hpp"
 #include "replication/checkpoint.hpp"
 #include "replication/frame_parts.hpp"
+#include "replication/model/short_deadlines.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -105,6 +107,7 @@ void put_item(encoded_items& out, const kept_committed& item) {
 
 void put_item(encoded_items& out, const kept_record& item) {
   const record& next = item.record;
+  ARTILLERY_INVARIANT(!has_short_deadlines(next));
   writer to = begin_item(out, item_kind::record);
   const unsigned flags =
       (next.result.applied ? record_applied : 0U) | (next.outcome.empty() ? 0U : record_with_outcome);

@@ -89,6 +89,7 @@ replica_program::replica_program(const replica_config& config, const view& chain
                                                driving.copy_takes_max,
                                                [this](const kept_item& what) { callers_.disk->write(what, kept_at_); });
   }
+  is_direct_ = !doubtful_ && !engine_ && !driving.is_older && detail::random{seed}.fork("direct").chance(3, 4);
 }
 
 replica_program::~replica_program() {
@@ -111,7 +112,7 @@ void replica_program::step(time_point now, network_effects& out, Function&& func
   if (doubtful_) doubtful_->at(now);
   store& objects = engine_ ? static_cast<store&>(*engine_) : *objects_;
   function(doubtful_ ? step_context{now, *doubtful_, effects, &doubtful_->for_new_writes()}
-                     : step_context{now, objects, effects});
+                     : step_context{now, objects, effects, nullptr, is_direct_ ? objects_.get() : nullptr});
   if (sampled >= lease_end_) answers_without_lease_ += core_.counters().local_reads - answered_before;
 }
 

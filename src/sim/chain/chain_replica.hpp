@@ -164,6 +164,7 @@ private:
   local_reads local_reads_;
   std::optional<time_point> adopt_at_;
   std::optional<time_point> flush_at_;
+  bool is_direct_ = false;     // the core uses `objects_` as a direct store
   bool has_gathered_ = false;  // at the last flush
   time_point lease_end_ = time_point::min();
   std::uint64_t lease_epoch_ = 0;                               // epoch of `lease_end_`, if views change

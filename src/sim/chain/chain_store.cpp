@@ -1,6 +1,9 @@
 #include "sim/chain/chain_store.hpp"
 
 #include <algorithm>
+#include <iterator>
+
+#include "replication/model/reserved.hpp"
 
 namespace artillery::sim {
 
@@ -42,6 +45,7 @@ std::vector<replication::object> chain_store::scan(const replication::key_range&
 
 void chain_store::clear() {
   objects_.clear();
+  deadlines_.clear();
   journal_.clear();
   versions_ = 0;
 }
@@ -67,6 +71,37 @@ void chain_store::commit(std::string_view key, std::uint64_t seq) {
   if (versions.size() > 1 || versions.front().value) return;
   --versions_;
   objects_.erase(found);
+}
+
+chain_store::found_version chain_store::write(const new_version& next, bool commits) {
+  const found_version former = find(next.key, direct_store::newest_seq);
+  apply(next.key, {next.version, next.value == nullptr ? std::nullopt : std::optional{*next.value}, next.checksum});
+  if (next.deadline) {
+    deadlines_[std::string{next.key}][next.version.seq] = *next.deadline;
+    const replication::object terms = replication::terms_object(next.key, next.version, *next.deadline);
+    apply(terms.key.text(), terms.newest);
+  }
+  if (commits) commit_version(next.key, next.version.seq);
+  return former;
+}
+
+void chain_store::commit_version(std::string_view key, std::uint64_t seq) {
+  commit(key, seq);
+  const auto found = deadlines_.find(key);
+  if (found == deadlines_.end()) return;
+  std::map<std::uint64_t, duration>& by_seq = found->second;
+  const auto above = by_seq.upper_bound(seq);
+  if (above == by_seq.begin()) return;
+  commit(replication::reserved_key(replication::reserved_kind::terms, key).text(), std::prev(above)->first);
+  by_seq.erase(by_seq.begin(), by_seq.lower_bound(seq));
+  if (by_seq.empty()) deadlines_.erase(found);
+}
+
+chain_store::found_version chain_store::find(std::string_view key, std::uint64_t watermark) const {
+  const stored object = fetch_at(key, watermark);
+  const auto found = deadlines_.find(key);
+  const bool has_deadline = found != deadlines_.end() && found->second.contains(object.version.seq);
+  return {object.version, object.value.has_value(), has_deadline ? found->second.at(object.version.seq) : duration{0}};
 }
 
 bool chain_store::same_as(const chain_store& other) const {

@@ -7,12 +7,14 @@
 
 #include "artillery/replication/store.hpp"
 #include "base/state_hash.hpp"
+#include "replication/direct_store.hpp"
 #include "sim/history/history.hpp"
 
 namespace artillery::sim {
 
 /// A store for one thread: an ordered map that can be copied, and a journal of everything applied, for the checkers.
-class chain_store final : public replication::store {
+/// As a direct store, it also applies the long form of each deadline. So all replicas have the same journal.
+class chain_store final : public replication::store, public replication::direct_store {
 public:
   chain_store() = default;
   /// It is copied in this many parts. The first byte of an object's key says which part the object is in.
@@ -32,6 +34,10 @@ public:
                                                       std::size_t count_max) const override;
   [[nodiscard]] std::size_t size() const override { return objects_.size(); }
 
+  found_version write(const new_version& next, bool commits) override;
+  void commit_version(std::string_view key, std::uint64_t seq) override;
+  [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
+
   [[nodiscard]] const journal& applied() const noexcept { return journal_; }
   /// Number of calls of `commit`.
   [[nodiscard]] std::uint64_t commits() const noexcept { return commits_; }
@@ -42,7 +48,8 @@ public:
   void hash(detail::state_hash& into) const;
 
 private:
-  std::map<std::string, std::vector<replication::stored>, std::less<>> objects_;  // versions in ascending order
+  std::map<std::string, std::vector<replication::stored>, std::less<>> objects_;     // versions in ascending order
+  std::map<std::string, std::map<std::uint64_t, duration>, std::less<>> deadlines_;  // short ones, by seq
   std::size_t parts_ = 1;
   journal journal_;
   std::size_t versions_ = 0;
