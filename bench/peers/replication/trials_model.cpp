@@ -1,19 +1,21 @@
+#include <array>
 #include <numeric>
 
 #include "load.hpp"
 #include "model_clients.hpp"
 #include "trials.hpp"
+#include "turns.hpp"
 
 namespace peers::replication {
 
 void trials::compare_products(const std::string& name, const storage::etcd_servers& etcd, const model_load& wanted) {
   using namespace std::chrono_literals;
+  // Objects must expire as fast as they are written while the clock runs, and be gone before the next measurement.
+  const bool expires = wanted.work == model_work::expiring;
+  const artillery::duration until_expired = object_lifetime + 600ms;
+  const storage::load clients{wanted.clients, 1, expires ? until_expired : artillery::duration{2 * warm_up}};
   const auto at = [&](const model_product& of, const std::vector<pid_t>& servers,
                       const model_product* watched_by = nullptr) {
-    // Objects must expire as fast as they are written while the clock runs, and be gone before the next product's turn.
-    const bool expires = wanted.work == model_work::expiring;
-    const artillery::duration until_expired = object_lifetime + 600ms;
-    const storage::load clients{wanted.clients, 1, expires ? until_expired : artillery::duration{2 * warm_up}};
     const storage::measurement found =
         storage::measure(model_clients(of, watched_by == nullptr ? of : *watched_by, wanted), clients, servers,
                          at_.interrupt, 2 * wanted_.length);
@@ -39,8 +41,16 @@ void trials::compare_products(const std::string& name, const storage::etcd_serve
   const auto rates = [&found](std::size_t of) { return found.sides[of].samples(&storage::measurement::per_second); };
   const std::optional<double> parity = 1.0;
   results_.push_back({name, "/s", rates(0), "etcd", rates(2), parity, {}, found});
-  results_.push_back({name, "/s", rates(0), "Redis", rates(1), notifies ? std::nullopt : parity, {}, found});
-  if (notifies) results_.push_back({name + ", notifications", "/s", rates(3), "Redis", rates(1), parity, {}, found});
+  if (notifies) results_.push_back({name, "/s", rates(0), "Redis", rates(1), std::nullopt, {}, found});
+  // Redis is about as fast, so this comparison needs a method with less noise.
+  constexpr std::size_t turns_per_round = 10;
+  const auto agents = notifies ? redis_product(chain_.all().ports, wanted.work) : nullptr;
+  const std::array pair{model_clients(*ours, notifies ? *agents : *ours, wanted),
+                        model_clients(*redis, *redis, wanted)};
+  const auto in_turns = rates_in_turns(pair, clients, turns_per_round * wanted_.rounds, at_.interrupt);
+  storage::pause(at_.interrupt, expires ? until_expired : 200ms);
+  results_.push_back(
+      {name + (notifies ? ", notifications" : ""), "/s", in_turns[0], "Redis", in_turns[1], parity, {}, found});
 }
 
 void trials::transactions() {
