@@ -179,6 +179,9 @@ TEST_CASE("nodes report that one of them can be stopped only while all replicas 
   CHECK_FALSE(here.can_stop(*three[1]));
   watched& again = here.start("c");
   REQUIRE(here.all.until([&] { return here.can_stop(*three[0]); }));
-  CHECK(town::is_whole(again));
+  // Its replica has the copy by now. `node::chain` may still be empty, until the node's client has had an answer.
+  const replication::replica_status returned = again.node->status().replica;
+  CHECK(returned.view.replicas.size() == 3);
+  CHECK(returned.role == replication::role::tail);
   CHECK(all_agree({three[0], three[1], &again}));
 }
