@@ -7,9 +7,8 @@ needs prlimit
 host h1 10.9.0.1/24
 agent h1 n1 --bind 10.9.0.1:7946
 within 20 all_see 1 n1 || wrong "the agent has not started"
-free=0
-while [ -e "/proc/$last/fd/$free" ]; do free=$((free + 1)); done
-prlimit --pid "$last" --nofile="$free:"
+# With any higher limit, a descriptor could become free: the agent may not have closed the last command's connection yet.
+prlimit --pid "$last" --nofile=0:
 call status --name n1 --timeout 1s >/dev/null 2>&1 && wrong "the agent still has descriptors"
 ip -n "$prefix-h1" addr add 10.9.0.2/24 brd + dev eth0
 logs() { [ "$(grep -c "$1" "$lab/n1.log")" = 1 ]; }
