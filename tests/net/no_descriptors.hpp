@@ -1,6 +1,5 @@
 #pragma once
 
-#include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -14,12 +13,8 @@ class no_descriptors {
 public:
   no_descriptors() {
     REQUIRE(::getrlimit(RLIMIT_NOFILE, &before_) == 0);
-    // The limit becomes the number of the next descriptor, so each attempt to open one fails.
-    const int next = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-    REQUIRE(next >= 0);
-    ::close(next);
-    rlimit none = before_;
-    none.rlim_cur = static_cast<rlim_t>(next);
+    // With a higher limit, any thread that closes a descriptor would make one available.
+    const rlimit none{STDERR_FILENO + 1, before_.rlim_max};
     REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
   }
   ~no_descriptors() { ::setrlimit(RLIMIT_NOFILE, &before_); }

@@ -1,10 +1,9 @@
-#include <sys/resource.h>
-
 #include <filesystem>
 #include <string>
 
 #include "catch.hpp"
 #include "loopback_register.hpp"
+#include "net/no_descriptors.hpp"
 
 // Errors in a voter's directory, its list of voters or its first view are reported, and nothing is overwritten.
 
@@ -177,29 +176,13 @@ TEST_CASE("a voter reports a failed disk write, and votes again once it can writ
   CHECK_FALSE(voters.swap(0, loopback_register::after(voters.read(0).result().now, {0})).error());
 }
 
-/// While an object of this class exists, this process cannot open files.
-class no_descriptors {
-public:
-  no_descriptors() {
-    REQUIRE(getrlimit(RLIMIT_NOFILE, &before_) == 0);
-    const rlimit none{3, before_.rlim_max};
-    REQUIRE(setrlimit(RLIMIT_NOFILE, &none) == 0);
-  }
-  no_descriptors(const no_descriptors&) = delete;
-  no_descriptors& operator=(const no_descriptors&) = delete;
-  ~no_descriptors() { setrlimit(RLIMIT_NOFILE, &before_); }
-
-private:
-  rlimit before_{};
-};
-
 TEST_CASE("a voter that runs out of file descriptors votes again once it can open files",
           "[replication][register][sockets]") {
   loopback_register voters{3};
   REQUIRE_FALSE(voters.found(0, loopback_register::first({0, 1, 2})).error());
   const chosen_view first = voters.read(0).result().now;
   {
-    const no_descriptors meanwhile;
+    const net::no_descriptors meanwhile;
     CHECK(voters.swap(0, loopback_register::after(first, {0})).error() == errc::outcome_unknown);
     CHECK(voters.errors().find("raise its limit") != std::string::npos);
   }
@@ -215,7 +198,7 @@ TEST_CASE("a voter started without a free file descriptor waits until one is ava
   voters.kill(0);
   run_outcome ended;
   {
-    const no_descriptors meanwhile;
+    const net::no_descriptors meanwhile;
     ended = voters.start(0, voters.config_of(0));
     net::run_ready(voters.io());
     CHECK_FALSE(ended.done());
