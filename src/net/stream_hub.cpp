@@ -110,7 +110,7 @@ void stream_hub::add_accepted(stream_socket socket, const endpoint& from) {
   ++counters_.accepted;
   ++accepted_now_;
   next_accepted_ += 2;
-  streams_.emplace(identity.number, entry{made});
+  streams_.insert({identity.number, made});
   made->start();
 }
 
@@ -145,7 +145,9 @@ void stream_hub::open(std::uint64_t number, const endpoint& to) {
     ++counters_.not_opened;
     return not_opened_soon(identity, no_memory);
   }
-  if (streams_.emplace(number, entry{made}).second) made->connect(to);
+  if (streams_.contains(number)) return;
+  streams_.insert({number, made});
+  made->connect(to);
 }
 
 void stream_hub::not_opened_soon(const connection& which, std::error_code why) {
@@ -155,8 +157,8 @@ void stream_hub::not_opened_soon(const connection& which, std::error_code why) {
 }
 
 void stream_hub::send(std::uint64_t number, bytes_view header, std::span<const bytes> body) {
-  const auto at = streams_.find(number);
-  if (at == streams_.end() || !at->second.end->send(header, body)) ++counters_.frames_dropped;
+  const entry* const at = streams_.find(number);
+  if (at == nullptr || !at->end->send(header, body)) ++counters_.frames_dropped;
 }
 
 bool stream_hub::will_flush(stream& which) {
@@ -168,27 +170,27 @@ void stream_hub::send_held() {
   is_holding_ = false;
   auto streams = std::exchange(held_, {});
   for (const std::uint64_t number : streams) {
-    const auto at = streams_.find(number);
-    if (at != streams_.end()) std::shared_ptr {
-        at->second.end
-      } -> flush();  // it may end meanwhile
+    const entry* const at = streams_.find(number);
+    if (at == nullptr) continue;
+    const std::shared_ptr<stream> kept = at->end;  // it may end meanwhile
+    kept->flush();
   }
   streams.clear();
   if (held_.empty()) held_ = std::move(streams);  // its memory is used again
 }
 
 void stream_hub::close(std::uint64_t number) {
-  const auto at = streams_.find(number);
-  if (at == streams_.end()) return;
-  at->second.is_told = false;
-  at->second.end->close();
+  entry* const at = streams_.find(number);
+  if (at == nullptr) return;
+  at->is_told = false;
+  at->end->close();
 }
 
 void stream_hub::shut_down() noexcept {
   if (observer_ == nullptr) return;
   observer_ = nullptr;
   stop_listening();
-  for (auto& [number, one] : streams_) one.end->abort();
+  for (const entry& one : streams_) one.end->abort();
   streams_.clear();
   if (mailbox_ != nullptr) mailbox_->close();
 }
@@ -208,46 +210,47 @@ void stream_hub::stream_frame(stream& from, const bytes& frame) {
 }
 
 void stream_hub::stream_progress(stream& which, transfer what) {
-  const auto at = streams_.find(which.identity().number);
-  if (at != streams_.end() && at->second.is_told) observer_->stream_transfer(which.identity(), what);
+  const entry* const at = streams_.find(which.identity().number);
+  if (at != nullptr && at->is_told) observer_->stream_transfer(which.identity(), what);
 }
 
 void stream_hub::stream_state(stream& which, link_state state) {
-  const auto at = streams_.find(which.identity().number);
-  if (at == streams_.end()) return;
-  if (guards_ != nullptr && !at->second.was_up && !which.identity().outgoing()) gate_.leave(which.identity().peer);
-  at->second.was_up = true;
-  if (at->second.is_told) observer_->stream_link(which.identity(), state);
+  entry* const at = streams_.find(which.identity().number);
+  if (at == nullptr) return;
+  if (guards_ != nullptr && !at->was_up && !which.identity().outgoing()) gate_.leave(which.identity().peer);
+  at->was_up = true;
+  if (at->is_told) observer_->stream_link(which.identity(), state);
 }
 
 void stream_hub::stream_refused(stream& which, std::error_code why) {
-  const auto at = streams_.find(which.identity().number);
-  if (at != streams_.end() && has_another_key(at->second, which.identity(), why)) return;  // `stream_ended` offers it
+  const entry* const at = streams_.find(which.identity().number);
+  if (at != nullptr && has_another_key(*at, which.identity(), why)) return;  // `stream_ended` offers it
   ++counters_.unproven;
   if (!which.peer_has_another_key()) observer_->stream_refused(which.identity(), why);
 }
 
 void stream_hub::stream_ended(stream& which, std::error_code why) {
   const auto identity = which.identity();
-  const auto at = streams_.find(identity.number);
-  if (at == streams_.end()) return;
-  if (has_another_key(at->second, identity, why)) {
-    auto next = make_stream(stream_socket{executor_}, connection::stream(identity.number, identity.peer),
-                            ++at->second.keys_refused);
+  entry* const at = streams_.find(identity.number);
+  if (at == nullptr) return;
+  if (has_another_key(*at, identity, why)) {
+    auto next =
+        make_stream(stream_socket{executor_}, connection::stream(identity.number, identity.peer), ++at->keys_refused);
     if (next != nullptr) {
-      at->second.end = next;
+      at->end = next;
       return next->connect(identity.peer);
     }
     why = no_memory;
   }
-  const auto node = streams_.extract(at);
+  const entry ended = std::move(*at);
+  streams_.erase(identity.number);
   if (!identity.outgoing()) --accepted_now_;
-  if (guards_ != nullptr && !node.mapped().was_up && !identity.outgoing()) gate_.leave(identity.peer);
-  if (!node.mapped().is_told) return;
+  if (guards_ != nullptr && !ended.was_up && !identity.outgoing()) gate_.leave(identity.peer);
+  if (!ended.is_told) return;
   if (why) ++counters_.broken;
-  if (!node.mapped().was_up && !identity.outgoing()) return;  // the peer was never proven
-  if (!node.mapped().was_up && is_shortage(why)) ++counters_.not_opened;
-  if (!node.mapped().was_up && standard(why) != std::errc::connection_refused) {
+  if (!ended.was_up && !identity.outgoing()) return;  // the peer was never proven
+  if (!ended.was_up && is_shortage(why)) ++counters_.not_opened;
+  if (!ended.was_up && standard(why) != std::errc::connection_refused) {
     return observer_->stream_not_opened(identity, standard(why));
   }
   observer_->stream_link(identity, link_state::down);

@@ -6,12 +6,12 @@
 #include <memory>
 #include <span>
 #include <system_error>
-#include <unordered_map>
 #include <vector>
 
 #include "artillery/bytes.hpp"
 #include "artillery/effects.hpp"
 #include "artillery/endpoint.hpp"
+#include "base/indexed.hpp"
 #include "net/framed_stream.hpp"
 #include "net/handshake_gate.hpp"
 #include "net/lane.hpp"
@@ -91,6 +91,7 @@ public:
 private:
   using acceptor = asio::basic_socket_acceptor<asio::ip::tcp, strand>;
   struct entry {
+    std::uint64_t key = 0;  // the stream's number
     std::shared_ptr<stream> end;
     bool is_told = true;  // false once `close` was called for it
     bool was_up = false;
@@ -124,7 +125,7 @@ private:
   stream_counters counters_;
   acceptor acceptor_;
   strand_timer accept_timer_;
-  std::unordered_map<std::uint64_t, entry> streams_;
+  detail::indexed<entry, detail::number_hash> streams_;
   std::shared_ptr<mailbox> mailbox_;  // for pipes; null until there is one
   std::vector<std::uint64_t> held_;   // streams with frames that `send_held` sends
   bool is_holding_ = false;

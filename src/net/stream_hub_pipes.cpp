@@ -16,7 +16,8 @@ std::shared_ptr<piped_stream> stream_hub::make_piped(std::shared_ptr<pipe> share
 
 void stream_hub::open_piped(std::uint64_t number, const endpoint& to, std::shared_ptr<pipe> shared) {
   const auto made = make_piped(std::move(shared), pipe::side::opener, connection::stream(number, to));
-  if (!streams_.emplace(number, entry{made}).second) return;
+  if (streams_.contains(number)) return;
+  streams_.insert({number, made});
   asio::post(executor_, [weak = weak_from_this(), made] {
     const auto self = weak.lock();
     if (self == nullptr) return;
@@ -31,19 +32,19 @@ void stream_hub::accept_piped(std::shared_ptr<pipe> shared) {
   const auto made = make_piped(std::move(shared), pipe::side::acceptor, connection::stream(next_accepted_, bound()));
   next_accepted_ += 2;
   ++accepted_now_;
-  streams_.emplace(made->identity().number, entry{.end = made, .was_up = true});
+  streams_.insert({.key = made->identity().number, .end = made, .was_up = true});
   made->start();
   observer_->stream_link(made->identity(), link_state::up);
 }
 
 bool stream_hub::move(std::uint64_t number, std::shared_ptr<lane> to) {
-  const auto at = streams_.find(number);
-  auto* const socket = at == streams_.end() ? nullptr : dynamic_cast<framed_stream*>(at->second.end.get());
+  const entry* const at = streams_.find(number);
+  auto* const socket = at == nullptr ? nullptr : dynamic_cast<framed_stream*>(at->end.get());
   if (socket == nullptr) return false;
   return socket->leave_when_idle([this, number, to = std::move(to)](framed_stream::parts what) {
     auto shared = std::make_shared<pipe>();
     const auto made = make_piped(shared, pipe::side::acceptor, what.identity);
-    streams_.at(number).end = made;
+    streams_.find(number)->end = made;
     made->start();
     to->take(std::move(what), std::move(shared));
   });

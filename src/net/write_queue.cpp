@@ -21,10 +21,12 @@ void write_queue::push(bytes_view header, std::span<const bytes> body) {
   copy(prefix);
   copy(header);
   for (const auto& part : body) {
-    if (part.size() <= copied_size_max)
+    if (part.size() <= copied_size_max) {
       copy(part.view());
-    else
-      segments_.push_back({part, part.view(), false});
+    } else {
+      end_piece();
+      segments_.push_back({part, part.view()});
+    }
   }
   size_ += prefix.size() + length;
 }
@@ -32,39 +34,40 @@ void write_queue::push(bytes_view header, std::span<const bytes> body) {
 void write_queue::copy(bytes_view part) {
   while (!part.empty()) {
     if (batch_used_ == batch_.capacity()) {
+      end_piece();
       batch_ = bytes_buffer{batch_size};
-      batch_used_ = 0;
+      last_begins_ = batch_used_ = 0;
     }
     const std::size_t count = std::min(part.size(), batch_.capacity() - batch_used_);
-    std::byte* const place = batch_.data() + batch_used_;
-    std::memcpy(place, part.data(), count);
-    // If this directly follows the last piece in memory, extend that piece. Only pieces within one batch buffer can
-    // touch, since each buffer's memory starts with its own header.
-    if (!segments_.empty() && segments_.back().is_batch &&
-        segments_.back().view.data() + segments_.back().view.size() == place)
-      segments_.back().view = {segments_.back().view.data(), segments_.back().view.size() + count};
-    else
-      segments_.push_back({batch_.share(batch_used_, count), {place, count}, true});
+    std::memcpy(batch_.data() + batch_used_, part.data(), count);
     batch_used_ += count;
     part = part.subspan(count);
   }
 }
 
+void write_queue::end_piece() {
+  const bytes_view last = last_piece();
+  if (!last.empty()) segments_.push_back({batch_.share(last_begins_, last.size()), last});
+  last_begins_ = batch_used_;
+}
+
 std::size_t write_queue::gather(std::array<bytes_view, pieces_max>& pieces) const noexcept {
   std::size_t count = 0;
   std::size_t total = 0;
-  for (const auto& one : segments_) {
-    if (count == pieces_max || total == write_size_max) break;
-    pieces[count] = one.view.first(std::min(one.view.size(), write_size_max - total));
-    total += pieces[count].size();
-    ++count;
-  }
+  const auto add = [&](bytes_view next) {
+    if (count == pieces_max || total == write_size_max || next.empty()) return false;
+    pieces[count] = next.first(std::min(next.size(), write_size_max - total));
+    total += pieces[count++].size();
+    return true;
+  };
+  if (std::all_of(segments_.begin(), segments_.end(), [&](const segment& each) { return add(each.view); }))
+    add(last_piece());
   return count;
 }
 
 void write_queue::consume(std::size_t count) noexcept {
   size_ -= count;
-  while (count != 0) {
+  while (!segments_.empty()) {
     auto& first = segments_.front();
     if (count < first.view.size()) {
       first.view = first.view.subspan(count);
@@ -73,15 +76,16 @@ void write_queue::consume(std::size_t count) noexcept {
     count -= first.view.size();
     segments_.pop_front();
   }
+  last_begins_ += count;
   // Nothing in the batch buffer waits any more, so reuse it from the start.
-  if (segments_.empty() && batch_.sole_owner()) batch_used_ = 0;
+  if (size_ == 0) last_begins_ = batch_used_ = 0;
 }
 
 void write_queue::clear() noexcept {
   segments_.clear();
   size_ = 0;
   batch_ = {};
-  batch_used_ = 0;
+  last_begins_ = batch_used_ = 0;
 }
 
 }  // namespace artillery::net

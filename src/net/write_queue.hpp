@@ -29,10 +29,8 @@ public:
   /// Sets `pieces` to the front of the queue, for one write. Returns how many were set. They stay valid until
   /// `consume`.
   std::size_t gather(std::array<bytes_view, pieces_max>& pieces) const noexcept;
-  /// Returns the whole queue if it is one piece for one write. Otherwise the result is empty.
-  [[nodiscard]] bytes_view only_piece() const noexcept {
-    return segments_.size() == 1 && size_ <= write_size_max ? segments_.front().view : bytes_view{};
-  }
+  /// Returns the whole queue if it is one piece of a batch buffer. Otherwise the result is empty.
+  [[nodiscard]] bytes_view only_piece() const noexcept { return segments_.empty() ? last_piece() : bytes_view{}; }
   /// Removes the first `count` bytes, which have been written.
   void consume(std::size_t count) noexcept;
   void clear() noexcept;
@@ -41,14 +39,19 @@ private:
   struct segment {
     bytes owner;      // keeps the memory alive
     bytes_view view;  // the part not written yet
-    bool is_batch = false;
   };
   void copy(bytes_view part);
+  void end_piece();
+  [[nodiscard]] bytes_view last_piece() const noexcept {
+    return last_begins_ == batch_used_ ? bytes_view{}
+                                       : bytes_view{batch_.data() + last_begins_, batch_used_ - last_begins_};
+  }
 
-  std::deque<segment> segments_;
   bytes_buffer batch_;
+  std::size_t last_begins_ = 0;  // in `batch_`: the piece that follows all segments, and still grows
   std::size_t batch_used_ = 0;
   std::size_t size_ = 0;
+  std::deque<segment> segments_;
 };
 
 }  // namespace artillery::net
