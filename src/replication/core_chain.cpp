@@ -1,5 +1,6 @@
 // Records down the chain, watermarks up: rules R3 to R5 and R11 of docs/replication.md.
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -10,6 +11,23 @@
 #include "replication/next_view.hpp"
 
 namespace artillery::replication {
+namespace {
+
+/// Prefetches the objects of the next records up to `watermark`, at least of one. Returns the seq of the last.
+std::uint64_t prefetch_commits(const log& records, std::uint64_t watermark, const direct_store& objects) {
+  std::array<std::string_view, direct_store::prefetched_max> keys;
+  std::size_t count = 0;
+  std::uint64_t seq = records.committed().seq;
+  while (seq < watermark && count < keys.size() / 2) {
+    for (const object_effect& each : records.at(++seq).record.effects) {
+      if (count < keys.size() && each.ends_a_version()) keys[count++] = each.key.text();
+    }
+  }
+  if (count > 1) objects.prefetch_commits(std::span{keys}.first(count));
+  return seq;
+}
+
+}  // namespace
 
 void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const step_context& at) {
   std::error_code error;
@@ -210,7 +228,9 @@ void core::advance_commit(std::uint64_t watermark, const step_context& at) {
   if (watermark <= commit_) return;
   ARTILLERY_INVARIANT(watermark <= log_.last_seq());
   progress_at_ = at.now;
+  std::uint64_t prefetched = commit_;
   while (commit_ < watermark) {
+    if (commit_ == prefetched && at.direct != nullptr) prefetched = prefetch_commits(log_, watermark, *at.direct);
     const auto [next, arrived, waiting] = log_.commit_front();
     ++commit_;
     if (commit_ <= sent_) sent_weight_ -= next.weight();

@@ -59,6 +59,7 @@ bool core::apply_directly(object_effect& effect, const version& as, bool commits
   const direct_store::new_version written{effect.key.text(), as, value, effect.checksum, effect.deadline};
   const direct_store::found_version former = to.write(written, commits);
   if (former.has_value && !is_reserved(written.key)) effect.former = former.version;
+  effect.is_first = former.version.is_none();
   lifetimes_.note(written, former);
   return former.version.seq <= commit_;
 }
@@ -66,7 +67,10 @@ bool core::apply_directly(object_effect& effect, const version& as, bool commits
 /// Commits the newest version of an object. If the store loses versions in doing so, they are written to it again.
 void core::commit_object(const object_effect& effect, const record& of, const step_context& at) {
   const std::uint64_t committed = mutant(mutation::drops_version_early) ? log_.last_seq() : of.seq;
-  if (at.direct != nullptr) return at.direct->commit_version(effect.key.text(), committed);
+  if (at.direct != nullptr) {
+    if (effect.ends_a_version()) at.direct->commit_version(effect.key.text(), committed);
+    return;
+  }
   try {
     at.objects.commit(effect.key.text(), committed);
   } catch (const store_failure&) {

@@ -45,6 +45,9 @@ public:
   [[nodiscard]] virtual found_version find(std::string_view key, std::uint64_t watermark) const = 0;
   /// Loads the objects of the first records into the processor's cache. Returns the number of these records.
   virtual std::size_t prefetch(std::span<const record> next) const noexcept { return next.size(); }
+  /// Loads what `commit_version` needs for these keys, of which there are at most `prefetched_max`.
+  virtual void prefetch_commits(std::span<const std::string_view> /*keys*/) const noexcept {}
+  static constexpr std::size_t prefetched_max = 32;
 
 protected:
   direct_store() = default;

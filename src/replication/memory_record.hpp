@@ -69,6 +69,14 @@ inline duration deadline_of(const record& head) noexcept {
   return duration{count};
 }
 
+/// Loads the start of a version into the processor's cache.
+[[gnu::always_inline]] inline void prefetch_block(const bytes_buffer& block) noexcept {
+  const std::byte* const start = block.data() - sizeof(detail::bytes_block);
+  __builtin_prefetch(start);
+  __builtin_prefetch(start + cache_line);
+  __builtin_prefetch(start + 2 * cache_line);
+}
+
 /// Returns the size of a version's key and value in bytes.
 inline std::size_t weight_of(const bytes_buffer& block) noexcept {
   const record& head = head_of(block);

@@ -92,14 +92,13 @@ public:
     __builtin_prefetch(groups_.load(std::memory_order_relaxed) + (hash & mask_.load(std::memory_order_relaxed)));
   }
 
-  void prefetch_record(std::uint64_t hash) const noexcept {
+  /// Returns the record that probably has this hash, or null.
+  [[gnu::always_inline]] const bytes_buffer* prefetch_record(std::uint64_t hash) const noexcept {
     const group& home = at(hash);
     const std::uint64_t hits = home.candidates(tag_of(hash));
-    if (hits == 0) return;
-    const std::byte* block = home.slots[first_slot(hits)].data() - sizeof(detail::bytes_block);
-    __builtin_prefetch(block);
-    __builtin_prefetch(block + cache_line);
-    __builtin_prefetch(block + 2 * cache_line);
+    if (hits == 0) return nullptr;
+    prefetch_block(home.slots[first_slot(hits)]);
+    return &home.slots[first_slot(hits)];
   }
 
   [[nodiscard]] place find(std::uint64_t hash, std::string_view key) const noexcept {

@@ -53,6 +53,7 @@ struct memory_store::table final : direct_store {
   striped_locks locks;
   spare_blocks spare;     // used only on the strand
   sorted_records sorted;  // likewise
+  bool was_new = false;   // likewise; the key of the last put, so probably that of the next
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
@@ -92,6 +93,7 @@ struct memory_store::table final : direct_store {
   void commit_version(std::string_view key, std::uint64_t seq) override;
   [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
   std::size_t prefetch(std::span<const replication::record> next) const noexcept override;
+  void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
 };
 
 // --- the writer ---
@@ -104,11 +106,13 @@ direct_store::found_version memory_store::table::replace(const new_version& next
   const std::uint64_t hashed = hash(next.key);
   shard& part = shards[shard_of(hashed)];
   part.prefetch_group(hashed);
+  if (was_new && next.value != nullptr) sorted.prefetch_leaf(next.key);
   const bool stays = next.value != nullptr || !commits;
   bytes_buffer block = stays ? make_record(next, spare) : bytes_buffer{};  // before the lock: allocation may be slow
   const std::size_t added = stays ? weight_of(block) : 0;
   const place found = part.find(hashed, next.key);
   const found_version former = found_in(found ? &found.block() : nullptr);
+  if (next.value != nullptr) was_new = !found;
   if (found && stays) {
     sorted_records::replace(head_of(found.block()), head_of(block));
     const writing guard{locks, shard_of(hashed)};
@@ -170,10 +174,24 @@ std::size_t memory_store::table::prefetch(std::span<const replication::record> n
       if (keys == hashes.size()) break;
       const std::uint64_t hashed = hashes[keys++] = hash(each.key.text());
       shards[shard_of(hashed)].prefetch_group(hashed);
+      if (was_new && each.what == object_effect::kind::put) sorted.prefetch_leaf(each.key.text());
     }
   }
   for (const std::uint64_t each : std::span{hashes}.first(keys)) shards[shard_of(each)].prefetch_record(each);
   return records;
+}
+
+void memory_store::table::prefetch_commits(std::span<const std::string_view> keys) const noexcept {
+  std::array<std::uint64_t, prefetched_max> hashes;
+  std::array<const bytes_buffer*, prefetched_max> newest;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    hashes[i] = hash(keys[i]);
+    shards[shard_of(hashes[i])].prefetch_group(hashes[i]);
+  }
+  for (std::size_t i = 0; i < keys.size(); ++i) newest[i] = shards[shard_of(hashes[i])].prefetch_record(hashes[i]);
+  for (const bytes_buffer* const each : std::span{newest}.first(keys.size())) {
+    if (each != nullptr && head_of(*each).older.capacity() != 0) prefetch_block(head_of(*each).older);
+  }
 }
 
 // --- the store ---

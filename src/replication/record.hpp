@@ -26,7 +26,8 @@ struct object_effect {
   bytes value;                 // only for a put
   std::uint32_t checksum = 0;  // of the value, computed by the client
   effect_remark remark{};
-  version former{};  // of the object; each replica notes it for its own watches
+  bool is_first = false;  // the direct store had no version of the object, not even an erase
+  version former{};       // of the object; each replica notes it for its own watches
   /// If set, the effect also replaces the object's terms: by this deadline, or with 0 by none. That is short for a
   /// second effect on a reserved object: see model/short_deadlines.hpp.
   std::optional<duration> deadline{};
@@ -34,6 +35,8 @@ struct object_effect {
   [[nodiscard]] change::kind cause() const noexcept {
     return what == kind::erase && remark.cause == change::kind::put ? change::kind::erase : remark.cause;
   }
+  /// Whether its commit removes anything from the direct store.
+  [[nodiscard]] bool ends_a_version() const noexcept { return what == kind::erase || !is_first; }
   /// Returns the kind and the remark in one byte. For a plain put or erase, that is the kind alone.
   [[nodiscard]] std::uint8_t tag() const noexcept {
     const unsigned cause = remark.cause == change::kind::erase ? 0U : static_cast<unsigned>(remark.cause);

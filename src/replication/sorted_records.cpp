@@ -31,12 +31,23 @@ auto leaf_for(Leaves& leaves, std::string_view key) noexcept {
 
 }  // namespace
 
-sorted_records::leaf_map::iterator sorted_records::leaf_for_new(std::string_view key) noexcept {
+std::size_t sorted_records::hint_for(std::string_view key) const noexcept {
   constexpr std::size_t changing_bytes = 3;
   const std::string_view stem = key.substr(0, key.size() - std::min(key.size(), changing_bytes));
-  leaf_map::iterator& hint = hints_[detail::crc32c(as_bytes(stem)) % hints_.size()];
-  const std::string* const end = hint->second.end;
-  if (key_less{}(key, hint->first) || (end != nullptr && !key_less{}(key, *end))) hint = leaf_for(leaves_, key);
+  return detail::crc32c(as_bytes(stem)) % hints_.size();
+}
+
+void sorted_records::prefetch_leaf(std::string_view key) const noexcept {
+  const auto& [begin, likely] = *hints_[hint_for(key)];
+  __builtin_prefetch(&begin);
+  __builtin_prefetch(&likely.count);
+  __builtin_prefetch(&likely.order.back());
+}
+
+sorted_records::leaf_map::iterator sorted_records::leaf_for_new(std::string_view key) noexcept {
+  leaf_map::iterator& hint = hints_[hint_for(key)];
+  const std::string& end = hint->second.end;
+  if (key_less{}(key, hint->first) || (!end.empty() && !key_less{}(key, end))) hint = leaf_for(leaves_, key);
   return hint;
 }
 
@@ -51,9 +62,9 @@ sorted_records::place sorted_records::place_for(std::string_view key) {
   const std::string_view below = key_of(*home.at(staying - 1));
   const std::string_view above = key_of(*home.at(staying));
   const auto shared = std::mismatch(below.begin(), below.end(), above.begin(), above.end()).first - below.begin();
-  const auto next =
-      leaves_.try_emplace(std::next(found), std::string{above.substr(0, static_cast<std::size_t>(shared) + 1)});
-  next->second.end = std::exchange(home.end, &next->first);
+  std::string border{above.substr(0, static_cast<std::size_t>(shared) + 1)};
+  const auto next = leaves_.try_emplace(std::next(found), border);
+  next->second.end = std::exchange(home.end, std::move(border));
   move_records(home, staying, next->second);
   return key < next->first ? place{&home, rank} : place{&next->second, rank - staying};
 }
@@ -81,7 +92,7 @@ void sorted_records::erase(const record& gone) noexcept {
     const std::size_t sum = lower->second.count + upper->second.count;
     if (sum > leaf::capacity * 3 / 4 && lower->second.count != 0 && upper->second.count != 0) return false;
     move_records(upper->second, 0, lower->second);
-    lower->second.end = upper->second.end;
+    lower->second.end = std::move(upper->second.end);
     std::replace(hints_.begin(), hints_.end(), upper, lower);
     leaves_.erase(upper);
     return true;
@@ -93,7 +104,7 @@ void sorted_records::erase(const record& gone) noexcept {
 void sorted_records::clear() noexcept {
   leaves_.erase(std::next(leaves_.begin()), leaves_.end());
   leaves_.begin()->second.count = 0;
-  leaves_.begin()->second.end = nullptr;
+  leaves_.begin()->second.end.clear();
   hints_.fill(leaves_.begin());
 }
 

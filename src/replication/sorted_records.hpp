@@ -50,13 +50,13 @@ struct leaf {
   }
   [[nodiscard]] record* at(std::size_t rank) const noexcept { return slots[order[rank]]; }
 
-  const std::string* end = nullptr;  // lowest key that belongs into the next leaf; null: there is none
+  std::string end;  // lowest key that belongs into the next leaf; empty: there is none
   std::size_t count = 0;
   std::array<std::uint8_t, capacity> order;  // the used slots in the order of their keys, then the free ones
   std::array<record*, capacity> slots{};
 };
 
-/// The newest records of a `memory_store` in the order of their keys. It holds no copy of the keys, except one for each
+/// The newest records of a `memory_store` in the order of their keys. It holds no copy of the keys, except two for each
 /// leaf. A record knows its slot, so a new version of an object takes its place with one store to memory. Only the
 /// thread that writes uses this class.
 class sorted_records {
@@ -72,6 +72,8 @@ public:
 
   /// Makes room for a key that is not here. The place is valid until the next change.
   [[nodiscard]] place place_for(std::string_view key);
+  /// Loads the leaf that a new key probably belongs into.
+  void prefetch_leaf(std::string_view key) const noexcept;
   static void insert(const place& at, record& added) noexcept;
   static void replace(const record& before, record& after) noexcept {
     after.sorted_in = before.sorted_in;
@@ -87,6 +89,7 @@ public:
 private:
   using leaf_map = std::map<std::string, leaf, key_less>;
 
+  [[nodiscard]] std::size_t hint_for(std::string_view key) const noexcept;
   [[nodiscard]] leaf_map::iterator leaf_for_new(std::string_view key) noexcept;
 
   /// By the lowest key that belongs into each. The first leaf has the empty key, and always exists.
