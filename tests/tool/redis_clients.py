@@ -88,6 +88,26 @@ def notifications(client):
     client.config_set("notify-keyspace-events", "")
 
 
+def many_subscribers(client):
+    """Their notifications leave in batches. They read only at the end, so the system takes a part of some messages."""
+    client.config_set("notify-keyspace-events", "E$")
+    links = [greeted() for _ in range(12)]
+    readers = [each.makefile("rb") for each in links]
+    for link, reader in zip(links, readers):
+        link.settimeout(30)
+        link.sendall(b"SUBSCRIBE __keyevent@0__:set\r\n")
+        check(reader.read(48).endswith(b":1\r\n"), "SUBSCRIBE")
+    expected = b""
+    for batch in range(50):
+        keys = [b"%0500d%0500d" % (batch, i) for i in range(100)]
+        client.mset(dict.fromkeys(keys, 1))
+        expected += b"".join(b"*3\r\n$7\r\nmessage\r\n$18\r\n__keyevent@0__:set\r\n$1000\r\n%s\r\n" % key for key in keys)
+    for link, reader in zip(links, readers):
+        with link, reader:
+            check(reader.read(len(expected)) == expected, "each of many subscribers gets each event once, in order")
+    client.config_set("notify-keyspace-events", "")
+
+
 def replies_to(requests, ends=True):
     """Sends requests, and returns all that arrives until the agent closes the connection."""
     with connect() as link:
@@ -119,6 +139,7 @@ objects(user)
 transactions(user)
 scans(user)
 notifications(user)
+many_subscribers(user)
 late_replies()
 disturb(agent, greeted, lambda: user.get("k"), b"GET large\r\n",
         b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000, idle_mebibytes=60)

@@ -147,7 +147,25 @@ artillery_program(artillery
   LINKS artillery_command node)
 set_target_properties(artillery PROPERTIES UNITY_BUILD ON)
 add_subdirectory(http)
-target_link_libraries(artillery PRIVATE artillery_http)
+target_link_libraries(artillery PRIVATE artillery_http artillery_send_batch)
+
+# A library of its own, since liburing's header defines many macros.
+add_library(artillery_send_batch STATIC agent/send_batch.cpp)
+target_compile_features(artillery_send_batch PUBLIC cxx_std_20)
+target_include_directories(artillery_send_batch PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
+target_link_libraries(artillery_send_batch PRIVATE artillery_warnings)
+set_target_properties(artillery_send_batch PROPERTIES CXX_EXTENSIONS OFF)
+find_package(PkgConfig QUIET)
+if(PkgConfig_FOUND AND ARTILLERY_URING)
+  pkg_check_modules(uring QUIET IMPORTED_TARGET GLOBAL liburing>=2.0)
+endif()
+if(TARGET PkgConfig::uring)
+  target_link_libraries(artillery_send_batch PRIVATE PkgConfig::uring)
+  target_compile_definitions(artillery_send_batch PRIVATE ARTILLERY_HAS_URING)
+elseif(ARTILLERY_URING)
+  message(STATUS "artillery: liburing was not found (Debian: apt-get install liburing-dev pkgconf); "
+    "the agent sends notifications with one system call for each connection")
+endif()
 
 # The manual page and the completion scripts, made from the definitions of the command's options.
 artillery_program(artillery_pages

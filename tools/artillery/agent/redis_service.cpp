@@ -79,7 +79,10 @@ void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_co
   const auto running = of.lock();
   if (running == nullptr) return;
   if (error) watch_.reset();
+  is_notifying_ = true;
   running->changed(error, batch);
+  is_notifying_ = false;
+  batch_.send();
   if (running != watch_) return;
   const auto arrived = [this, of](std::error_code failed, const artillery::replication::change_batch& next) {
     // After a timeout the watch can go on without a gap.
@@ -109,7 +112,8 @@ std::string redis_service::info() const {
          line("connected_slaves", number(further_copies())) + "\r\n# Artillery\r\n" +
          line("chain_state", artillery::to_string(status.chain)) +
          line("chain_role", role_report(status.replica.role)) + line("chain_epoch", number(status.replica.view.epoch)) +
-         line("members", number(status.members));
+         line("members", number(status.members)) +
+         (batch_.obstacle().empty() ? "" : line("notifications_not_batched", batch_.obstacle()));
 }
 
 }  // namespace tool::agent

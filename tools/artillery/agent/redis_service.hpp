@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/send_batch.hpp"
 #include "artillery/node.hpp"
 #include "redis/service.hpp"
 
@@ -39,6 +40,8 @@ public:
 
   [[nodiscard]] const asio::any_io_executor& executor() const noexcept { return executor_; }
   void client_ended() noexcept { --clients_; }
+  /// Returns null unless notifications are being passed to their connections.
+  [[nodiscard]] send_batch* open_batch() noexcept { return is_notifying_ ? &batch_ : nullptr; }
 
 private:
   struct running_watch {
@@ -54,6 +57,8 @@ private:
   std::uint16_t port_;
   std::atomic<std::size_t>& clients_;
   std::shared_ptr<running_watch> watch_;  ///< null: there is none
+  send_batch batch_;
+  bool is_notifying_ = false;
 };
 
 }  // namespace tool::agent

@@ -13,7 +13,7 @@
 namespace tool::agent {
 
 /// The connection of one client of Redis.
-class redis_session : public std::enable_shared_from_this<redis_session> {
+class redis_session final : public std::enable_shared_from_this<redis_session>, private send_batch::sender {
 public:
   using warning_sink = std::function<void(const std::string&)>;
 
@@ -33,6 +33,9 @@ private:
   void read();
   void read_ahead();
   bool send();
+  bool send_with_others();
+  void batch_sent(std::size_t count) override;
+  bool finish_sending(std::size_t sent);
   void forget_sent();
 
   asio::ip::tcp::socket socket_;
@@ -45,6 +48,7 @@ private:
   bool has_warned_ = false;
   bool is_reading_ = false;
   bool is_sending_ = false;
+  bool has_more_ = false;   ///< requests may have arrived that are not handled yet
   bool is_due_ = false;     ///< `proceed` runs, or is posted
   bool is_at_end_ = false;  ///< nothing more comes from the client
 };

@@ -116,7 +116,10 @@ void notifier::changed(std::error_code error, const artillery::replication::chan
   const event_classes wanted = service_.shared().notified.load();
   for (const artillery::replication::change& each : batch.changes) report(each, wanted);
   // Each connection sends the whole batch at once. While it does, subscriptions may change.
-  for (const auto& each : std::exchange(reached_, {})) each->flush();
+  auto reached = std::exchange(reached_, {});
+  for (const auto& each : reached) each->flush();
+  reached.clear();
+  reached_ = std::move(reached);  // its memory is used again
 }
 
 void notifier::report(const artillery::replication::change& what, event_classes wanted) {
