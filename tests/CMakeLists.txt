@@ -5,11 +5,22 @@ if(NOT Catch2_FOUND)
 endif()
 
 # The libraries are fully optimized. The tests that call them are optimized less, which saves a quarter of their compile
-# time. Under a sanitizer they are not optimized, which saves half of it.
+# time, and have no line tables, which saves a tenth. Under a sanitizer they are not optimized, which saves half of it.
 if(ARTILLERY_SANITIZE)
   add_compile_options(-O0)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  add_compile_options(-O1)
+  add_compile_options(-O1 -g0)
+endif()
+
+# There are about a hundred test programs, and mold links them several times faster than the default linker.
+find_program(ARTILLERY_MOLD mold)
+mark_as_advanced(ARTILLERY_MOLD)
+if(ARTILLERY_MOLD)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold ARTILLERY_LINKS_WITH_MOLD)
+endif()
+if(ARTILLERY_LINKS_WITH_MOLD)
+  add_link_options(-fuse-ld=mold)
 endif()
 
 # One folder for each module, and some for tests of the whole project. Folders are found automatically: with a list, the
