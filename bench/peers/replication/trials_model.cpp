@@ -43,11 +43,12 @@ void trials::compare_products(const std::string& name, const storage::etcd_serve
   results_.push_back({name, "/s", rates(0), "etcd", rates(2), parity, {}, found});
   if (notifies) results_.push_back({name, "/s", rates(0), "Redis", rates(1), std::nullopt, {}, found});
   // Redis is about as fast, so this comparison needs a method with less noise.
-  constexpr std::size_t turns_per_round = 10;
   const auto agents = notifies ? redis_product(chain_.all().ports, wanted.work) : nullptr;
-  const std::array pair{model_clients(*ours, notifies ? *agents : *ours, wanted),
-                        model_clients(*redis, *redis, wanted)};
-  const auto in_turns = rates_in_turns(pair, clients, turns_per_round * wanted_.rounds, at_.interrupt);
+  // Redis puts off erasing expired keys. A tenth of its work would fall into the turn of ours.
+  const std::array<product_in_turns, 2> pair{
+      {{model_clients(*ours, notifies ? *agents : *ours, wanted)},
+       {model_clients(*redis, *redis, wanted), expires ? redis_.processes : std::vector<pid_t>{}}}};
+  const auto in_turns = rates_in_turns(pair, clients, wanted_.rounds, at_.interrupt);
   storage::pause(at_.interrupt, expires ? until_expired : 200ms);
   results_.push_back(
       {name + (notifies ? ", notifications" : ""), "/s", in_turns[0], "Redis", in_turns[1], parity, {}, found});
