@@ -53,7 +53,7 @@ struct memory_store::table final : direct_store {
   striped_locks locks;
   spare_blocks spare;     // used only on the strand
   sorted_records sorted;  // likewise
-  bool was_new = false;   // likewise; the key of the last put, so probably that of the next
+  bool was_new = false;   // likewise; the last put had a new key, so the next one probably has, too
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
