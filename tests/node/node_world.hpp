@@ -71,15 +71,11 @@ public:
   }
 
   /// Runs until `reached` holds. Returns false if it does not hold before the deadline.
+  ///
+  /// Several handlers may run between two checks. A condition that asks for the status of nodes costs as much as their
+  /// own work, and nodes that fall behind report each other as failed.
   bool until(const std::function<bool()>& reached, std::chrono::milliseconds deadline = 20s) {
-    const auto end = std::chrono::steady_clock::now() + deadline;
-    while (!reached()) {
-      const auto left = end - std::chrono::steady_clock::now();
-      if (left <= left.zero()) return false;
-      context.restart();
-      context.run_one_for(left);
-    }
-    return true;
+    return run(reached, deadline, 8);
   }
 
   /// Runs an operation to its end and returns its error and result. `start(handler)` begins the operation.
@@ -87,18 +83,29 @@ public:
   std::pair<std::error_code, Result> result_of(Start start) {
     const auto outcome = std::make_shared<std::optional<std::pair<std::error_code, Result>>>();
     start([outcome](std::error_code error, Result result) { outcome->emplace(error, std::move(result)); });
-    REQUIRE(until([&] { return outcome->has_value(); }));
+    REQUIRE(run([&] { return outcome->has_value(); }, 20s, 1));
     return **outcome;
   }
   template <class Start>
   std::error_code error_of(Start start) {
     const auto outcome = std::make_shared<std::optional<std::error_code>>();
     start([outcome](std::error_code error) { *outcome = error; });
-    REQUIRE(until([&] { return outcome->has_value(); }));
+    REQUIRE(run([&] { return outcome->has_value(); }, 20s, 1));
     return **outcome;
   }
 
 private:
+  bool run(const std::function<bool()>& reached, std::chrono::milliseconds deadline, int handlers_per_check) {
+    const auto end = std::chrono::steady_clock::now() + deadline;
+    while (!reached()) {
+      if (std::chrono::steady_clock::now() >= end) return false;
+      context.restart();
+      context.run_one_until(end);
+      for (int ran = 1; ran < handlers_per_check && context.poll_one() > 0;) ++ran;
+    }
+    return true;
+  }
+
   static void pull(watched& one) {
     one.node->async_next_event([&one](std::error_code error, node_event event) {
       if (error) return;
