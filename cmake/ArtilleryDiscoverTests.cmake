@@ -17,6 +17,10 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
     if(ARTILLERY_SANITIZE)
       set(selection "~[seeds]")
     endif()
+    # Long tests that start no thread have no race to find. They would take processor time from tests with real timers.
+    if(ARTILLERY_SANITIZE MATCHES "thread")
+      string(APPEND selection "~[one_thread]")
+    endif()
     add_custom_command(TARGET ${program} POST_BUILD VERBATIM
       COMMAND "${CMAKE_COMMAND}" "-DPROGRAM=$<TARGET_FILE:${program}>" "-DNAME=${program}" "-DPROPERTIES=${properties}"
         "-DSELECTION=${selection}"

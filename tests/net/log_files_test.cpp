@@ -45,7 +45,7 @@ void write(log_files& files, std::size_t offset, const contents& what) {
 }  // namespace
 
 TEST_CASE("a log has what was written to it in pieces of any size, also where it was cut or written again",
-          "[net][log]") {
+          "[net][log][one_thread]") {
   const auto seed = GENERATE(range(1U, 9U));
   INFO(seed);
   detail::random random{seed};

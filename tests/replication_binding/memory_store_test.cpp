@@ -186,7 +186,7 @@ TEST_CASE("fetching many keys in one call gives the same results as fetching eac
   for (std::size_t i = 0; i < keys.size(); ++i) REQUIRE(same(all[i], objects.fetch(keys[i])));
 }
 
-TEST_CASE("the store matches a simple reference model under random operations", "[replication][store]") {
+TEST_CASE("the store matches a simple reference model under random operations", "[replication][store][one_thread]") {
   const auto seed = GENERATE(range(1u, 9u));
   CAPTURE(seed);
   detail::random random{seed};
@@ -229,7 +229,7 @@ TEST_CASE("the store matches a simple reference model under random operations", 
   CHECK(objects.bytes_held() == 0);
 }
 
-TEST_CASE("scans match the reference model while the store grows and shrinks", "[replication][store]") {
+TEST_CASE("scans match the reference model while the store grows and shrinks", "[replication][store][one_thread]") {
   const auto seed = GENERATE(range(1u, 4u));
   CAPTURE(seed);
   detail::random random{seed};

@@ -58,12 +58,14 @@ TEST_CASE("connections with a key are served on several threads, also while keys
   auto other = chain.make_client();
   other.async_run(asio::detached);
   std::vector<replication::read_outcome> reads(200);
+  const replication::read_options patient{std::chrono::seconds{60}};  // the reads take seconds with a sanitizer
   for (std::size_t i = 0; i < reads.size(); ++i)
-    (i % 2 == 0 ? other : chain.client()).async_read("k", replication::strong, reads[i]);
+    (i % 2 == 0 ? other : chain.client()).async_read("k", replication::strong, patient, reads[i]);
   REQUIRE(chain.until([&] { return reads.front().done(); }));
   keys->install(std::string(2 * secret_size, '2'));
   for (const auto& each : reads) {
     REQUIRE(chain.until([&] { return each.done(); }));
+    REQUIRE(each.error() == std::error_code{});
     CHECK(each.result().value == large);
   }
 }

@@ -183,7 +183,7 @@ TEST_CASE("every damaged byte of what was synced is noticed", "[replication][sto
 }
 
 TEST_CASE("after any power failure, a replica finds what was synced, and a beginning of the rest",
-          "[replication][storage]") {
+          "[replication][storage][one_thread]") {
   artillery::detail::random random{GENERATE(range<std::uint64_t>(1, 200))};
   simulated_disk disk;
   std::uint64_t kept = 0;
@@ -364,7 +364,7 @@ TEST_CASE("a log that the disk cannot read any more is damaged", "[replication][
   CHECK(at.problem.code == errc::damaged_data);
 }
 
-TEST_CASE("a segment that has become large is followed by another one", "[replication][storage]") {
+TEST_CASE("a segment that has become large is followed by another one", "[replication][storage][one_thread]") {
   simulated_disk disk;
   const std::string large(std::size_t{13} << 20U, 'x');
   {

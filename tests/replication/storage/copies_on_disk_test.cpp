@@ -57,7 +57,7 @@ TEST_CASE("a process that ends during each copy does not fill its disk", "[repli
   CHECK(disk.used() < 1000);
 }
 
-TEST_CASE("an interrupted copy that spans several segments is removed, too", "[replication][storage]") {
+TEST_CASE("an interrupted copy that spans several segments is removed, too", "[replication][storage][one_thread]") {
   simulated_disk disk = with_records(5);
   {
     process at{disk};
