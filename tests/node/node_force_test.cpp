@@ -48,7 +48,10 @@ public:
   }
   /// Stops the node at once, without a leave.
   static void kill(watched& one) { one.node.reset(); }
-  void lose_directory(const std::string& name) { std::filesystem::remove_all(scratch_.file(name)); }
+  /// Moves the directory away in one step. A node that was just killed may still be writing its snapshot there.
+  void lose_directory(const std::string& name) {
+    std::filesystem::rename(scratch_.file(name), scratch_.file("lost-" + std::to_string(++lost_)));
+  }
   [[nodiscard]] std::string directory(const std::string& name) const { return scratch_.file(name); }
 
   std::error_code put(watched& at, const std::string& key, const std::string& value, duration timeout = 15s) {
@@ -67,10 +70,6 @@ public:
   std::pair<std::error_code, forced_chain> force(watched& at) {
     return all.result_of<forced_chain>([&](auto done) { at.node->async_force_chain(std::move(done)); });
   }
-  static bool is_replica(const watched& one) {
-    const auto role = one.node->status().replica.role;
-    return role != replication::role::none && role != replication::role::learner;
-  }
   static std::set<node_id> replicas(const watched& at) {
     std::set<node_id> ids;
     if (const auto view = at.node->chain()) {
@@ -81,6 +80,7 @@ public:
 
 private:
   tests::scratch_directory scratch_;
+  int lost_ = 0;
 };
 
 node_id own_id(const watched& one) {
@@ -122,7 +122,7 @@ TEST_CASE("a chain that lost two of its three voters can be forced to continue o
   // A new node without earlier state finds the chain and becomes a replica.
   watched& fresh = town.start("d");
   REQUIRE(town.all.until([&] { return lossy_town::replicas(left) == std::set{own_id(left), own_id(fresh)}; }));
-  REQUIRE(town.all.until([&] { return lossy_town::is_replica(fresh); }));
+  REQUIRE(town.all.until([&] { return is_replica(fresh); }));
   CHECK(town.read(fresh, "k7") == "v7");
   CHECK_FALSE(town.put(fresh, "k7", "new"));
   CHECK(town.read(left, "k7") == "new");
@@ -139,12 +139,12 @@ TEST_CASE("a running spare node joins the forced chain and becomes a replica", "
   REQUIRE(town.all.until([&] { return spare.last<chain_formed>() != nullptr; }));
   for (watched* one : {three[0], three[2]}) lossy_town::kill(*one);
   REQUIRE(town.all.until([&] { return left.node->status().members == 3; }));
-  REQUIRE_FALSE(lossy_town::is_replica(spare));
+  REQUIRE_FALSE(is_replica(spare));
 
   REQUIRE_FALSE(town.force(left).first);
   CHECK(town.read(user, "k") == "v");
   CHECK_FALSE(town.put(user, "k", "on"));
-  REQUIRE(town.all.until([&] { return lossy_town::is_replica(spare); }));
+  REQUIRE(town.all.until([&] { return is_replica(spare); }));
   CHECK(town.read(spare, "k") == "on");
 }
 
@@ -153,9 +153,8 @@ TEST_CASE("a second surviving replica reports a conflict and acts as a client of
   const auto five = town.start_chain({"a", "b", "c", "d", "e"});
   REQUIRE_FALSE(town.put(*five[0], "k", "v"));
   // On a busy machine, a node may have been reported as failed meanwhile, and be on its way back into the chain.
-  REQUIRE(town.all.until([&] {
-    return std::all_of(five.begin(), five.end(), [](const watched* one) { return lossy_town::is_replica(*one); });
-  }));
+  REQUIRE(town.all.until(
+      [&] { return std::all_of(five.begin(), five.end(), [](const watched* one) { return is_replica(*one); }); }));
   for (const std::size_t gone : {0U, 2U, 4U}) lossy_town::kill(*five[gone]);
   watched& left = *five[1];
   watched& other = *five[3];
@@ -183,7 +182,7 @@ TEST_CASE("a second surviving replica reports a conflict and acts as a client of
   REQUIRE(town.all.until([&] { return left.node->status().chain_remark.empty(); }));
   CHECK(says(town.remarks, "the conflict two_chains is over"));
   watched& again = town.start("d", 5);
-  REQUIRE(town.all.until([&] { return lossy_town::is_replica(again); }));
+  REQUIRE(town.all.until([&] { return is_replica(again); }));
   CHECK(town.read(again, "k") == "over");
 }
 
@@ -255,7 +254,7 @@ TEST_CASE("nodes that return from the lost chain do not disturb the forced chain
   REQUIRE(town.all.until([&] { return one.last<chain_formed>() != nullptr; }));
   CHECK(town.read(one, "k") == "on");  // reads as a client
   REQUIRE(town.all.until([&] { return says(town.remarks, "was founded with other voters than are configured here"); }));
-  CHECK_FALSE(lossy_town::is_replica(one));
+  CHECK_FALSE(is_replica(one));
   // The two returned nodes are a majority of the lost chain's voters. All they can do is report the conflict.
   watched& other = town.start("b");
   REQUIRE(town.all.until([&] { return left.last<chain_conflict>() != nullptr; }));
@@ -263,13 +262,13 @@ TEST_CASE("nodes that return from the lost chain do not disturb the forced chain
   CHECK_FALSE(town.put(left, "k", "still"));
   CHECK(town.read(left, "k") == "still");
   CHECK(lossy_town::replicas(left) == std::set{own_id(left)});
-  CHECK_FALSE(lossy_town::is_replica(other));
+  CHECK_FALSE(is_replica(other));
 
   // With empty directories they are like any new node.
   for (watched* old : {&one, &other}) lossy_town::kill(*old);
   town.lose_directory("a");
   watched& again = town.start("a");
-  REQUIRE(town.all.until([&] { return lossy_town::is_replica(again); }));
+  REQUIRE(town.all.until([&] { return is_replica(again); }));
   CHECK(town.read(again, "k") == "still");
 }
 
@@ -282,11 +281,11 @@ TEST_CASE("a forced chain survives the restart of its voter, and can be forced a
   const auto first = town.force(left);
   REQUIRE_FALSE(first.first);
   watched& fresh = town.start("d");
-  REQUIRE(town.all.until([&] { return lossy_town::is_replica(fresh); }));
+  REQUIRE(town.all.until([&] { return is_replica(fresh); }));
   lossy_town::kill(left);
   REQUIRE(town.all.until([&] { return fresh.node->status().members == 1; }));
   watched& again = town.start("a");
-  REQUIRE(town.all.until([&] { return lossy_town::is_replica(again); }));
+  REQUIRE(town.all.until([&] { return is_replica(again); }));
   CHECK(town.read(again, "k") == "v");
 
   lossy_town::kill(again);

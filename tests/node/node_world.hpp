@@ -48,16 +48,23 @@ struct watched {
   }
 };
 
+inline bool is_replica(const watched& one) {
+  const auto role = one.node->status().replica.role;
+  return role != artillery::replication::role::none && role != artillery::replication::role::learner;
+}
+
 class world {
 public:
   asio::io_context context;
+  /// Timings of the nodes that start from now on.
+  artillery::timing_preset timings = artillery::timing_preset::local;
 
   /// Returns the configuration of a node in this world that expects `expect` nodes.
   [[nodiscard]] node_config config(std::size_t expect) const {
     node_config made;
     made.cluster = "test-" + std::to_string(port_);
     made.discovery_port = port_;
-    made.timings = artillery::timing_preset::local;
+    made.timings = timings;
     made.expect = expect;
     return made;
   }
