@@ -241,8 +241,9 @@ struct replica_config {
   /// not identify itself within this time. Each received part of a long frame counts as a message. The effective limit
   /// is at least twice the time that a value of `value_size_max` bytes takes at 16 MiB/s.
   duration silence_max = std::chrono::seconds{2};
-  /// Time without a message after which the replica sends a probe to a client. If the client sends nothing for the same
-  /// time again, the replica closes the link. The probes detect clients whose machines failed without closing the link.
+  /// Interval at which the replica looks for silent clients. A client that sent nothing for a whole interval gets a
+  /// probe. If it stays silent for the next one, the replica closes the link: two to three intervals after the last
+  /// message. The probes detect clients whose machines failed without closing the link.
   duration client_silence_max = std::chrono::seconds{30};
   /// Pause before a broken link is opened again. The pause doubles from `reconnect_min` to `reconnect_max`. Each actual
   /// pause is random, between half of the current value and the whole value.
