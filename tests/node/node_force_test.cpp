@@ -40,10 +40,7 @@ public:
   std::vector<watched*> start_chain(const std::vector<std::string>& names) {
     std::vector<watched*> nodes;
     for (const std::string& name : names) nodes.push_back(&start(name, names.size()));
-    REQUIRE(all.until([&] {
-      return std::all_of(nodes.begin(), nodes.end(),
-                         [](const watched* one) { return one->last<chain_formed>() != nullptr && is_replica(*one); });
-    }));
+    REQUIRE(all.until([&] { return have_formed_chain(nodes); }));
     return nodes;
   }
   /// Stops the node at once, without a leave.
@@ -153,8 +150,7 @@ TEST_CASE("a second surviving replica reports a conflict and acts as a client of
   const auto five = town.start_chain({"a", "b", "c", "d", "e"});
   REQUIRE_FALSE(town.put(*five[0], "k", "v"));
   // On a busy machine, a node may have been reported as failed meanwhile, and be on its way back into the chain.
-  REQUIRE(town.all.until(
-      [&] { return std::all_of(five.begin(), five.end(), [](const watched* one) { return is_replica(*one); }); }));
+  REQUIRE(town.all.until([&] { return have_formed_chain(five); }));
   for (const std::size_t gone : {0U, 2U, 4U}) lossy_town::kill(*five[gone]);
   watched& left = *five[1];
   watched& other = *five[3];

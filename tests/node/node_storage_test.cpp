@@ -84,10 +84,7 @@ TEST_CASE("a restarted node forces no chain if another voter knows a later view 
   of.all.timings = timing_preset::lan;  // with a sanitizer, one thread is too slow for five nodes with `local` timings
   std::vector<watched*> five;
   for (const char* name : {"a", "b", "c", "d", "e"}) five.push_back(&of.start(name, 5));
-  REQUIRE(of.all.until([&] {
-    return std::all_of(five.begin(), five.end(),
-                       [](const watched* one) { return one->last<chain_formed>() != nullptr && is_replica(*one); });
-  }));
+  REQUIRE(of.all.until([&] { return have_formed_chain(five); }));
   of.put(*five[1], "k", "old");
   of.kill(*five[0]);
   REQUIRE(of.all.until([&] { return five[4]->node->chain()->replicas.size() == 4; }));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <asio/io_context.hpp>
 #include <chrono>
 #include <cstdint>
@@ -51,6 +52,13 @@ struct watched {
 inline bool is_replica(const watched& one) {
   const auto role = one.node->status().replica.role;
   return role != artillery::replication::role::none && role != artillery::replication::role::learner;
+}
+
+/// Whether all these nodes have reported the chain, and are its replicas now.
+inline bool have_formed_chain(const std::vector<watched*>& nodes) {
+  return std::all_of(nodes.begin(), nodes.end(), [](const watched* one) {
+    return one->last<artillery::chain_formed>() != nullptr && is_replica(*one);
+  });
 }
 
 class world {
