@@ -10,7 +10,6 @@ artillery_library(net
     frame_decoder.cpp
     framed_stream.cpp
     framed_stream_guard.cpp
-    framed_stream_reads.cpp
     handshake_gate.cpp
     host_lookup.cpp
     interfaces.cpp

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "artillery/error.hpp"
-#include "net/counted_read.hpp"
 #include "net/first_bytes.hpp"
 #include "net/socket_address.hpp"
 #include "net/socket_calls.hpp"
@@ -162,11 +161,13 @@ void framed_stream::wait_writable() {
 }
 
 void framed_stream::read() {
-  socket_.async_read_some(counted_buffer{decoder_.prepare()},
+  const auto space = decoder_.prepare();
+  socket_.async_read_some(asio::mutable_buffer{space.data(), space.size()},
                           [self = shared_from_this()](std::error_code error, std::size_t count) {
                             if (self->phase_ == phase::ended) return;
                             if (error) return self->read_ended(error);
-                            self->note_read(count);
+                            ++self->counters_->reads;
+                            self->counters_->bytes_received += count;
                             self->decoder_.commit(count);
                             self->take_turn(true);
                           });
@@ -175,11 +176,12 @@ void framed_stream::read() {
 /// The first bytes show whether the peer has keys.
 void framed_stream::read_first() {
   const auto space = decoder_.prepare();
-  socket_.async_read_some(counted_buffer{space},
+  socket_.async_read_some(asio::mutable_buffer{space.data(), space.size()},
                           [self = shared_from_this(), space](std::error_code error, std::size_t count) {
                             if (self->phase_ == phase::ended) return;
                             if (error) return self->read_ended(error);
-                            self->note_read(count);
+                            ++self->counters_->reads;
+                            self->counters_->bytes_received += count;
                             if (starts_with_tls(space.first(count)))
                               return self->refuse(errc::keys_required, plain_alert(tls_alert::unexpected_message));
                             self->decoder_.commit(count);
@@ -222,7 +224,6 @@ bool framed_stream::leave_when_idle(std::function<void(parts)> take) {
 }
 
 void framed_stream::leave() {
-  end_counted_reads();
   std::error_code error;
   const asio::ip::tcp protocol = socket_.local_endpoint(error).protocol();
   owned_socket released{error ? -1 : socket_.release(error)};
@@ -317,7 +318,6 @@ void framed_stream::close() {
   if (phase_ != phase::up) return;
   phase_ = phase::closing;
   if (is_failing_) return;
-  end_counted_reads();
   hold(false);  // only a read notices that the peer has closed, too
   start_timer(limits_.linger_timeout, asio::error::timed_out);
   if (!is_waiting_writable_ && !is_flush_due_) finish_sending();

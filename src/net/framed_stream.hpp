@@ -95,9 +95,6 @@ private:
   void read_first();
   void read();
   void read_encrypted();
-  void note_read(std::size_t count);
-  void check_for_end_later();
-  void end_counted_reads();
   void prove(std::size_t arrived);
   bool decrypt();
   void refuse(std::error_code why, bytes_view answer);
@@ -130,7 +127,6 @@ private:
   std::vector<std::byte> encrypted_;  // that arrived
   std::size_t unproven_bytes_ = 0;    // that arrived before the peer was proven
   std::function<void(parts)> leaves_to_;
-  std::size_t recent_reads_ = 0;  // since the last check for the end
   phase phase_ = phase::connecting;
   bool is_waiting_writable_ = false;  // the kernel's send buffer is full
   bool is_held_up_ = false;           // the send buffer was full, and nothing has been written since
@@ -138,8 +134,7 @@ private:
   bool is_in_turn_ = false;           // handing out received frames
   bool is_paused_ = false;            // reads nothing until the queue has drained
   bool is_held_ = false;
-  bool is_busy_ = false;        // a read has filled `encrypted_`
-  bool counts_unread_ = false;  // see framed_stream_reads.cpp
+  bool is_busy_ = false;  // a read has filled `encrypted_`
   bool is_resume_posted_ = false;
   bool is_failing_ = false;
   bool is_congested_ = false;

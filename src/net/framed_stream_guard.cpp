@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "artillery/error.hpp"
-#include "net/counted_read.hpp"
 #include "net/framed_stream.hpp"
 
 namespace artillery::net {
@@ -41,11 +40,12 @@ std::size_t framed_stream::write_encrypted(std::error_code& error) {
 /// Call this when the guard has decrypted everything that arrived.
 void framed_stream::read_encrypted() {
   encrypted_.resize(is_busy_ ? read_size : read_size_idle);
-  socket_.async_read_some(counted_buffer{encrypted_},
+  socket_.async_read_some(asio::mutable_buffer{encrypted_.data(), encrypted_.size()},
                           [self = shared_from_this()](std::error_code error, std::size_t count) {
                             if (self->phase_ == phase::ended) return;
                             if (error) return self->read_ended(error);
-                            self->note_read(count);
+                            ++self->counters_->reads;
+                            self->counters_->bytes_received += count;
                             if (self->phase_ == phase::proving) return self->prove(count);
                             self->is_busy_ |= count == self->encrypted_.size();
                             const auto refused = self->guard_->receive(bytes_view{self->encrypted_}.first(count));

@@ -1,7 +1,5 @@
 #include <net/if.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -158,32 +156,6 @@ int accept_socket(int listening, std::error_code& error) noexcept {
 
 void close_socket(int socket) noexcept {
   ::close(socket);
-}
-
-void report_unread(int socket, bool is_on) noexcept {
-  request(socket, IPPROTO_TCP, TCP_INQ, is_on ? 1 : 0);  // Linux 4.18 and later
-}
-
-bool peer_has_ended(int socket) noexcept {
-  pollfd wanted{socket, POLLRDHUP, 0};  // errors are always reported
-  return ::poll(&wanted, 1, 0) != 0;
-}
-
-received_bytes receive_bytes(int socket, std::span<std::byte> space) noexcept {
-  iovec piece{space.data(), space.size()};
-  alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(int))> control;
-  msghdr message{};
-  message.msg_iov = &piece;
-  message.msg_iovlen = 1;
-  message.msg_control = control.data();
-  message.msg_controllen = control.size();
-  const ssize_t size = ::recvmsg(socket, &message, MSG_DONTWAIT);
-  if (size < 0) return {.error_number = errno};
-  int unread = 1;  // Linux counts the end of the stream as one byte
-  const cmsghdr* const note = CMSG_FIRSTHDR(&message);
-  if (note != nullptr && note->cmsg_level == IPPROTO_TCP && note->cmsg_type == TCP_CM_INQ)
-    std::memcpy(&unread, CMSG_DATA(note), sizeof unread);
-  return {.size = static_cast<std::size_t>(size), .is_all = unread == 0};
 }
 
 std::size_t request_receive_buffer(int socket, std::size_t size) noexcept {

@@ -61,22 +61,6 @@ void accept_own(Acceptor& listening, Socket& socket, std::error_code& error) {
   if (error) close_socket(accepted);
 }
 
-/// Lets `receive_bytes` know whether a read has emptied this TCP socket, if the system can tell.
-void report_unread(int socket, bool is_on) noexcept;
-/// Whether the peer has closed its half of a TCP connection, or the connection has failed.
-[[nodiscard]] bool peer_has_ended(int socket) noexcept;
-
-/// Result of a read from a TCP socket. Without bytes and without an error, the peer has closed its half.
-struct received_bytes {
-  std::size_t size = 0;
-  int error_number = 0;
-  /// Nothing more has arrived. But the connection may have been reset, and on some systems closed.
-  bool is_all = false;
-};
-
-/// Reads without blocking.
-[[nodiscard]] received_bytes receive_bytes(int socket, std::span<std::byte> space) noexcept;
-
 /// Requests a receive buffer of `size` bytes; 0: leaves it as it is. The system may grant less. Returns the size that
 /// the socket now has.
 std::size_t request_receive_buffer(int socket, std::size_t size) noexcept;

@@ -3,7 +3,6 @@ artillery_test(net_tests
     asio_endpoint_test.cpp
     backoff_test.cpp
     completion_test.cpp
-    counted_read_test.cpp
     datagram_test.cpp
     detached_calls_test.cpp
     driver_test.cpp
