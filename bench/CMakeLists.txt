@@ -1,9 +1,3 @@
-find_package(benchmark QUIET)
-if(NOT benchmark_FOUND)
-  message(STATUS "artillery: Google Benchmark was not found (Debian: apt-get install libbenchmark-dev); the benchmarks are left out")
-  return()
-endif()
-
 # Each benchmark is bench/<name>.cpp. This list names the libraries that it links.
 foreach(name_and_rooms IN ITEMS
     "codec base"
@@ -23,9 +17,7 @@ if(TARGET artillery_tls)
 endif()
 
 # This benchmark runs the artillery command, as the demo does.
-find_package(CLI11 QUIET)
-find_package(nlohmann_json QUIET)
-if(TARGET artillery_demo AND CLI11_FOUND AND nlohmann_json_FOUND)
+if(TARGET artillery_demo)
   set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
   artillery_bench(failover
     SOURCES failover.cpp failover/pulse.cpp failover/report.cpp failover/trials.cpp

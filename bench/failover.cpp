@@ -3,9 +3,7 @@
 //
 //   ./dev bench failover -- [--times 20] [-o table|json] [--columns FILE]
 
-#include <CLI/App.hpp>
-#include <CLI/Config.hpp>
-#include <CLI/Formatter.hpp>
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
 #include <fstream>

@@ -24,6 +24,21 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
+# Otherwise ccache cannot reuse a precompiled header of clang.
+if(ARTILLERY_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")
+endif()
+
+# There are about a hundred test programs, and mold links them several times faster than the default linker.
+if(ARTILLERY_TESTS OR ARTILLERY_EXAMPLES)
+  find_program(ARTILLERY_MOLD mold)
+  mark_as_advanced(ARTILLERY_MOLD)
+  if(ARTILLERY_MOLD)
+    include(CheckLinkerFlag)
+    check_linker_flag(CXX -fuse-ld=mold ARTILLERY_LINKS_WITH_MOLD)
+  endif()
+endif()
+
 if(ARTILLERY_SANITIZE)
   # Applies to all targets of this tree, since a sanitizer reports false errors if it covers only a part of a program.
   add_compile_options(-fsanitize=${ARTILLERY_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)

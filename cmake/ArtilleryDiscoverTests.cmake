@@ -11,6 +11,7 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
     set(list_file "${CMAKE_CURRENT_BINARY_DIR}/${program}.tests.cmake")
     set(include_file "${CMAKE_CURRENT_BINARY_DIR}/${program}.include.cmake")
     list(JOIN ARGN "|" properties)  # as a list it would be split before it arrives
+    list(JOIN CMAKE_CROSSCOMPILING_EMULATOR "|" emulator)
     # Under a sanitizer the seed tests are left out. They take long there, and CI also runs seeds with the simulator, to
     # compare their traces.
     set(selection "")
@@ -23,21 +24,35 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
     endif()
     add_custom_command(TARGET ${program} POST_BUILD VERBATIM
       COMMAND "${CMAKE_COMMAND}" "-DPROGRAM=$<TARGET_FILE:${program}>" "-DNAME=${program}" "-DPROPERTIES=${properties}"
-        "-DSELECTION=${selection}"
+        "-DSELECTION=${selection}" "-DCATCH_VERSION=${Catch2_VERSION}" "-DEMULATOR=${emulator}"
         "-DLIST_FILE=${list_file}" -P "${ARTILLERY_DISCOVER_SCRIPT}"
       BYPRODUCTS "${list_file}")
     # If a program was not built, its tests must fail instead of disappearing.
+    get_property(tier TARGET ${program} PROPERTY ARTILLERY_TIER)
     file(WRITE "${include_file}"
       "if(EXISTS \"${list_file}\")\n  include(\"${list_file}\")\nelse()\n"
-      "  add_test(\"${program}: not built\" \"${program}_was_not_built\")\nendif()\n")
+      "  add_test(\"${program}: not built\" \"${program}_was_not_built\")\n"
+      "  set_tests_properties(\"${program}: not built\" PROPERTIES LABELS \"${tier}\")\nendif()\n")
     set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${include_file}")
   endfunction()
   return()
 endif()
 
 cmake_policy(VERSION 3.25)
+# A test that ctest knows and the program does not must fail, instead of passing without a run. Catch2 3 does so unasked.
+if(CATCH_VERSION VERSION_LESS 3)
+  set(list_arguments --list-test-names-only)
+  set(run_arguments " --warn NoTests")
+else()
+  set(list_arguments --list-tests --verbosity quiet --order decl)
+  set(run_arguments "")
+endif()
+string(REPLACE "|" ";" command "${EMULATOR}")
+list(APPEND command "${PROGRAM}")
+list(JOIN command "]==] [==[" quoted_command)
+
 # Catch2 2 returns the number of test cases, so any number means success. After a crash the result is a word.
-execute_process(COMMAND "${PROGRAM}" --list-test-names-only ${SELECTION}
+execute_process(COMMAND ${command} ${list_arguments} ${SELECTION}
   OUTPUT_VARIABLE output ERROR_VARIABLE errors RESULT_VARIABLE result)
 if(NOT result MATCHES "^[0-9]+$" OR output STREQUAL "")
   file(REMOVE "${PROGRAM}")
@@ -71,9 +86,8 @@ while(NOT output STREQUAL "")
   endif()
   # Escapes the characters that have a special meaning for Catch2 in the name of a test case.
   string(REGEX REPLACE "([][,\\*\"])" "\\\\\\1" pattern "${test_case}")
-  # NoTests: if the program does not have a test that ctest knows, the test must fail instead of passing without a run.
   string(APPEND script
-    "add_test([==[${NAME}: ${test_case}]==] [==[${PROGRAM}]==] [==[${pattern}]==] --warn NoTests)\n"
+    "add_test([==[${NAME}: ${test_case}]==] [==[${quoted_command}]==] [==[${pattern}]==]${run_arguments})\n"
     "set_tests_properties([==[${NAME}: ${test_case}]==] PROPERTIES${property_arguments})\n")
 endwhile()
 file(WRITE "${LIST_FILE}" "${script}")

@@ -9,6 +9,8 @@ get_property(components GLOBAL PROPERTY ARTILLERY_COMPONENTS)
 
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/include/artillery" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
   FILES_MATCHING PATTERN "*.hpp")
+install(FILES "${PROJECT_BINARY_DIR}/include/artillery/detail/asio_of_library.hpp"
+  DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/artillery/detail")
 if(TARGET artillery_c)
   install(FILES "${PROJECT_SOURCE_DIR}/include/artillery.h" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 endif()
@@ -33,6 +35,7 @@ write_basic_package_version_file("${PROJECT_BINARY_DIR}/artillery-config-version
 install(FILES
   "${PROJECT_BINARY_DIR}/artillery-config.cmake"
   "${PROJECT_BINARY_DIR}/artillery-config-version.cmake"
+  "${PROJECT_SOURCE_DIR}/cmake/ArtilleryFindLibrary.cmake"
   "${PROJECT_SOURCE_DIR}/cmake/FindAsio.cmake"
   "${PROJECT_SOURCE_DIR}/cmake/FindLibtorrent.cmake"
   "${PROJECT_SOURCE_DIR}/cmake/FindRocksdb.cmake"

@@ -23,7 +23,8 @@ set(CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA
 
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libartillery-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libasio-dev (>= 1:1.22)")
+# A program must use the same Asio as the library.
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libasio-dev (>= 1:${Asio_VERSION}), libasio-dev (<< 1:${Asio_VERSION}.1)")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS "libtorrent-rasterbar-dev (>= 2.0), librocksdb-dev (>= 7.0), libssl-dev (>= 3.0), pkgconf")
 set(CPACK_DEBIAN_DEVELOPMENT_DESCRIPTION "C++20 library for programs that work together on several machines
 Discovery finds other nodes on the local network, membership tracks which of

@@ -97,15 +97,21 @@ function(artillery_link_optimized_first name)
   endif()
 endfunction()
 
-# artillery_test(<name> SOURCES <file>... [LINKS <module or target>...] [LABELS <label>...] [TIMEOUT <seconds>] [WAITS])
+# artillery_test(<name> SOURCES <file>... [LINKS <module or target>...] [LABELS <label>...] [TIMEOUT <seconds>] [WAITS]
+#                [TIER <system|long>])
 #
 # Adds a Catch2 program. Each of its test cases is a test of ctest, named "<name>: <test case>". CI repeats tests with
 # the label "tsan" under the thread sanitizer. TIMEOUT applies to each test case; the default is 120. With WAITS, ctest
 # runs more test cases at a time than there are processors: they mostly wait for real sockets and timers.
 function(artillery_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "WAITS" "TIMEOUT" "SOURCES;LINKS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "WAITS" "TIMEOUT;TIER" "SOURCES;LINKS;LABELS")
   artillery_check_arguments(artillery_test "${name}" "${arg_UNPARSED_ARGUMENTS}" "${arg_SOURCES}")
-  artillery_program(${name} SOURCES ${arg_SOURCES} LINKS ${arg_LINKS} Catch2::Catch2WithMain)
+  artillery_program(${name} SOURCES ${arg_SOURCES} LINKS ${arg_LINKS} artillery_catch)
+  artillery_reuse_precompiled(${name} artillery_test_headers)
+  if(arg_TIER)
+    artillery_tier(${arg_TIER} ${name})
+    list(APPEND arg_LABELS ${arg_TIER})
+  endif()
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/tests")
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 120)
@@ -120,7 +126,6 @@ function(artillery_test name)
     list(APPEND properties ${artillery_computing_tests})
   endif()
   artillery_discover_tests(${name} ${properties})
-  set_property(GLOBAL APPEND PROPERTY ARTILLERY_TEST_PROGRAMS ${name})
   if("tsan" IN_LIST arg_LABELS)
     set_property(GLOBAL APPEND PROPERTY ARTILLERY_TSAN_PROGRAMS ${name})
   endif()
@@ -140,18 +145,20 @@ function(artillery_example name)
   artillery_link_names(links ${arg_LINKS})
   target_link_libraries(example_${name} PRIVATE ${links} artillery_warnings)
   set_target_properties(example_${name} PROPERTIES CXX_EXTENSIONS OFF)
+  if("node" IN_LIST arg_LINKS OR "membership" IN_LIST arg_LINKS OR "replication" IN_LIST arg_LINKS)
+    artillery_reuse_precompiled(example_${name} artillery_example_headers)
+  endif()
   add_test(NAME "example: ${name}" COMMAND example_${name} ${arg_ARGUMENTS})
   set_tests_properties("example: ${name}" PROPERTIES TIMEOUT 60 LABELS example)
-  set_property(GLOBAL APPEND PROPERTY ARTILLERY_EXAMPLE_PROGRAMS example_${name})
 endfunction()
 
-# artillery_python_test(<name> <label> <script> [<argument>...])
+# artillery_python_test(<name> <labels> <script> [<argument>...])
 #
 # Lets ctest run a script with the Python package of this checkout and the shared library of this tree.
-function(artillery_python_test name label script)
+function(artillery_python_test name labels script)
   set(skip "test -x /usr/bin/python3 || { echo 'skipped: this machine has no /usr/bin/python3'\nexit 77\n}")
   add_test(NAME "${name}" COMMAND sh -c "${skip}\nexec /usr/bin/python3 -B -X dev \"$@\"" sh "${script}" ${ARGN})
-  set_tests_properties("${name}" PROPERTIES TIMEOUT 180 LABELS ${label} SKIP_RETURN_CODE 77
+  set_tests_properties("${name}" PROPERTIES TIMEOUT 180 LABELS "${labels}" SKIP_RETURN_CODE 77
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/src/python;ARTILLERY_LIBRARY=$<TARGET_FILE:artillery_c>")
 endfunction()
 
@@ -166,6 +173,31 @@ function(artillery_bench name)
   target_compile_options(bench_${name} PRIVATE -O2)
   set_target_properties(bench_${name} PROPERTIES EXCLUDE_FROM_ALL ON)
   set_property(GLOBAL APPEND PROPERTY ARTILLERY_BENCH_PROGRAMS bench_${name})
+endfunction()
+
+# artillery_precompile(<name> HEADERS <header>... [LINKS <target>...])
+#
+# With ARTILLERY_PRECOMPILE, compiles the headers once. Programs that have the same compiler options can then call
+# artillery_reuse_precompiled(<program> <name>). This halves the compile time of a small program.
+function(artillery_precompile name)
+  if(NOT ARTILLERY_PRECOMPILE)
+    return()
+  endif()
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "HEADERS;LINKS")
+  file(CONFIGURE OUTPUT ${name}.cpp CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL "${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp")
+  target_compile_features(${name} PRIVATE cxx_std_20)
+  target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_BINARY_DIR}/include")
+  target_link_libraries(${name} PRIVATE ${arg_LINKS} asio::asio artillery_warnings)
+  target_precompile_headers(${name} PRIVATE ${arg_HEADERS})
+  set_target_properties(${name} PROPERTIES CXX_EXTENSIONS OFF)
+endfunction()
+
+function(artillery_reuse_precompiled program name)
+  if(ARTILLERY_PRECOMPILE)
+    target_precompile_headers(${program} REUSE_FROM ${name})
+    target_link_libraries(${program} PRIVATE asio::asio artillery_base)  # the headers need these
+  endif()
 endfunction()
 
 # Sets what all libraries and programs of this project have in common.

@@ -1,4 +1,11 @@
 # Each example is at most 60 lines, uses public headers only, and is run by ctest.
+if(ARTILLERY_LINKS_WITH_MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
+artillery_precompile(artillery_example_headers
+  HEADERS <artillery/node.hpp> <asio/co_spawn.hpp> <asio/detached.hpp> <asio/io_context.hpp> <asio/use_awaitable.hpp>
+    <asio/use_future.hpp> <iostream>)
+
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"
     "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node")
   separate_arguments(pair UNIX_COMMAND "${name_and_room}")
@@ -19,21 +26,11 @@ set_tests_properties("example: lease_election finds and shrinks its planted bug"
   PASS_REGULAR_EXPRESSION "shrunk in [0-9]+ runs: [^\n]* faults [0-9][0-9] -> [1-9],.*crashes.*two nodes lead at once\nreplay: ")
 set_tests_properties("example: lease_election on real sockets" PROPERTIES TIMEOUT 60 LABELS example)
 
-find_package(nlohmann_json QUIET)
-if(nlohmann_json_FOUND)
+if(artillery_has_json)
   artillery_example(events_json LINKS membership nlohmann_json::nlohmann_json)
-else()
-  message(STATUS "artillery: nlohmann-json was not found (Debian: apt-get install nlohmann-json3-dev); "
-                 "the example events_json is left out")
 endif()
-
-find_library(ARTILLERY_LMDB lmdb)
-find_path(ARTILLERY_LMDB_HEADERS lmdb.h)
-if(ARTILLERY_LMDB AND ARTILLERY_LMDB_HEADERS)
-  artillery_example(lmdb_engine LINKS node "${ARTILLERY_LMDB}" ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
-else()
-  message(STATUS "artillery: LMDB was not found (Debian: apt-get install liblmdb-dev); "
-                 "the example lmdb_engine is left out")
+if(artillery_has_lmdb)
+  artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
 endif()
 
 # A C compiler cannot link the sanitizer's runtime of another compiler, and Python does not load any.
@@ -43,11 +40,7 @@ if(TARGET artillery_c AND NOT ARTILLERY_SANITIZE)
   target_link_libraries(example_store PRIVATE artillery::c)
   target_compile_options(example_store PRIVATE -Wall -Wextra -Wpedantic -Wstrict-prototypes $<$<BOOL:${ARTILLERY_WERROR}>:-Werror>)
   set_target_properties(example_store PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF)
-  set_property(GLOBAL APPEND PROPERTY ARTILLERY_EXAMPLE_PROGRAMS example_store)
   add_test(NAME "example: store.c" COMMAND example_store)
   set_tests_properties("example: store.c" PROPERTIES TIMEOUT 60 LABELS example)
   artillery_python_test("example: store.py" example "${CMAKE_CURRENT_SOURCE_DIR}/store.py")
 endif()
-
-get_property(example_programs GLOBAL PROPERTY ARTILLERY_EXAMPLE_PROGRAMS)
-add_custom_target(artillery_examples DEPENDS ${example_programs})

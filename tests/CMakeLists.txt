@@ -1,9 +1,3 @@
-find_package(Catch2 QUIET)
-if(NOT Catch2_FOUND)
-  message(STATUS "artillery: Catch2 was not found (Debian: apt-get install catch2); the tests are left out")
-  return()
-endif()
-
 # The libraries are fully optimized. The tests that call them are optimized less, which saves a quarter of their compile
 # time, and have no line tables, which saves a tenth. Under a sanitizer they are not optimized, which saves half of it.
 if(ARTILLERY_SANITIZE)
@@ -12,16 +6,29 @@ elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_compile_options(-O1 -g0)
 endif()
 
-# There are about a hundred test programs, and mold links them several times faster than the default linker.
-find_program(ARTILLERY_MOLD mold)
-mark_as_advanced(ARTILLERY_MOLD)
-if(ARTILLERY_MOLD)
-  include(CheckLinkerFlag)
-  check_linker_flag(CXX -fuse-ld=mold ARTILLERY_LINKS_WITH_MOLD)
-endif()
 if(ARTILLERY_LINKS_WITH_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
+
+# Catch2 with its function main. Its library may be missing, or made for another standard library or processor.
+set(main_error "missing")
+if(TARGET Catch2::Catch2WithMain)
+  artillery_try_dependency(main_error Catch2WithMain Catch2::Catch2WithMain EXECUTABLE "")
+endif()
+if(main_error)
+  add_library(artillery_catch STATIC catch_main.cpp)
+  target_compile_features(artillery_catch PUBLIC cxx_std_20)
+  target_link_libraries(artillery_catch PUBLIC Catch2::Catch2)
+else()
+  add_library(artillery_catch INTERFACE)
+  target_link_libraries(artillery_catch INTERFACE Catch2::Catch2WithMain)
+endif()
+# Saves a handler of exceptions in each assertion of Catch2 2. An exception still fails its test case.
+target_compile_definitions(artillery_catch INTERFACE CATCH_CONFIG_FAST_COMPILE)
+
+artillery_precompile(artillery_test_headers LINKS artillery_catch
+  HEADERS catch.hpp <artillery/detail/async.hpp> <asio/io_context.hpp> <asio/steady_timer.hpp> <algorithm> <deque>
+    <filesystem> <fstream> <functional> <random> <set> <sstream> <thread> <variant>)
 
 # One folder for each module, and some for tests of the whole project. Folders are found automatically: with a list, the
 # tests in a forgotten folder would never run.
@@ -31,8 +38,6 @@ foreach(folder IN LISTS folders)
   add_subdirectory("${folder}")
 endforeach()
 
-# Targets for `./dev test` and CI: all test programs, and those that run under the thread sanitizer.
-get_property(test_programs GLOBAL PROPERTY ARTILLERY_TEST_PROGRAMS)
-add_custom_target(artillery_tests DEPENDS ${test_programs})
+# The test programs that run under the thread sanitizer.
 get_property(tsan_programs GLOBAL PROPERTY ARTILLERY_TSAN_PROGRAMS)
 add_custom_target(artillery_tsan_tests DEPENDS ${tsan_programs})

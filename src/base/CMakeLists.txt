@@ -1,4 +1,10 @@
-artillery_library(base SOURCES bytes.cpp crc32c.cpp cursor.cpp dns_message.cpp dns_name.cpp endpoint.cpp entropy.cpp error.cpp keys.cpp logging.cpp metrics.cpp node_id.cpp prometheus.cpp wire.cpp clock.cpp sealed_datagram.cpp)
+artillery_library(base SOURCES bytes.cpp crc32c.cpp cursor.cpp dns_message.cpp dns_name.cpp endpoint.cpp entropy.cpp error.cpp keys.cpp logging.cpp metrics.cpp node_id.cpp prometheus.cpp wire.cpp clock.cpp sealed_datagram.cpp same_asio.cpp)
+
+# The two halves of the check that a program uses the same Asio as the library (artillery/detail/same_asio.hpp).
+configure_file(asio_of_library.hpp.in "${PROJECT_BINARY_DIR}/include/artillery/detail/asio_of_library.hpp" @ONLY)
+target_include_directories(artillery_base PUBLIC "$<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>")
+target_link_libraries(artillery_base PRIVATE $<BUILD_INTERFACE:asio::asio>)
+set_source_files_properties(same_asio.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Installed with the target, so that programs which link this build have fail points, too.
 if(ARTILLERY_FAIL_POINTS)

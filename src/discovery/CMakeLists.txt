@@ -8,6 +8,7 @@ artillery_library(discovery
           links_binding.cpp beacon_state_binding.cpp beacon.cpp dns/dns_provider_binding.cpp dns/watched_names.cpp
           seeker.cpp relay.cpp
   LINKS base net)
-# If all sources are one unit, g++ 12 falsely reports the events of a variant as uninitialized. With two units it does
-# not.
-set_target_properties(artillery_discovery PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
+# In larger units, an optimizing g++ 12 falsely reports the events of a variant as uninitialized.
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+  set_target_properties(artillery_discovery PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
+endif()

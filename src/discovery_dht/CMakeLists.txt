@@ -1,11 +1,5 @@
 # The only module that needs libtorrent, and so the only one that can be missing.
-if(NOT ARTILLERY_DHT)
-  return()
-endif()
-find_package(Libtorrent 2.0 QUIET)
-if(NOT Libtorrent_FOUND)
-  message(STATUS "artillery: libtorrent 2 was not found (Debian: apt-get install libtorrent-rasterbar-dev pkgconf); "
-    "discovery_dht is left out")
+if(NOT artillery_has_Libtorrent)
   return()
 endif()
 

@@ -17,7 +17,7 @@ namespace {
 /// Wait after a change, so that several changes cause one write.
 constexpr std::chrono::seconds write_pause{1};
 /// Wait after a failed write.
-constexpr std::chrono::seconds retry_pause{30};
+constexpr std::chrono::seconds write_retry_pause{30};
 
 }  // namespace
 
@@ -79,7 +79,7 @@ void snapshot_keeper::written(std::error_code error) {
   if (error && !has_failed_) calls_.failed(error);
   has_failed_ = static_cast<bool>(error);
   is_due_ |= has_failed_;
-  if (is_due_) write_in(has_failed_ ? retry_pause : write_pause);
+  if (is_due_) write_in(has_failed_ ? write_retry_pause : write_pause);
 }
 
 void snapshot_keeper::finish(const std::vector<endpoint>& contacts) {

@@ -29,6 +29,7 @@ artillery_library(net
     socket_address.cpp
     stream_hub.cpp
     stream_hub_pipes.cpp
+    task.cpp
     write_queue.cpp
   LINKS base asio::asio)
 

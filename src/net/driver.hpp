@@ -264,8 +264,9 @@ private:
 /// Any thread.
 template <class Derived, class Function>
 void submit(const std::shared_ptr<Derived>& object, Function function) {
-  asio::dispatch(object->executor(),
-                 [object, function = std::move(function)]() mutable { std::move(function)(*object); });
+  net::dispatch_task(object->executor(), detail::task::of([object, function = std::move(function)]() mutable {
+                       std::move(function)(*object);
+                     }));
 }
 
 /// Drives a `Core` that reports events of type `Event` to the user. The state of a binding derives from it, implements

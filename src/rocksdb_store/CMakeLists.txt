@@ -1,11 +1,5 @@
 # The only module that needs RocksDB, and so it can be missing.
-if(NOT ARTILLERY_ROCKSDB)
-  return()
-endif()
-find_package(Rocksdb 7.0 QUIET)
-if(NOT Rocksdb_FOUND)
-  message(STATUS "artillery: RocksDB 7 was not found (Debian: apt-get install librocksdb-dev pkgconf); "
-    "rocksdb_store is left out")
+if(NOT artillery_has_Rocksdb)
   return()
 endif()
 

@@ -111,14 +111,28 @@ bool is_locked(const rocksdb::Status& status) {
   return text.starts_with("IO error: While lock file") || text.starts_with("IO error: lock hold by current process");
 }
 
+/// RocksDB returns a `unique_ptr` in newer versions, and a plain pointer in older ones.
+template <class Database>
+rocksdb::Status open_database(const rocksdb::Options& options, const std::string& path,
+                              std::unique_ptr<Database>& opened) {
+  if constexpr (requires { Database::Open(options, path, &opened); }) {
+    return Database::Open(options, path, &opened);
+  } else {
+    Database* plain = nullptr;
+    rocksdb::Status status = Database::Open(options, path, &plain);
+    opened.reset(plain);
+    return status;
+  }
+}
+
 class rocksdb_engine final : public engine {
 public:
   explicit rocksdb_engine(const rocksdb_options& options) {
-    rocksdb::DB* opened = nullptr;
-    const rocksdb::Status status = rocksdb::DB::Open(options_for(options), options.path, &opened);
+    std::unique_ptr<rocksdb::DB> opened;
+    const rocksdb::Status status = open_database(options_for(options), options.path, opened);
     if (is_locked(status)) throw std::system_error{errc::directory_in_use, "RocksDB: " + status.ToString()};
     check(status);
-    db_.reset(opened);
+    db_ = std::move(opened);
     unlogged_.disableWAL = true;
   }
 

@@ -1,10 +1,5 @@
 # The only module that needs OpenSSL, and so it can be missing.
-if(NOT ARTILLERY_TLS)
-  return()
-endif()
-find_package(OpenSSL 3.0 QUIET)
-if(NOT OPENSSL_FOUND)
-  message(STATUS "artillery: OpenSSL 3 was not found (Debian: apt-get install libssl-dev); tls is left out")
+if(NOT artillery_has_OpenSSL)
   return()
 endif()
 

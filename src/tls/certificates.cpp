@@ -121,7 +121,10 @@ void load(const certificate_files& files, SSL_CTX& context) {
             [&](const char* path) { return SSL_CTX_load_verify_file(&context, path); });
   // An authority that was itself signed by another one is enough.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_CRL_CHECK);
-  const bool is_over = X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(&context))) < 0;
+  const ASN1_TIME* const end = X509_get0_notAfter(SSL_CTX_get0_certificate(&context));
+  int days = 0;
+  int seconds = 0;
+  const bool is_over = ASN1_TIME_diff(&days, &seconds, nullptr, end) == 1 && (days < 0 || seconds < 0);  // null: now
   if (is_over)
     throw key_error{"the certificate in '" + files.certificate +
                     "' has expired. Issue a new one, or correct the clock of this machine"};

@@ -1,6 +1,7 @@
+artillery_tier(long)
+
 # Tests the parts of the benchmarks that contain decisions and need no processes.
-find_package(nlohmann_json QUIET)
-if(NOT nlohmann_json_FOUND)
+if(NOT artillery_has_json)
   return()
 endif()
 

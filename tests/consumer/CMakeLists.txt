@@ -1,3 +1,5 @@
+artillery_tier(system)
+
 # Tests the installed library as a user would use it. Installs it into the build tree. Then configures, builds and runs
 # one small program for each component. Each program finds the package, links only that component, and includes public
 # headers only.
@@ -71,4 +73,6 @@ file(GLOB released RELATIVE "${PROJECT_SOURCE_DIR}/tests/released" "${PROJECT_SO
 foreach(commit IN LISTS released)
   get_filename_component(commit "${commit}" DIRECTORY)
   consumer_test("programs of ${commit}" "../released/${commit}" "released_${commit}" "CMAKE_PREFIX_PATH=${prefix}")
+  # The longest tests start first.
+  set_tests_properties("consumer: programs of ${commit}" PROPERTIES TIMEOUT 1200 COST 100)
 endforeach()

@@ -1,7 +1,7 @@
 # Configures PROJECT into BINARY with VARIABLES (separated by |) and builds it. Then runs its tests, or the program
 # `consumer`, if there are any.
 file(REMOVE_RECURSE "${BINARY}")
-set(definitions "-DCMAKE_CXX_COMPILER=${COMPILER}" -DCMAKE_BUILD_TYPE=Debug)
+set(definitions "-DCMAKE_CXX_COMPILER=${COMPILER}" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0)
 if(LAUNCHER)
   list(APPEND definitions "-DCMAKE_CXX_COMPILER_LAUNCHER=${LAUNCHER}")
 endif()
@@ -11,7 +11,7 @@ foreach(variable IN LISTS variables)
 endforeach()
 execute_process(COMMAND "${CMAKE_COMMAND}" -S "${PROJECT}" -B "${BINARY}" -G "${GENERATOR}" ${definitions}
   COMMAND_ERROR_IS_FATAL ANY)
-execute_process(COMMAND "${CMAKE_COMMAND}" --build "${BINARY}" COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND "${CMAKE_COMMAND}" --build "${BINARY}" --parallel 2 COMMAND_ERROR_IS_FATAL ANY)
 if(EXISTS "${BINARY}/consumer")
   execute_process(COMMAND "${BINARY}/consumer" TIMEOUT 60 COMMAND_ERROR_IS_FATAL ANY)
 endif()

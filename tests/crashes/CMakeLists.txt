@@ -1,3 +1,5 @@
+artillery_tier(system)
+
 # A crash at every fail point of the files that a node keeps. The libraries of an ordinary build have no fail points, so
 # the victim brings its own variant of the few sources that contain them.
 if(NOT TARGET artillery_demo OR ARTILLERY_SANITIZE)

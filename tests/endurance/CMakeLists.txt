@@ -1,6 +1,7 @@
+artillery_tier(long)
+
 # Long runs with real processes. `./dev endurance` builds and runs them. Only short runs of `model_endurance` are tests.
-find_package(nlohmann_json QUIET)
-if(nlohmann_json_FOUND)
+if(artillery_has_json)
   artillery_program(chain_endurance SOURCES chain_endurance.cpp values.cpp workload.cpp LINKS node artillery_histories)
   set_target_properties(chain_endurance PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
@@ -16,7 +17,7 @@ if(TARGET artillery_demo)
   set_target_properties(member_endurance PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 
-if(TARGET artillery_demo AND nlohmann_json_FOUND)
+if(TARGET artillery_demo)
   artillery_program(failover_endurance
     SOURCES
       failover/agent_reader.cpp failover/chain_watch.cpp failover/failover_endurance.cpp failover/faults.cpp
@@ -31,7 +32,7 @@ if(TARGET artillery_demo AND nlohmann_json_FOUND)
   set_target_properties(failover_endurance PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 
-if(TARGET artillery_demo AND nlohmann_json_FOUND)
+if(TARGET artillery_demo)
   artillery_program(split_endurance
     SOURCES split_endurance.cpp failover/network.cpp "${demo}/agents.cpp" "${demo}/child.cpp" "${demo}/scratch.cpp"
     LINKS artillery_command base)
@@ -42,7 +43,7 @@ if(TARGET artillery_demo AND nlohmann_json_FOUND)
 endif()
 
 # `./dev chaos`. The agents run with a library that knows what they have synced.
-if(TARGET artillery_demo AND nlohmann_json_FOUND AND NOT ARTILLERY_SANITIZE)
+if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
   add_library(preloaded_disk MODULE EXCLUDE_FROM_ALL chaos/preloaded_disk.cpp chaos/synced_copy.cpp)
   target_compile_features(preloaded_disk PRIVATE cxx_std_20)
   target_link_libraries(preloaded_disk PRIVATE artillery_warnings ${CMAKE_DL_LIBS})
@@ -82,7 +83,6 @@ if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
       model/replica_process.cpp model/rude_client.cpp "${demo}/child.cpp" "${demo}/scratch.cpp"
     LINKS artillery_sim_chain node)
   target_include_directories(model_endurance PRIVATE "${demo}" "${PROJECT_SOURCE_DIR}/tools/artillery")
-  set_property(GLOBAL APPEND PROPERTY ARTILLERY_TEST_PROGRAMS model_endurance)
   set(of_failovers "model: transactions, scans, expiry, commands and watches stay correct while replicas are killed")
   set(of_crowd "model: watches, expiring objects and rude clients take bounded memory and hardly delay others")
   add_test(NAME "${of_failovers}" COMMAND model_endurance failovers 10)

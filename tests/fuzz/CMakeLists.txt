@@ -41,8 +41,7 @@ target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}/tools/artil
 target_compile_definitions(${program} PRIVATE "FUZZ_INPUTS=\"${CMAKE_CURRENT_SOURCE_DIR}/inputs\"")
 
 # The command and the histories use JSON.
-find_package(nlohmann_json QUIET)
-if(nlohmann_json_FOUND)
+if(artillery_has_json)
   set(command "${PROJECT_SOURCE_DIR}/tools/artillery")
   set(histories "${PROJECT_SOURCE_DIR}/tests/histories")
   target_sources(${program} PRIVATE control_message.cpp "${command}/control/message.cpp" "${command}/byte_json.cpp"

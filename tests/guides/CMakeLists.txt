@@ -1,3 +1,5 @@
+artillery_tier(system)
+
 # The guides in docs/guides, and the site (README.md). Builds with sanitizers omit these tests, which run no code that
 # other tests do not run.
 if(ARTILLERY_SANITIZE OR NOT EXISTS /usr/bin/python3)

@@ -1,12 +1,11 @@
+artillery_tier(long)
+
 # Left out under a sanitizer: the simulations already run the checkers there, and only tests read the files.
 if(ARTILLERY_SANITIZE)
   return()
 endif()
 
-find_package(nlohmann_json QUIET)
-if(NOT nlohmann_json_FOUND)
-  message(STATUS "artillery: nlohmann-json was not found (Debian: apt-get install nlohmann-json3-dev); "
-    "recorded histories are left out")
+if(NOT artillery_has_json)
   return()
 endif()
 

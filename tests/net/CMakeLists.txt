@@ -2,6 +2,7 @@ artillery_test(net_tests
   SOURCES
     asio_endpoint_test.cpp
     backoff_test.cpp
+    busy_stream_test.cpp
     completion_test.cpp
     datagram_test.cpp
     detached_calls_test.cpp

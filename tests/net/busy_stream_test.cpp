@@ -1,28 +1,17 @@
-#include <poll.h>
-
-#include <array>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/write.hpp>
-#include <cerrno>
 #include <chrono>
 #include <string>
 
 #include "catch.hpp"
 #include "event_loop.hpp"
 #include "net/hub_peer.hpp"
-#include "net/socket_calls.hpp"
 
-// Busy streams do not read again after a read that took everything. They must still notice all that follows.
+// A stream that has just read many small frames must notice all that follows: large frames, an end, a reset.
 
 namespace artillery::net {
 namespace {
-
-/// Waits in the kernel until the socket has one of these events of `poll`.
-bool socket_reports(tcp::socket& socket, short events) {
-  pollfd wanted{socket.native_handle(), events, 0};
-  return ::poll(&wanted, 1, 20'000) == 1;
-}
 
 /// A hub, and a raw connection to it that has delivered some frames one by one.
 struct busy_hub {
@@ -42,35 +31,6 @@ struct busy_hub {
 };
 
 }  // namespace
-
-TEST_CASE("a read says whether it has taken everything, and counts the end of the stream", "[net][stream]") {
-  asio::io_context io;
-  tcp::acceptor listening{io, {asio::ip::address_v4::loopback(), 0}};
-  tcp::socket sender = raw_connection(io, from_asio(listening.local_endpoint()));
-  tcp::socket receiver = listening.accept();
-  std::array<std::byte, 4> space{};
-  const auto next = [&](short events = POLLIN) {
-    REQUIRE(socket_reports(receiver, events));
-    return receive_bytes(receiver.native_handle(), space);
-  };
-  CHECK(receive_bytes(receiver.native_handle(), space).error_number == EAGAIN);
-  asio::write(sender, asio::buffer("a", 1));
-  CHECK_FALSE(next().is_all);  // the system was not asked to tell
-
-  report_unread(receiver.native_handle(), true);
-  asio::write(sender, asio::buffer("abcdef", 6));
-  CHECK_FALSE(next().is_all);
-  const received_bytes rest = next();
-  CHECK(rest.size == 2);
-  CHECK(rest.is_all);
-
-  asio::write(sender, asio::buffer("a", 1));
-  sender.shutdown(tcp::socket::shutdown_send);
-  CHECK_FALSE(next(POLLRDHUP).is_all);
-  const received_bytes end = next();
-  CHECK(end.size == 0);
-  CHECK(end.error_number == 0);
-}
 
 TEST_CASE("a busy stream receives frames that are larger than one read", "[net][stream]") {
   busy_hub at;

@@ -1,3 +1,5 @@
+artillery_tier(system)
+
 # Each script except lab.sh, mdns.sh and disks.sh is a test (README.md). Builds with sanitizers omit these tests, which wait most
 # of the time and run no code that other tests do not run.
 if(NOT TARGET artillery OR ARTILLERY_SANITIZE)

@@ -34,7 +34,7 @@ CXX=${CXX:-$(command -v clang++-19 || echo c++)}
 export CXX
 if ! {
   cmake -S "$work/source" -B "$work/build" -G Ninja -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS="-O0 -w" -DARTILLERY_UNITY=ON \
-    -DARTILLERY_{TESTS,EXAMPLES,BENCH,INSTALL,WERROR,CONSUMER_TESTS,HEADER_CHECKS}=OFF &&
+    -DARTILLERY_{TESTS,EXAMPLES,BENCH,DHT,ROCKSDB,INSTALL,WERROR,CONSUMER_TESTS,HEADER_CHECKS}=OFF &&
     cmake --build "$work/build" --target artillery
 } >"$work/log" 2>&1; then
   cat "$work/log" >&2

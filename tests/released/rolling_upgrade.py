@@ -118,6 +118,14 @@ def and_back(cluster):
         cluster.roll(cluster.old)
 
 
+def on_disks_and_back(cluster):
+    """A release that has disks itself reads what today's agents wrote."""
+    with cluster.load.running():
+        cluster.roll(cluster.new)
+        cluster.wait_for_storage("disk")
+        cluster.roll(cluster.old)
+
+
 def with_data_model(cluster):
     """The released commit keeps lifetimes and large values, although it cannot use them (docs/data-model.md)."""
     agent, large, copy = cluster.agents[0], cluster.folder / "large", cluster.folder / "copy"
@@ -180,7 +188,7 @@ def killed_half_way(cluster):
 
 
 SCENARIOS = {each.__name__.replace("_", "-"): each
-             for each in (onto_disks, and_back, with_data_model, back_from_disks, killed_half_way)}
+             for each in (onto_disks, and_back, on_disks_and_back, with_data_model, back_from_disks, killed_half_way)}
 
 
 def parse_arguments():

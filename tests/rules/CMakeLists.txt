@@ -24,4 +24,5 @@ if(ARTILLERY_HEADER_CHECKS)
   # The files only need to compile, so they use the cheapest options.
   target_compile_options(artillery_header_checks PRIVATE -O0 -g0)
   set_target_properties(artillery_header_checks PROPERTIES CXX_EXTENSIONS OFF)
+  artillery_tier(system artillery_header_checks)
 endif()

@@ -4,7 +4,7 @@
 #include "scenarios/room.hpp"
 
 using namespace artillery::scenarios;
-using Catch::Matchers::Contains;
+using Catch::Contains;
 
 namespace {
 

@@ -1,8 +1,6 @@
 artillery_test(sim_tests
   SOURCES world_host_test.cpp world_network_test.cpp world_test.cpp world_watch_test.cpp
   LINKS sim)
-find_package(CLI11 QUIET)
-find_package(nlohmann_json QUIET)
 add_subdirectory(mutated)
 add_subdirectory(command)
 add_subdirectory(command_test)
@@ -14,40 +12,41 @@ if(ARTILLERY_SANITIZE)
 endif()
 
 add_subdirectory(study)
-artillery_test(watch_failover_tests SOURCES watch_failover_test.cpp LINKS artillery_sim_chain)
-artillery_test(explore_tests SOURCES explore_scopes_test.cpp explore_search_test.cpp LINKS artillery_sim_explore)
+artillery_test(watch_failover_tests TIER long SOURCES watch_failover_test.cpp LINKS artillery_sim_chain)
+artillery_test(explore_tests TIER long SOURCES explore_scopes_test.cpp explore_search_test.cpp LINKS artillery_sim_explore)
 
 # `./dev sim explore`: tries every run of small set-ups.
-if(CLI11_FOUND AND nlohmann_json_FOUND)
+if(artillery_has_CLI11 AND artillery_has_json)
   artillery_program(artillery_explorer SOURCES explore.cpp
     LINKS artillery_sim_explore CLI11::CLI11 nlohmann_json::nlohmann_json)
+  artillery_tier(long artillery_explorer)
 endif()
 
 # The explorer's chain, compiled with the mutants of replication's mutant.hpp.
 set(explore_sources explore_chain.cpp explore_chain_monitor.cpp explore_chain_nodes.cpp explore_chain_words.cpp
   explore_network.cpp)
 list(TRANSFORM explore_sources PREPEND "${PROJECT_SOURCE_DIR}/src/sim/explorer/")
-artillery_test(explore_mutants SOURCES explore_mutants_test.cpp ${explore_sources} LINKS artillery_mutated_chain)
+artillery_test(explore_mutants TIER long SOURCES explore_mutants_test.cpp ${explore_sources} LINKS artillery_mutated_chain)
 # The same for chains whose view changes.
 set(explore_views_sources explore_answers.cpp explore_network.cpp explore_views.cpp explore_views_checks.cpp
   explore_views_nodes.cpp)
 list(TRANSFORM explore_views_sources PREPEND "${PROJECT_SOURCE_DIR}/src/sim/explorer/")
-artillery_test(explore_views_mutants SOURCES explore_views_mutants_test.cpp ${explore_views_sources}
+artillery_test(explore_views_mutants TIER long SOURCES explore_views_mutants_test.cpp ${explore_views_sources}
   LINKS artillery_mutated_chain)
 # The same for the register.
-artillery_test(explore_register_mutants
+artillery_test(explore_register_mutants TIER long
   SOURCES explore_register_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_network.cpp"
           "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_register.cpp"
   LINKS artillery_mutated_chain)
 # Mutants of changing views that only a certain order of events reveals.
-artillery_test(view_mutants
+artillery_test(view_mutants TIER long
   SOURCES copy_mutants_test.cpp new_tail_mutants_test.cpp view_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/node/departure.cpp"
   LINKS artillery_mutated_chain)
 # The same for membership.
-artillery_test(explore_swim_mutants
+artillery_test(explore_swim_mutants TIER long
   SOURCES explore_swim_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_membership.cpp"
           "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_network.cpp"
   LINKS artillery_mutated_membership)
 
 # Tests that the checks of the simulated membership can fail.
-artillery_test(membership_checks SOURCES membership_checks_test.cpp shortage_test.cpp LINKS artillery_mutated_membership TIMEOUT 300)
+artillery_test(membership_checks TIER long SOURCES membership_checks_test.cpp shortage_test.cpp LINKS artillery_mutated_membership TIMEOUT 300)

@@ -1,4 +1,4 @@
-# Without its two libraries the command does not exist (tools/CMakeLists.txt reports this).
+# Without its two libraries the command does not exist.
 if(NOT TARGET artillery_command)
   return()
 endif()
@@ -40,29 +40,33 @@ if(NOT ARTILLERY_SANITIZE)
         "${PROJECT_SOURCE_DIR}/build/redis-clients" --threads ${threads})
     add_test(NAME "${of_replica}"
       COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/replica-clients.sh" $<TARGET_FILE:artillery> ${threads})
-    set_tests_properties("${of_redis}" "${of_replica}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool RUN_SERIAL ON)
+    set_tests_properties("${of_redis}" "${of_replica}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS "tool;system"
+      RUN_SERIAL ON)
   endforeach()
 endif()
 
 add_test(NAME "tool: the agent answers as redis-server does"
   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-comparison.sh" $<TARGET_FILE:artillery>
     "${PROJECT_SOURCE_DIR}/build/redis-clients")
-set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
+set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
+  LABELS "tool;system")
 
 # The agent's option --http.
 find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
-if(TARGET PkgConfig::httplib AND ARTILLERY_PYTHON)
+if(artillery_has_httplib AND ARTILLERY_PYTHON)
   foreach(subject IN ITEMS requests health majority viewers prometheus)
     add_test(NAME "tool: HTTP, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/http_test.py" ${subject} $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/prometheus/usr/bin/promtool")
     set_tests_properties("tool: HTTP, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
   endforeach()
+  set_property(TEST "tool: HTTP, prometheus" APPEND PROPERTY LABELS long)
   # Other tests would delay the browser, whose time to show a failure is measured.
   if(NOT ARTILLERY_SANITIZE)
     add_test(NAME "tool: the live page in Chromium"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/page_test.py" $<TARGET_FILE:artillery>)
-    set_tests_properties("tool: the live page in Chromium" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS tool RUN_SERIAL ON)
+    set_tests_properties("tool: the live page in Chromium" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "tool;long"
+      RUN_SERIAL ON)
   endif()
 endif()
 
@@ -74,11 +78,12 @@ if(ARTILLERY_PYTHON)
         "${PROJECT_SOURCE_DIR}/build/released/27cdf93/artillery" ${subject})
     set_tests_properties("tool: running agents, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
   endforeach()
+  set_tests_properties("tool: running agents, OlderAgent" PROPERTIES LABELS "tool;long" FIXTURES_REQUIRED artillery_27cdf93)
 endif()
 
 # The completion scripts and the manual page.
 foreach(subject IN ITEMS bash zsh fish manual)
   add_test(NAME "tool: pages for ${subject}"
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/pages.sh" "${subject}" "${PROJECT_BINARY_DIR}/tools/artillery")
-  set_tests_properties("tool: pages for ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 60 LABELS tool)
+  set_tests_properties("tool: pages for ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 60 LABELS "tool;system")
 endforeach()

@@ -98,13 +98,15 @@ target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}
 target_link_libraries(artillery_command
   PUBLIC artillery_node CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE artillery_warnings)
+# Only one file depends on each optional component, so that adding a component compiles little again.
+set_source_files_properties(key_support.cpp providers.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TARGET artillery_discovery_dht)
   target_link_libraries(artillery_command PRIVATE artillery_discovery_dht)
-  target_compile_definitions(artillery_command PRIVATE ARTILLERY_HAS_DHT)
+  set_source_files_properties(providers.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_DHT)
 endif()
 if(TARGET artillery_tls)
   target_link_libraries(artillery_command PRIVATE artillery_tls)
-  target_compile_definitions(artillery_command PRIVATE ARTILLERY_HAS_TLS)
+  set_source_files_properties(key_support.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_TLS)
 endif()
 # Always a unity build, since headers of the same few libraries take most of the compile time.
 set_target_properties(artillery_command PROPERTIES UNITY_BUILD ON CXX_EXTENSIONS OFF)
@@ -155,16 +157,9 @@ target_compile_features(artillery_send_batch PUBLIC cxx_std_20)
 target_include_directories(artillery_send_batch PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(artillery_send_batch PRIVATE artillery_warnings)
 set_target_properties(artillery_send_batch PROPERTIES CXX_EXTENSIONS OFF)
-find_package(PkgConfig QUIET)
-if(PkgConfig_FOUND AND ARTILLERY_URING)
-  pkg_check_modules(uring QUIET IMPORTED_TARGET GLOBAL liburing>=2.0)
-endif()
-if(TARGET PkgConfig::uring)
-  target_link_libraries(artillery_send_batch PRIVATE PkgConfig::uring)
+if(artillery_has_uring)
+  target_link_libraries(artillery_send_batch PRIVATE liburing::liburing)
   target_compile_definitions(artillery_send_batch PRIVATE ARTILLERY_HAS_URING)
-elseif(ARTILLERY_URING)
-  message(STATUS "artillery: liburing was not found (Debian: apt-get install liburing-dev pkgconf); "
-    "the agent sends notifications with one system call for each connection")
 endif()
 
 # The manual page and the completion scripts, made from the definitions of the command's options.
@@ -177,3 +172,4 @@ foreach(page IN LISTS pages)
   add_custom_command(OUTPUT "${page}" COMMAND artillery_pages "${page}" > "${page}" DEPENDS artillery_pages VERBATIM)
 endforeach()
 add_custom_target(artillery_written_pages ALL DEPENDS ${pages})
+artillery_tier(system artillery_pages artillery_written_pages)

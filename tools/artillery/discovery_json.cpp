@@ -13,7 +13,7 @@ namespace {
 using nlohmann::json;
 namespace discovery = artillery::discovery;
 
-struct to_json {
+struct event_to_json {
   static json service(std::string_view event, const discovery::service& what, const artillery::node_id& node) {
     json made = service_json(what, node);
     made["event"] = event;
@@ -55,7 +55,7 @@ json service_json(const discovery::service& what, const artillery::node_id& node
 }
 
 json discovery_json(const discovery::event& happened) {
-  return std::visit(to_json{}, happened);
+  return std::visit(event_to_json{}, happened);
 }
 
 }  // namespace tool

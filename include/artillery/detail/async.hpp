@@ -22,6 +22,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "artillery/detail/task.hpp"
 #include "artillery/error.hpp"
 
 /// Common implementation of all functions `async_x(…, token)` of the library. A type-erased `completion` stores the
@@ -32,27 +33,7 @@
 /// it.
 namespace artillery::detail {
 
-/// A handler with its arguments, ready to be posted to the handler's executor.
-template <class Handler, class... Values>
-class bound_handler {
-public:
-  using allocator_type = asio::associated_allocator_t<Handler>;
-
-  bound_handler(Handler&& handler, std::tuple<Values...>&& values)
-      : handler_{std::move(handler)}, values_{std::move(values)} {}
-
-  [[nodiscard]] allocator_type get_allocator() const noexcept { return asio::get_associated_allocator(handler_); }
-
-  void operator()() {
-    std::apply([this](Values&... values) { std::move(handler_)(std::move(values)...); }, values_);
-  }
-
-private:
-  Handler handler_;
-  std::tuple<Values...> values_;
-};
-
-/// Type-erased handler that a `completion` points to. Both `post` and `drop` destroy the object.
+/// Type-erased handler that a `completion` points to. Both `post` and `drop` take ownership of the object.
 template <class... Values>
 class held_handler {
 public:
@@ -65,7 +46,7 @@ public:
   [[nodiscard]] asio::cancellation_slot slot() const noexcept { return slot_; }
 
 protected:
-  virtual ~held_handler() = default;
+  ~held_handler() = default;
 
 private:
   asio::cancellation_slot slot_;
@@ -82,63 +63,112 @@ struct work_executor<asio::strand<Inner>> {
   using type = asio::any_io_executor;
 };
 
+/// A task for which Asio allocates memory with the allocator of a handler.
+template <class Allocator>
+struct task_with_allocator {
+  using allocator_type = Allocator;
+  [[nodiscard]] allocator_type get_allocator() const noexcept { return allocator; }
+  void operator()() { what(); }
+
+  task what;
+  Allocator allocator;
+};
+
+/// The part of a held handler that does not depend on the handler's type, so that it is compiled only a few times. It
+/// counts as work until it has posted itself as a task.
+template <class Executor, class Allocator, class... Values>
+class posting_handler : public held_handler<Values...>, public task_body {
+public:
+  void post(std::tuple<Values...>&& values) final {
+    task self{this};
+    values_.emplace(std::move(values));
+    // Another thread may destroy this object as soon as it is posted.
+    const auto work = std::move(work_);
+    const auto object_work = std::move(object_work_);
+    if constexpr (is_erased)
+      post_task(work.get_executor(), std::move(self));  // an any_io_executor takes no allocator
+    else
+      asio::post(work.get_executor(), task_with_allocator<Allocator>{std::move(self), allocator_});
+  }
+
+protected:
+  posting_handler(asio::cancellation_slot slot, const Executor& executor, const asio::any_io_executor& of_object,
+                  const Allocator& allocator)
+      : held_handler<Values...>{slot}, work_{executor}, allocator_{allocator} {
+    bool elsewhere = true;
+    if constexpr (is_erased) elsewhere = executor != of_object;
+    if (elsewhere) object_work_.emplace(of_object);
+  }
+  ~posting_handler() = default;
+
+  [[nodiscard]] const Allocator& allocator() const noexcept { return allocator_; }
+  [[nodiscard]] std::tuple<Values...> take_values() { return std::move(*values_); }
+
+private:
+  static constexpr bool is_erased = std::is_same_v<Executor, asio::any_io_executor>;
+
+  asio::executor_work_guard<Executor> work_;
+  // Set if the handler runs on another executor than the object. The operation continues on the object's executor, so
+  // that executor must keep running, too.
+  std::optional<asio::executor_work_guard<asio::any_io_executor>> object_work_;
+  std::optional<std::tuple<Values...>> values_;  // from `post` on
+  [[no_unique_address]] Allocator allocator_;
+};
+
+template <class Handler>
+using work_executor_of = typename work_executor<asio::associated_executor_t<Handler, asio::any_io_executor>>::type;
+
 template <class Handler, class... Values>
-class held_handler_of final : public held_handler<Values...> {
-  using associated_executor = typename work_executor<asio::associated_executor_t<Handler, asio::any_io_executor>>::type;
-  using allocator =
+class held_handler_of final
+    : public posting_handler<work_executor_of<Handler>, asio::associated_allocator_t<Handler>, Values...> {
+  using base = posting_handler<work_executor_of<Handler>, asio::associated_allocator_t<Handler>, Values...>;
+  using own_allocator =
       typename std::allocator_traits<asio::associated_allocator_t<Handler>>::template rebind_alloc<held_handler_of>;
-  using allocator_traits = std::allocator_traits<allocator>;
 
 public:
   static held_handler_of* make(Handler&& handler, const asio::any_io_executor& executor) {
-    allocator memory{asio::get_associated_allocator(handler)};
-    held_handler_of* place = allocator_traits::allocate(memory, 1);
+    own_allocator memory{asio::get_associated_allocator(handler)};
+    held_handler_of* place = memory.allocate(1);
     try {
       return ::new (static_cast<void*>(place)) held_handler_of{std::move(handler), executor};
     } catch (...) {
-      allocator_traits::deallocate(memory, place, 1);
+      memory.deallocate(place, 1);
       throw;
     }
   }
 
-  void post(std::tuple<Values...>&& values) override {
-    // Move all members to the stack and free the memory before the handler can run. The handler may start the next
-    // operation, which can then reuse the memory.
-    Handler handler{std::move(handler_)};
-    const auto work = std::move(work_);
-    const auto object_work = std::move(object_work_);
-    free(handler);
-    asio::post(work.get_executor(), bound_handler<Handler, Values...>{std::move(handler), std::move(values)});
-  }
+  void run() override { call(std::index_sequence_for<Values...>{}); }
 
   void drop() noexcept override {
-    Handler handler{std::move(handler_)};
-    free(handler);
+    const Handler handler{std::move(handler_)};  // it may own the memory
+    free();
   }
 
 private:
-  // Reads the cancellation slot before the handler is moved, because a moved-from handler may have no slot.
+  // The base is constructed before the handler is moved. A moved-from handler may have no cancellation slot.
   held_handler_of(Handler&& handler, const asio::any_io_executor& executor)
-      : held_handler<Values...>{asio::get_associated_cancellation_slot(handler)},
-        work_{associated_executor{asio::get_associated_executor(handler, executor)}},
-        handler_{std::move(handler)} {
-    bool elsewhere = true;
-    if constexpr (std::is_same_v<associated_executor, asio::any_io_executor>)
-      elsewhere = work_.get_executor() != executor;
-    if (elsewhere) object_work_.emplace(executor);
-  }
-  ~held_handler_of() override = default;
+      : base{asio::get_associated_cancellation_slot(handler),
+             work_executor_of<Handler>{asio::get_associated_executor(handler, executor)}, executor,
+             asio::get_associated_allocator(handler)},
+        handler_{std::move(handler)} {}
+  ~held_handler_of() = default;
 
-  void free(const Handler& handler) noexcept {
-    allocator memory{asio::get_associated_allocator(handler)};
+  // Moves all members to the stack and frees the memory before the handler runs. The handler may start the next
+  // operation, which can then reuse the memory.
+  template <std::size_t... Index>
+  void call(std::index_sequence<Index...>) {
+    Handler handler{std::move(handler_)};
+    [[maybe_unused]] std::tuple<Values...> values = this->take_values();
+    free();
+    std::move(handler)(std::get<Index>(std::move(values))...);
+  }
+
+  void free() noexcept {
+    own_allocator memory{this->allocator()};
     this->~held_handler_of();
-    allocator_traits::deallocate(memory, this, 1);
+    memory.deallocate(this, 1);
   }
 
-  asio::executor_work_guard<associated_executor> work_;
-  // Set if the handler runs on another executor than the object. The operation continues on the object's executor, so
-  // that executor must keep running, too.
-  std::optional<asio::executor_work_guard<asio::any_io_executor>> object_work_;
   Handler handler_;
 };
 
@@ -245,8 +275,8 @@ void on_cancel(asio::cancellation_slot slot, const std::shared_ptr<Owner>& owner
   slot.assign([weak = std::weak_ptr<Owner>{owner}, cancel](asio::cancellation_type_t type) {
     if (type == asio::cancellation_type::none) return;
     if (auto alive = weak.lock()) {
-      const auto executor = alive->executor();
-      asio::post(executor, [alive = std::move(alive), cancel] { cancel(*alive); });
+      const asio::any_io_executor executor = alive->executor();
+      post_task(executor, task::of([alive = std::move(alive), cancel] { cancel(*alive); }));
     }
   });
 }

@@ -16,17 +16,17 @@ using std::chrono::milliseconds;
 /// Changes of interfaces come in bursts. One look covers those within this time.
 constexpr duration changes_apart = milliseconds{200};
 /// Time until the next look while something could not be opened, or if the system does not report changes.
-constexpr duration retry_pause = milliseconds{3000};
+constexpr duration reopen_pause = milliseconds{3000};
 constexpr duration look_pause = std::chrono::minutes{1};
 /// Sending may fail for some seconds after an interface has come up, until its IPv6 address is checked. Only longer
 /// failures are logged.
 constexpr duration failure_min = std::chrono::seconds{5};
 constexpr std::size_t addresses_max = 8;
-constexpr std::size_t send_queue_max = std::size_t{64} << 10U;
+constexpr std::size_t mdns_queue_max = std::size_t{64} << 10U;
 constexpr std::size_t receive_buffer = std::size_t{512} << 10U;
 constexpr std::uint8_t hop_limit = 255;
 
-endpoint group_on(std::uint32_t interface, bool v6) noexcept {
+endpoint mdns_group_on(std::uint32_t interface, bool v6) noexcept {
   if (!v6) return endpoint::v4(224, 0, 0, 251, mdns_links::port);
   return endpoint::v6({0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xfb}, mdns_links::port, interface);
 }
@@ -91,7 +91,7 @@ void mdns_sockets::look_after(duration pause) {
 void mdns_sockets::look() {
   if (closed_) return;
   std::vector<mdns_link> usable = usable_links();
-  look_after(refused_.empty() && watch_ != nullptr ? look_pause : retry_pause);
+  look_after(refused_.empty() && watch_ != nullptr ? look_pause : reopen_pause);
   report_isolation(usable.empty() && refused_.empty());  // a refusal has its own message
   if (usable == usable_) return;
   usable_ = usable;
@@ -142,13 +142,13 @@ std::vector<mdns_link> mdns_sockets::usable_links() {
 bool mdns_sockets::open(const net::network_interface& on, bool v6) {
   const key which{on.index, v6};
   if (sockets_.contains(which)) return true;
-  const endpoint group = group_on(on.index, v6);
+  const endpoint group = mdns_group_on(on.index, v6);
   net::datagram_options options;
   options.bind = group;
   options.share_port = true;
   options.multicast_interface = on.index;
   options.multicast_hops = hop_limit;
-  options.queue_bytes_max = send_queue_max;
+  options.queue_bytes_max = mdns_queue_max;
   options.receive_buffer = receive_buffer;
   std::error_code error;
   auto socket = net::datagram_socket::open(executor_, options, error);

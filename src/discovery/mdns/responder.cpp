@@ -18,8 +18,8 @@ constexpr duration probes_apart = milliseconds{250};
 constexpr std::uint64_t first_probe_ms_max = 250;
 /// Pauses after the announcements of a new service.
 constexpr std::array<duration, 2> announcements_apart{milliseconds{1000}, milliseconds{2000}};
-constexpr duration announcements_apart_min = milliseconds{1000};
-constexpr std::array<duration, 3> goodbye_at{milliseconds{0}, milliseconds{100}, milliseconds{300}};
+constexpr duration claims_apart_min = milliseconds{1000};
+constexpr std::array<duration, 3> withdrawal_at{milliseconds{0}, milliseconds{100}, milliseconds{300}};
 
 /// A host that loses a tie of probes waits this long before it probes again.
 constexpr duration tie_pause = milliseconds{1000};
@@ -112,7 +112,7 @@ void responder::announce(const service& what, const mdns_step& step) {
   for (auto& [link, claim] : own->claims) {
     if (claim.is_probing && claim.next != time_point::max()) continue;
     claim.sent = 0;
-    claim.next = std::max(step.now, claim.last + announcements_apart_min);
+    claim.next = std::max(step.now, claim.last + claims_apart_min);
   }
 }
 
@@ -139,7 +139,7 @@ void responder::links_changed(const std::vector<mdns_link>& before, const mdns_s
         claim.next = step.now + delay;
       } else if (!is_same) {
         claim.sent = 0;
-        claim.next = std::max(step.now, claim.last + announcements_apart_min);
+        claim.next = std::max(step.now, claim.last + claims_apart_min);
       }
     }
   }
@@ -244,8 +244,8 @@ void responder::begin_farewell(const own_service& own, bool is_withdrawn, const 
 void responder::advance(farewell& of, const mdns_step& step) {
   for (const auto& [number, records] : of.records)
     if (const mdns_link* link = step.links.find(number)) respond(*link, records, step);
-  if (++of.sent < goodbye_at.size()) {
-    of.next = std::max(of.started + goodbye_at[of.sent], step.now + goodbye_at[1]);
+  if (++of.sent < withdrawal_at.size()) {
+    of.next = std::max(of.started + withdrawal_at[of.sent], step.now + withdrawal_at[1]);
     return;
   }
   of.next = time_point::max();

@@ -2,7 +2,6 @@
 
 #include <asio/any_io_executor.hpp>
 #include <asio/cancellation_signal.hpp>
-#include <asio/dispatch.hpp>
 #include <functional>
 #include <memory>
 #include <system_error>
@@ -36,7 +35,8 @@ public:
   /// Runs `function` on the strand, and keeps this object alive until then.
   template <class Function>
   void on_strand(Function function) {
-    asio::dispatch(strand_, [alive = shared_from_this(), function = std::move(function)]() mutable { function(); });
+    detail::dispatch_task(strand_, detail::task::of([alive = shared_from_this(),
+                                                     function = std::move(function)]() mutable { function(); }));
   }
   /// Runs `function` on the strand if the user cancels the call with this slot. That call may have ended by then.
   void on_cancel(asio::cancellation_slot slot, std::function<void()> function);

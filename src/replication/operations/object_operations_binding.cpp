@@ -17,17 +17,20 @@ class converting_handler final : public detail::held_handler<std::error_code, Ra
 public:
   converting_handler(detail::completion<void(std::error_code, Result)> done, Convert convert) noexcept
       : detail::held_handler<std::error_code, Raw>{done.slot()}, done_{std::move(done)}, convert_{convert} {}
-  ~converting_handler() override = default;
 
   void post(std::tuple<std::error_code, Raw>&& values) override {
-    const std::unique_ptr<converting_handler> self{this};
+    auto done = std::move(done_);
+    Convert convert = convert_;
+    drop();
     auto [error, raw] = std::move(values);
-    Result result = convert_(error, std::move(raw));
-    done_(error, std::move(result));
+    Result result = convert(error, std::move(raw));
+    done(error, std::move(result));
   }
   void drop() noexcept override { delete this; }
 
 private:
+  ~converting_handler() = default;
+
   detail::completion<void(std::error_code, Result)> done_;
   Convert convert_;
 };

@@ -3,9 +3,7 @@
 // clients are recorded and judged. No acknowledged write may be lost, and no read may be stale. Not part of the tests,
 // since it takes minutes and needs root.
 //   ./dev endurance failover [--times N] [--faults kill,stop,…] [--seconds N] [--history FILE] …
-#include <CLI/App.hpp>
-#include <CLI/Config.hpp>
-#include <CLI/Formatter.hpp>
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
 #include <exception>

@@ -1,9 +1,7 @@
+artillery_tier(system)
+
 # `./dev sim`: runs seeds of the simulated protocols, shrinks and replays them, and tests mutants.
-find_package(CLI11 QUIET)
-find_package(nlohmann_json QUIET)
-if(NOT CLI11_FOUND OR NOT nlohmann_json_FOUND)
-  message(STATUS "artillery: CLI11 or nlohmann-json was not found (Debian: apt-get install libcli11-dev nlohmann-json3-dev); "
-    "the simulator's command is left out")
+if(NOT artillery_has_CLI11 OR NOT artillery_has_json)
   return()
 endif()
 

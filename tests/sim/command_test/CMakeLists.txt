@@ -1,4 +1,6 @@
-# Without its two libraries the command does not exist (tests/sim/command reports this).
+artillery_tier(long)
+
+# Without its two libraries the command does not exist.
 if(NOT TARGET artillery_simulator_command)
   return()
 endif()

@@ -1,3 +1,5 @@
+artillery_tier(long)
+
 artillery_test(study_tests SOURCES membership_scale_test.cpp membership_study_test.cpp LINKS artillery_sim_membership)
 
 # `./dev sim scale` and `./dev sim study`: measure membership in clusters of growing size, and under loss and with slow

@@ -2,6 +2,7 @@
 // depending on loss, slow members, size and parameters: with SWIM alone, with Lifeguard, and with the whole protocol.
 //
 // Exit code 2: the command line is wrong.
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 

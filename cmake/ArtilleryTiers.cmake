@@ -1,0 +1,51 @@
+# Tests come in three tiers, which CONTRIBUTING.md describes: fast, system and long. A test has its tier as a label, and
+# the target artillery_<tier>_tests builds what the tier needs. A test without such a label is fast, and so is every
+# program in `all` that was not given another tier. The target artillery_products builds all that is outside tests/.
+
+# artillery_tier(<system|long> [<target>...])
+#
+# Puts the targets into a tier. Without targets, it puts all programs and tests of this folder and below there.
+function(artillery_tier tier)
+  if(ARGN)
+    set_target_properties(${ARGN} PROPERTIES ARTILLERY_TIER ${tier})
+  else()
+    set_directory_properties(PROPERTIES ARTILLERY_TIER ${tier} LABELS ${tier})
+  endif()
+endfunction()
+
+# Defines the targets of all tiers. Call this after all other targets exist.
+function(artillery_add_tier_targets)
+  foreach(tier IN ITEMS fast system long)
+    add_custom_target(artillery_${tier}_tests)
+  endforeach()
+  add_custom_target(artillery_products)
+  artillery_add_to_tiers("${PROJECT_SOURCE_DIR}" fast)
+endfunction()
+
+function(artillery_add_to_tiers folder folder_tier)
+  get_directory_property(own_tier DIRECTORY "${folder}" ARTILLERY_TIER)
+  if(own_tier)
+    set(folder_tier ${own_tier})
+  endif()
+  set(tests "${PROJECT_SOURCE_DIR}/tests")
+  cmake_path(IS_PREFIX tests "${folder}" is_test)
+  get_directory_property(targets DIRECTORY "${folder}" BUILDSYSTEM_TARGETS)
+  foreach(target IN LISTS targets)
+    get_target_property(is_excluded ${target} EXCLUDE_FROM_ALL)
+    get_target_property(tier ${target} ARTILLERY_TIER)
+    if(NOT tier)
+      set(tier ${folder_tier})
+    endif()
+    if(is_excluded)
+      continue()
+    endif()
+    add_dependencies(artillery_${tier}_tests ${target})
+    if(NOT is_test)
+      add_dependencies(artillery_products ${target})
+    endif()
+  endforeach()
+  get_directory_property(folders DIRECTORY "${folder}" SUBDIRECTORIES)
+  foreach(inner IN LISTS folders)
+    artillery_add_to_tiers("${inner}" ${folder_tier})
+  endforeach()
+endfunction()

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <utility>
+
+#include "artillery/detail/same_asio.hpp"
+
+// Asio instantiates dozens of functions for each type of function that it executes. With `task`, it sees one type only.
+// Do not use this header directly.
+
+namespace artillery::detail {
+
+/// What a `task` points to. Both `run` and `drop` destroy the object.
+class task_body {
+public:
+  task_body(const task_body&) = delete;
+  task_body& operator=(const task_body&) = delete;
+
+  virtual void run() = 0;
+  virtual void drop() noexcept = 0;
+
+protected:
+  task_body() = default;
+  ~task_body() = default;
+};
+
+/// A type-erased, move-only function without arguments that runs at most once.
+class task {
+public:
+  /// Takes ownership of `body`.
+  explicit task(task_body* body) noexcept : body_{body} {}
+  task(task&& other) noexcept : body_{std::exchange(other.body_, nullptr)} {}
+  task& operator=(task&&) = delete;
+  ~task() {
+    if (body_ != nullptr) body_->drop();
+  }
+
+  template <class Function>
+  [[nodiscard]] static task of(Function function) {
+    return task{new body_of<Function>{std::move(function)}};
+  }
+
+  void operator()() { std::exchange(body_, nullptr)->run(); }
+
+private:
+  /// Drops a body at the end of a scope, also after an exception.
+  struct dropped_at_end {
+    task_body& body;
+    ~dropped_at_end() { body.drop(); }
+  };
+
+  template <class Function>
+  class body_of final : public task_body {
+  public:
+    explicit body_of(Function&& function) : function_{std::move(function)} {}
+    void run() override {
+      const dropped_at_end guard{*this};
+      function_();
+    }
+    void drop() noexcept override { delete this; }
+
+  private:
+    ~body_of() = default;
+
+    Function function_;
+  };
+
+  task_body* body_;
+};
+
+/// Like `asio::post` and `asio::dispatch`, but compiled once.
+void post_task(const asio::any_io_executor& executor, task what);
+void dispatch_task(const asio::any_io_executor& executor, task what);
+
+}  // namespace artillery::detail

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Compiles the files that depend most on a library with a newer version of it, and expects no warning. A program with
+# the newer Asio must be refused.
+# Usage: newer-headers.sh <configured build tree> <include folder of the newer libraries> <that of the newer OpenSSL>
+# shellcheck source=tests/dependencies/expect.sh
+source "$(dirname "${BASH_SOURCE[0]}")/expect.sh"
+tree="$(realpath "$1")" libraries="$(realpath "$2")" openssl="$(realpath "$3")"
+
+# compile <file> <header or folder of headers>: all other libraries are those of the system.
+compile() {
+  rm -rf "$scratch/include"
+  mkdir "$scratch/include"
+  ln -s "$2" "$scratch/include/"
+  "$CXX" -std=c++20 -fsyntax-only -Wall -Wextra -Werror -isystem "$scratch/include" -I"$tree/include" \
+    -I"$source_tree"/{include,src,tests,tools/artillery} "$source_tree/$1"
+}
+
+succeeds compile tests/membership/cluster_foreign_test.cpp "$libraries/catch2"
+succeeds compile tools/artillery/command_line_cluster.cpp "$libraries/CLI"
+succeeds compile tools/artillery/http/syntax.cpp "$libraries/httplib.h"
+succeeds compile src/rocksdb_store/rocksdb_store.cpp "$libraries/rocksdb"
+succeeds compile src/tls/certificates.cpp "$openssl/openssl"
+fails compile tests/consumer/installed/node.cpp "$libraries/asio"
+says "artillery was built with Asio"
+echo "the newest Catch2, CLI11, cpp-httplib, RocksDB and OpenSSL compile; a program with the newest Asio is refused"

@@ -1,0 +1,195 @@
+# shellcheck shell=bash disable=SC2154  # ./dev sets the variables
+# The parts of ./dev check. CONTRIBUTING.md says which change needs which. ./dev reads this file.
+
+# In the order in which they run. The function check_<name> is the part.
+check_parts=(
+  "demo           ./dev demo"
+  "test           ./dev test: the fast tier"
+  "system         the system tier: installed package, released programs and data, networks, guides, crashes"
+  "seeds          fixed seeds of the simulator, and the runs that failed once"
+  "newer-headers  the files that depend most on a library, with conda-forge's newest version of it"
+  "asan           the fast tier with clang++ and the address and undefined behaviour sanitizers"
+  "format         ./dev format --check"
+  "lint           ./dev lint"
+  "tsan           the tests with threads under the thread sanitizer"
+  "release        the fast and the system tier, optimized"
+  "long           the long tier: explorer, histories, tools of the simulator, the live page; also with sanitizers"
+  "upgrades       rolling upgrades from each release"
+  "fresh-seeds    seeds of the simulator that never ran before"
+  "mutants        the simulator finds every mutant"
+  "traces         g++ and clang++ give the same traces"
+  "split          a cluster that is split for two minutes"
+  "failovers      watches over 100 failovers of real processes"
+  "packages       the Debian packages in a clean Debian"
+  "debian-13      README's two commands in a bare Debian 13"
+  "newest         README's two commands with conda-forge's newest compiler and libraries"
+  "libcxx         the fast tier with conda-forge's newest clang++ and libc++"
+  "aarch64        the fast tier for aarch64, under qemu-user"
+  "workflow       actionlint"
+)
+
+# ---- tests -----------------------------------------------------------------------------------------------------------
+
+check_demo() { ./dev demo; }
+check_test() { ./dev test; }
+check_system() { ./dev test --tier system; }
+check_asan() { ./dev test asan --tier fast; }
+check_tsan() { ./dev test tsan; }
+check_format() { ./dev format --check; }
+check_lint() { ./dev lint; }
+check_release() { ./dev test release -LE '^long$'; }
+check_upgrades() { ./dev test release --tier long -L upgrade; }
+check_split() { ./dev endurance split; }
+check_failovers() { ./dev endurance model failovers 100; }
+check_packages() { ./dev package --test; }
+
+check_long() {
+  ./dev test release --tier long -LE upgrade
+  ./dev test asan -L '^(system|long)$'
+}
+
+# ---- the simulator ---------------------------------------------------------------------------------------------------
+
+# A chain with views that change takes ten times as long for a seed as one without.
+sim_kinds=(membership chain discovery relays register views objects)
+# These numbers are the floors of testing depth, not targets.
+declare -A fixed_seeds=([membership]=2000 [chain]=2000 [discovery]=2000 [relays]=1000 [register]=1000 [views]=1000 [objects]=300)
+declare -A fresh_seeds=([membership]=500 [chain]=500 [discovery]=500 [relays]=250 [register]=250 [views]=250 [objects]=100)
+# A build with sanitizers takes far longer for a seed. These are also its only seeds, since its tests leave seeds out.
+declare -A compared_seeds=([membership]=100 [chain]=100 [discovery]=100 [relays]=40 [register]=40 [views]=40 [objects]=10)
+# Each mutant is found within this many seeds. The seeds that are noted for them are tried first.
+mutant_seeds_max=5000
+
+simulator=tests/sim/command/artillery_simulator
+
+check_seeds() {
+  local kind status=0
+  ./dev build quick artillery_simulator
+  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds "${fixed_seeds[$kind]}" || status=1; done
+  "build/quick/$simulator" corpus || status=1
+  return "$status"
+}
+
+check_fresh_seeds() {
+  local kind status=0 first=$((1000000 + RANDOM * 32768 + RANDOM))
+  echo "seeds from $first on"
+  for kind in "${sim_kinds[@]}"; do ./dev sim "$kind" --first "$first" --seeds "${fresh_seeds[$kind]}" || status=1; done
+  return "$status"
+}
+
+check_mutants() {
+  local kind status=0
+  for kind in "${sim_kinds[@]}"; do ./dev sim mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1; done
+  return "$status"
+}
+
+# The same seeds must give the same traces with g++ and optimization, and with clang++ and sanitizers.
+check_traces() {
+  local kind preset seeds
+  for kind in "${sim_kinds[@]}"; do
+    seeds=${compared_seeds[$kind]}
+    for preset in release asan; do
+      ./dev sim --preset "$preset" "$kind" --seeds "$seeds" --hashes >"$logs/$kind.$preset.out"
+      grep -E '^seed [0-9]+ trace ' "$logs/$kind.$preset.out" >"$logs/$kind.$preset.hashes"
+      (($(wc -l <"$logs/$kind.$preset.hashes") == seeds)) || fail "$kind, $preset: not $seeds hashes were printed"
+    done
+    diff "$logs/$kind.release.hashes" "$logs/$kind.asan.hashes" || fail "$kind: g++ and clang++ disagree on the seeds above"
+    echo "$kind: $seeds seeds give the same trace with g++ and with clang++"
+  done
+}
+
+# ---- other toolchains ------------------------------------------------------------------------------------------------
+
+skip() {
+  echo "skipped: this machine $*"
+  exit 77
+}
+
+skip_without_conda() { conda_program >/dev/null || skip "has neither micromamba nor conda"; }
+
+# copy_checkout <new folder>: the files of this checkout as they are now, without its build trees.
+copy_checkout() {
+  rm -rf "$1"
+  mkdir -p "$1"
+  git ls-files -z --cached --others --exclude-standard | tar --null --ignore-failed-read -T - -c | tar -x -C "$1"
+}
+
+check_newer_headers() {
+  skip_without_conda
+  # RocksDB needs OpenSSL 3, so one environment cannot hold the newest of both.
+  conda_install "$root/$logs/newer-libraries" asio catch2 cli11 cpp-httplib rocksdb
+  conda_install "$root/$logs/newer-openssl" 'openssl>=4'
+  ./dev build quick artillery_base
+  tests/dependencies/newer-headers.sh build/quick "$logs/newer-libraries/include" "$logs/newer-openssl/include"
+}
+
+check_debian_13() {
+  ((EUID == 0)) || skip "runs this check without root"
+  need mmdebstrap debian-archive-keyring
+  local system="$logs/debian-13"
+  rm -rf "$system"
+  apt-config dump Acquire >"$logs/apt.conf"
+  mmdebstrap --quiet --mode=root --variant=minbase --dpkgopt=force-unsafe-io --aptopt="$logs/apt.conf" trixie "$system"
+  copy_checkout "$system/artillery"
+  tools/dev/in-root "$system" sh -c 'cd /artillery && ./dev demo && ./dev test'
+}
+
+check_newest() {
+  skip_without_conda
+  copy_checkout "$logs/newest"
+  export ARTILLERY_PACKAGES=conda ARTILLERY_WERROR=ON
+  "$logs/newest/dev" demo
+  "$logs/newest/dev" test
+  ! grep -v libtorrent "$logs/newest/build/quick/configure.log" | grep '^-- artillery:' ||
+    fail "conda-forge has all libraries but libtorrent, so nothing else may be left out"
+}
+
+check_libcxx() {
+  skip_without_conda
+  copy_checkout "$logs/libcxx"
+  # conda-forge's Catch2 3 is a library for libstdc++. Version 2 is one header.
+  sed -i 's/^  - catch2 .*/  - catch2 <3\n  - clangxx\n  - libcxx-devel/' "$logs/libcxx/environment.yml"
+  ARTILLERY_PACKAGES=conda ARTILLERY_WERROR=ON "$logs/libcxx/dev" test libcxx --tier fast
+}
+
+check_aarch64() { ./dev test aarch64 --tier fast -LE '^processes$'; }
+
+check_workflow() {
+  skip_without_conda
+  conda_install "$root/$logs/actionlint" actionlint
+  "$logs/actionlint/bin/actionlint"
+  echo "actionlint found nothing"
+}
+
+# ---- the command -----------------------------------------------------------------------------------------------------
+
+command_check() {
+  local names=("${check_parts[@]%% *}") name
+  if [[ "$*" == --list ]]; then
+    printf '%s\n' "${check_parts[@]}"
+    return
+  fi
+  for name in "$@"; do
+    [[ " ${names[*]} " == *" $name "* ]] || wrong_use "check has no part '$name'; it has: ${names[*]}"
+  done
+  local wanted=" ${*:-${names[*]}} "
+  exec </dev/null
+  mkdir -p "$logs"
+  for name in "${names[@]}"; do
+    [[ "$wanted" == *" $name "* ]] || continue
+    [[ "$name" != asan && "$name" != tsan ]] || finish_beside
+    # The tests of these two parts often wait.
+    if [[ "$name" == system && "$wanted" == *" asan "* ]]; then
+      need_for_preset asan
+      build_beside asan artillery_fast_tests
+    elif [[ "$name" == asan && "$wanted" == *" tsan "* ]]; then
+      need_for_preset asan
+      build_beside tsan artillery_tsan_tests
+    fi
+    run_part "$name"
+  done
+  report_parts
+  # Last, the closing lines of the main test run.
+  [[ "$wanted" != *" test "* ]] || sed -n '/tests passed, [0-9]* tests* failed out of [0-9]*/,$p' "$logs/test.log"
+  ((${#failed_parts[@]} == 0))
+}

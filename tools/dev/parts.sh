@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# Runs the parts of ./dev check, and reports on them. Every part runs, also after one failed, so that one run tells all.
+# ./dev reads this file.
+
+logs=build/check
+failed_parts=()
+part_table=()
+
+# Tests and parts that may report themselves as skipped, each with a reason: patterns of ctest's names or of the parts'
+# names. Any other skip fails.
+allowed_skips=(
+  "cluster_tests: over IPv6 members join, hear events of any size, send, ask, leave and come back" # needs ::1
+  "cluster_tests: a node that starts before there is a network joins its multicast group later"    # needs root
+  "chaos_tests: a process finds what it had synced after a power cut, and perhaps more"            # needs root
+  "consumer: the systemd unit is valid, and confines the agent"                                    # needs systemd-analyze
+  "network: *"                                       # needs root, iproute2, nftables and network namespaces
+  split packages debian-13                           # need root, and namespaces
+  newer-headers newest libcxx workflow               # need micromamba or conda
+)
+
+is_allowed_skip() {
+  local entry
+  # shellcheck disable=SC2053  # entries are patterns
+  for entry in "${allowed_skips[@]}"; do [[ "$1" != $entry ]] || return 0; done
+  return 1
+}
+
+# only_allowed_skips <log of ctest>
+only_allowed_skips() {
+  local line name status=0
+  while IFS= read -r line; do
+    name="$(sed -E 's/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: (.*[^. ]) *\.*\**(Skipped|Not Run).*$/\1/' <<<"$line")"
+    if ! is_allowed_skip "$name"; then
+      printf 'skipped, and not on the list in tools/dev/parts.sh: %s\n' "$line"
+      status=1
+    fi
+  done < <(grep -aE '\*\*\*(Skipped|Not Run)|\(Disabled\)' "$1")
+  return "$status"
+}
+
+# Leaves out the lines about steps that went well. The log has them all.
+without_progress() {
+  grep -avE --line-buffered '^\[[0-9]+/[0-9]+, [0-9.]+ s\] |^ +Start +[0-9]+: |^ *[0-9]+/[0-9]+ Test +#[0-9]+: .* Passed ' || true
+}
+
+# run_part <name>: runs the function check_<name>, keeps its output in a log, and notes its times.
+run_part() {
+  local name="$1" log="$logs/$1.log" verdict=ok status real user system TIMEFORMAT='%0R %0U %0S'
+  printf '\n==== %s\n' "$name"
+  # The first command that fails ends a part. In a condition, bash would ignore `set -e`.
+  set +e
+  { time (set -e && "check_${name//-/_}") 2>&1; } 2>"$logs/time" | tee "$log" | without_progress
+  status=${PIPESTATUS[0]}
+  set -e
+  if ((status == 77)) && is_allowed_skip "$name"; then
+    verdict=skipped
+  elif ((status != 0)) || ! only_allowed_skips "$log"; then
+    verdict=FAILED
+    failed_parts+=("$name")
+    printf '==== %s failed; its whole output is in %s\n' "$name" "$log"
+  fi
+  read -r real user system <"$logs/time" || true
+  part_table+=("$(printf '%6d s %9d s  %-7s  %s' "${real:-0}" $((${user:-0} + ${system:-0})) "$verdict" "$name")")
+}
+
+# build_beside <preset> <target>: builds with the processor time that tests leave while they wait.
+build_beside() {
+  nice -n 19 ./dev build "$@" >"$logs/$1.build.log" 2>&1 &
+  beside_process=$!
+}
+
+# Waits for that build. If it has failed, the part that needs it builds again, and reports the error.
+finish_beside() {
+  [[ -n "${beside_process:-}" ]] || return 0
+  local began=$SECONDS
+  printf '\n==== waiting for the build that ran beside these parts\n'
+  wait "$beside_process" || true
+  beside_process=''
+  part_table+=("$(printf '%6d s %11s  %-7s  %s' $((SECONDS - began)) '' '' '(the rest of a build beside the parts above)')")
+}
+
+report_parts() {
+  printf '\n==== %d s in all\n%8s %11s\n' "$SECONDS" time processor
+  printf '%s\n' "${part_table[@]}"
+  if ((${#failed_parts[@]})); then printf '\n==== FAILED: %s\n' "${failed_parts[*]}"; else printf '\n==== no part failed\n'; fi
+}
