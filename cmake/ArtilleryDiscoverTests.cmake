@@ -12,8 +12,8 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
     set(include_file "${CMAKE_CURRENT_BINARY_DIR}/${program}.include.cmake")
     list(JOIN ARGN "|" properties)  # as a list it would be split before it arrives
     list(JOIN CMAKE_CROSSCOMPILING_EMULATOR "|" emulator)
-    # Under a sanitizer the seed tests are left out. They take long there, and CI also runs seeds with the simulator, to
-    # compare their traces.
+    # Under a sanitizer the seed tests are left out. They take long there, and `./dev check traces` runs seeds with
+    # the simulator.
     set(selection "")
     if(ARTILLERY_SANITIZE)
       set(selection "~[seeds]")

@@ -97,7 +97,7 @@ public:
   std::string message(int code) const override { return describe(static_cast<errc>(code)); }
 };
 
-constinit const category instance;
+constinit const category instance;  // with braces, g++ 14 sees no constant initialization
 
 }  // namespace
 

@@ -1,5 +1,5 @@
 # Programs with mDNS for the tests in this folder, which source this file after lab.sh has made the network. MDNS_PEER is
-# the program tests/discovery/mdns_peer.cpp. AVAHI is the directory of Avahi, which `./dev test` prepares.
+# the program tests/discovery/mdns_peer.cpp. AVAHI is the directory of Avahi, which `./dev test --tier system` prepares.
 . "$(dirname "$0")/lab.sh"
 : "${MDNS_PEER:?the program mdns_peer}"
 peers=$(cd "$(dirname "$0")/../peers" && pwd)
@@ -9,7 +9,7 @@ now_ms() { date +%s%3N; }
 
 needs_avahi() {
   needs unshare dbus-daemon
-  [ -x "$avahi_at/usr/sbin/avahi-daemon" ] || skip "has no Avahi in $avahi_at (./dev test prepares it)"
+  [ -x "$avahi_at/usr/sbin/avahi-daemon" ] || skip "has no Avahi in $avahi_at (./dev test --tier system prepares it)"
 }
 
 # avahi_daemon <host>: runs Avahi on a host, which has this name in .local, too.

@@ -148,7 +148,7 @@ def viewers(cluster):
 def prometheus(cluster):
     promtool = sys.argv[3]
     if not os.access(promtool, os.X_OK):
-        skip(f"there is no {promtool}; ./dev test unpacks it")
+        skip(f"there is no {promtool}; ./dev test --tier long unpacks it")
 
     def run_promtool(*words, text=None):
         run = subprocess.run([promtool, *words], input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=PATIENCE)

@@ -140,7 +140,7 @@ public:
   void run() override { call(std::index_sequence_for<Values...>{}); }
 
   void drop() noexcept override {
-    const Handler handler{std::move(handler_)};  // it may own the memory
+    [[maybe_unused]] const Handler handler{std::move(handler_)};  // it may own the memory
     free();
   }
 
@@ -160,7 +160,7 @@ private:
     Handler handler{std::move(handler_)};
     [[maybe_unused]] std::tuple<Values...> values = this->take_values();
     free();
-    std::move(handler)(std::get<Index>(std::move(values))...);
+    std::move(handler)(std::move(std::get<Index>(values))...);
   }
 
   void free() noexcept {
