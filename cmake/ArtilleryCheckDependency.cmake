@@ -19,6 +19,8 @@ function(artillery_check_dependency name)
     set(problem "${library} is too old")
   elseif(NOT ${name}_FOUND)
     set(problem "${arg_TITLE} was not found")
+  elseif(NOT arg_WITHOUT AND NOT PROJECT_IS_TOP_LEVEL)
+    # The surrounding project may supply the library in a way that a probe cannot see. That must not stop its build.
   elseif(NOT ARTILLERY_USABLE_${name} STREQUAL "version ${version}")
     artillery_try_dependency(error ${name} ${arg_TARGET} EXECUTABLE "${arg_PROBE}")
     if(error)
@@ -52,10 +54,12 @@ function(artillery_try_dependency result name target type code)
   set(${result} "" PARENT_SCOPE)
   # A target of the surrounding project is not built yet, and that project answers for it.
   get_target_property(is_imported ${target} IMPORTED)
-  if(NOT is_imported)
+  get_target_property(is_alias ${target} ALIASED_TARGET)
+  if(NOT is_imported OR is_alias)
     return()
   endif()
   set(CMAKE_TRY_COMPILE_TARGET_TYPE ${type})
+  set(CMAKE_TRY_COMPILE_CONFIGURATION "${CMAKE_BUILD_TYPE}")  # a package may have paths for this one only
   set(folders "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/tools/artillery"
     ${Asio_INCLUDE_DIR})
   try_compile(works SOURCE_FROM_VAR probe.cpp code NO_CACHE LINK_LIBRARIES ${target} CXX_STANDARD 20

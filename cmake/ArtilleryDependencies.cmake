@@ -5,6 +5,9 @@ include(ArtilleryFindLibrary)
 
 find_package(Threads REQUIRED)
 
+if(TARGET asio::asio)
+  set(artillery_uses_asio_of_parent TRUE)
+endif()
 find_package(Asio QUIET MODULE)
 artillery_check_dependency(Asio TITLE "standalone Asio" TARGET asio::asio VERSIONS 1.22 1.36 DEBIAN libasio-dev
   PROBE "#include <asio/any_io_executor.hpp>\nint main() {}"

@@ -2,7 +2,10 @@ artillery_library(base SOURCES bytes.cpp crc32c.cpp cursor.cpp dns_message.cpp d
 
 # The two halves of the check that a program uses the same Asio as the library (artillery/detail/same_asio.hpp).
 configure_file(asio_of_library.hpp.in "${PROJECT_BINARY_DIR}/include/artillery/detail/asio_of_library.hpp" @ONLY)
-target_include_directories(artillery_base PUBLIC "$<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>")
+# The version behind a surrounding project's target may be unknown to CMake. The linker still compares it.
+if(NOT artillery_uses_asio_of_parent)
+  target_include_directories(artillery_base PUBLIC "$<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>")
+endif()
 target_link_libraries(artillery_base PRIVATE $<BUILD_INTERFACE:asio::asio>)
 set_source_files_properties(same_asio.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

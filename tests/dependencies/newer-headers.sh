@@ -6,12 +6,12 @@
 source "$(dirname "${BASH_SOURCE[0]}")/expect.sh"
 tree="$(realpath "$1")" libraries="$(realpath "$2")" openssl="$(realpath "$3")"
 
-# compile <file> <header or folder of headers>: all other libraries are those of the system.
+# compile <file> <header or folder of headers> [<argument>…]: all other libraries are those of the system.
 compile() {
   rm -rf "$scratch/include"
   mkdir "$scratch/include"
   ln -s "$2" "$scratch/include/"
-  "$CXX" -std=c++20 -fsyntax-only -Wall -Wextra -Werror -isystem "$scratch/include" -I"$tree/include" \
+  "$CXX" -std=c++20 -fsyntax-only -Wall -Wextra -Werror -isystem "$scratch/include" "${@:3}" \
     -I"$source_tree"/{include,src,tests,tools/artillery} "$source_tree/$1"
 }
 
@@ -20,6 +20,7 @@ succeeds compile tools/artillery/command_line_cluster.cpp "$libraries/CLI"
 succeeds compile tools/artillery/http/syntax.cpp "$libraries/httplib.h"
 succeeds compile src/rocksdb_store/rocksdb_store.cpp "$libraries/rocksdb"
 succeeds compile src/tls/certificates.cpp "$openssl/openssl"
-fails compile tests/consumer/installed/node.cpp "$libraries/asio"
+succeeds compile src/net/framed_stream.cpp "$libraries/asio"
+fails compile tests/consumer/installed/node.cpp "$libraries/asio" -I"$tree/include"
 says "artillery was built with Asio"
-echo "the newest Catch2, CLI11, cpp-httplib, RocksDB and OpenSSL compile; a program with the newest Asio is refused"
+echo "the newest Asio, Catch2, CLI11, cpp-httplib, RocksDB and OpenSSL compile; a program with another Asio than the library's is refused"

@@ -37,11 +37,15 @@ check_asan() { ./dev test asan --tier fast; }
 check_tsan() { ./dev test tsan; }
 check_format() { ./dev format --check; }
 check_lint() { ./dev lint; }
-check_release() { ./dev test release -LE '^long$'; }
 check_upgrades() { ./dev test release --tier long -L upgrade; }
 check_split() { ./dev endurance split; }
 check_failovers() { ./dev endurance model failovers 100; }
 check_packages() { ./dev package --test; }
+
+check_release() {
+  ./dev test release -LE '^long$'
+  ./dev build release artillery_benchmarks
+}
 
 check_long() {
   ./dev test release --tier long -LE upgrade
@@ -152,7 +156,8 @@ check_libcxx() {
   ARTILLERY_PACKAGES=conda ARTILLERY_WERROR=ON "$logs/libcxx/dev" test libcxx --tier fast
 }
 
-check_aarch64() { ./dev test aarch64 --tier fast -LE '^processes$'; }
+# Leaves out the tests that start other programs of the build, since the system cannot run these by itself.
+check_aarch64() { ./dev test aarch64 --tier fast -E '^(tool|tool_process_tests|python): |^example: store.py$|^discovery_beacon_tests: .*process'; }
 
 check_workflow() {
   skip_without_conda

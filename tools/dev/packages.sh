@@ -20,7 +20,7 @@ packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml"
 packages_browser="python3 chromium"
 packages_debian="dpkg-dev"
-packages_clean_root="mmdebstrap systemd-container"
+packages_clean_root="mmdebstrap debian-archive-keyring systemd-container"
 packages_peers="golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev $packages_namespaces"
 
 conda_prefix="$PWD/build/conda"
@@ -60,6 +60,8 @@ package_source() {
     *) wrong_use "ARTILLERY_PACKAGES must be apt, conda or system, not '$ARTILLERY_PACKAGES'" ;;
   esac
 }
+
+may_use_apt() { has_current_apt && [[ "$(package_source)" != system ]]; }
 
 # need_toolchain <demo|test|bench>: the compiler and the libraries for that command. Each includes those before it.
 need_toolchain() {
@@ -101,8 +103,8 @@ offered_packages() {
 need() {
   local wanted missing names
   read -ra wanted <<<"$*"
-  if ! has_current_apt; then
-    say "dev: only apt can install these; what needs them may be skipped or fail: ${wanted[*]}"
+  if ! may_use_apt; then
+    say "dev: without apt, these packages are not installed; what needs them may be skipped or fail: ${wanted[*]}"
     return
   fi
   mapfile -t missing < <(missing_packages "${wanted[@]}")
@@ -129,10 +131,10 @@ need() {
 
 # unpack <folder> <package…>: for packages that would start a daemon if they were installed.
 unpack() {
-  [[ -d "$1" ]] || { has_current_apt && [[ -z "${ARTILLERY_NO_INSTALL:-}" ]] && tests/peers/unpack.sh "$@"; }
+  [[ -d "$1" ]] || { may_use_apt && [[ -z "${ARTILLERY_NO_INSTALL:-}" ]] && tests/peers/unpack.sh "$@"; }
 }
 
-need_avahi() { (need "$packages_mdns") && has_current_apt && tests/peers/avahi.sh prepare build/avahi; }
+need_avahi() { (need "$packages_mdns") && may_use_apt && tests/peers/avahi.sh prepare build/avahi; }
 
 need_storage_peers() {
   (need "$packages_namespaces" "$packages_redis") && unpack build/storage-peers redis-server redis-tools etcd-server etcd-client

@@ -38,6 +38,13 @@ only_allowed_skips() {
   return "$status"
 }
 
+# nothing_left_out <part>: a component that the build leaves out takes its tests with it, so that fails a part. Only other
+# toolchains lack libraries, and only `./dev bench --peers` needs the peers.
+nothing_left_out() {
+  [[ "$(package_source)" == apt && ! "$1" =~ ^(newest|libcxx|aarch64)$ ]] || return 0
+  ! grep -a '^-- artillery:' "$logs/$1.log" | grep -av '^-- artillery: the peer '
+}
+
 # Leaves out the lines about steps that went well. The log has them all.
 without_progress() {
   grep -avE --line-buffered '^\[[0-9]+/[0-9]+, [0-9.]+ s\] |^ +Start +[0-9]+: |^ *[0-9]+/[0-9]+ Test +#[0-9]+: .* Passed ' || true
@@ -49,12 +56,12 @@ run_part() {
   printf '\n==== %s\n' "$name"
   # The first command that fails ends a part. In a condition, bash would ignore `set -e`.
   set +e
-  { time (set -e && "check_${name//-/_}") 2>&1; } 2>"$logs/time" | tee "$log" | without_progress
+  { time { (set -e && "check_${name//-/_}") 2>&1; }; } 2>"$logs/time" | tee "$log" | without_progress
   status=${PIPESTATUS[0]}
   set -e
   if ((status == 77)) && is_allowed_skip "$name"; then
     verdict=skipped
-  elif ((status != 0)) || ! only_allowed_skips "$log"; then
+  elif ((status != 0)) || ! only_allowed_skips "$log" || ! nothing_left_out "$name"; then
     verdict=FAILED
     failed_parts+=("$name")
     printf '==== %s failed; its whole output is in %s\n' "$name" "$log"
