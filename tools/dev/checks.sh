@@ -9,9 +9,9 @@ check_parts=(
   "seeds          fixed seeds of the simulator, and the runs that failed once"
   "newer-headers  the files that depend most on a library, with conda-forge's newest version of it"
   "asan           the fast tier with clang++ and the address and undefined behaviour sanitizers"
+  "tsan           the tests with threads under the thread sanitizer"
   "format         ./dev format --check"
   "lint           ./dev lint"
-  "tsan           the tests with threads under the thread sanitizer"
   "release        the fast and the system tier, optimized"
   "long           the long tier: explorer, histories, tools of the simulator, the live page; also with sanitizers"
   "upgrades       rolling upgrades from each release"
@@ -181,17 +181,7 @@ command_check() {
   exec </dev/null
   mkdir -p "$logs"
   for name in "${names[@]}"; do
-    [[ "$wanted" == *" $name "* ]] || continue
-    [[ "$name" != asan && "$name" != tsan ]] || finish_beside
-    # The tests of these two parts often wait.
-    if [[ "$name" == system && "$wanted" == *" asan "* ]]; then
-      need_for_preset asan
-      build_beside asan artillery_fast_tests
-    elif [[ "$name" == asan && "$wanted" == *" tsan "* ]]; then
-      need_for_preset asan
-      build_beside tsan artillery_tsan_tests
-    fi
-    run_part "$name"
+    [[ "$wanted" != *" $name "* ]] || run_part "$name"
   done
   report_parts
   # Last, the closing lines of the main test run.

@@ -70,22 +70,6 @@ run_part() {
   part_table+=("$(printf '%6d s %9d s  %-7s  %s' "${real:-0}" $((${user:-0} + ${system:-0})) "$verdict" "$name")")
 }
 
-# build_beside <preset> <target>: builds with the processor time that tests leave while they wait.
-build_beside() {
-  nice -n 19 ./dev build "$@" >"$logs/$1.build.log" 2>&1 &
-  beside_process=$!
-}
-
-# Waits for that build. If it has failed, the part that needs it builds again, and reports the error.
-finish_beside() {
-  [[ -n "${beside_process:-}" ]] || return 0
-  local began=$SECONDS
-  printf '\n==== waiting for the build that ran beside these parts\n'
-  wait "$beside_process" || true
-  beside_process=''
-  part_table+=("$(printf '%6d s %11s  %-7s  %s' $((SECONDS - began)) '' '' '(the rest of a build beside the parts above)')")
-}
-
 report_parts() {
   printf '\n==== %d s in all\n%8s %11s\n' "$SECONDS" time processor
   printf '%s\n' "${part_table[@]}"
