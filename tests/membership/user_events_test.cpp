@@ -76,13 +76,13 @@ TEST_CASE("under constant traffic a missing event is requested once digests have
           "[membership][events]") {
   const auto questions_within = [](duration length) {
     table t;
-    const peer talker = make_peer(1);
+    const peer speaker = make_peer(1);
     const peer prober = make_peer(2);
-    t.meet(talker);
+    t.meet(speaker);
     t.meet(prober);
     const time_point end = t.now + length;
     for (std::uint64_t number = 1; t.now < end; ++number) {
-      t.receive(talker.at, membership::gossip{}, {}, {numbered(talker, number, number - 1)});
+      t.receive(speaker.at, membership::gossip{}, {}, {numbered(speaker, number, number - 1)});
       // The digest says that the prober has one event more than this node.
       t.receive(prober.at, membership::ping{.sequence = 1,
                                             .addressee = membership::address_tag(t.core.self().id, 5),

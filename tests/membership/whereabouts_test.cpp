@@ -51,12 +51,12 @@ TEST_CASE("the observed address is the one most members report, however often on
   table t;
   for (std::uint64_t i = 1; i <= 3; ++i) t.meet(make_peer(i));
   const endpoint outside = endpoint::v4(203, 0, 113, 7, 40'000);
-  const endpoint made_up = endpoint::v4(198, 51, 100, 1, 1);
+  const endpoint invented = endpoint::v4(198, 51, 100, 1, 1);
   for (int i = 0; i < 12; ++i) {
     const auto ping = t.next_ping();
     const bool liar = ping.to == make_peer(1).at;
     t.receive(ping.to, membership::ack{.sequence = std::get<membership::ping>(ping.message.body).sequence,
-                                       .seen_at = liar ? made_up : outside});
+                                       .seen_at = liar ? invented : outside});
   }
   CHECK(t.core.observed() == outside);
 }
