@@ -49,7 +49,7 @@ void await_listening(asio::io_context& context, const node& which) {
 
 }  // namespace
 
-TEST_CASE("a seed may be given by name, before and after the start", "[membership][socket][seeds]") {
+TEST_CASE("a seed may be given by name, before and after the start", "[membership][socket][seed_addresses]") {
   asio::io_context context;
   node first{context, at_loopback("first")};
   await_listening(context, first);
@@ -65,7 +65,7 @@ TEST_CASE("a seed may be given by name, before and after the start", "[membershi
 }
 
 TEST_CASE("a seed of a family that the node's socket does not reach is logged with the remedy",
-          "[membership][socket][seeds]") {
+          "[membership][socket][seed_addresses]") {
   asio::io_context context;
   std::string said;
   membership::config config = quick("a");
@@ -76,7 +76,8 @@ TEST_CASE("a seed of a family that the node's socket does not reach is logged wi
   REQUIRE(run_until(context, [&] { return said.find("bind the node to [::]") != std::string::npos; }));
 }
 
-TEST_CASE("a seed name that cannot be resolved is logged, and the node keeps running", "[membership][socket][seeds]") {
+TEST_CASE("a seed name that cannot be resolved is logged, and the node keeps running",
+          "[membership][socket][seed_addresses]") {
   asio::io_context context;
   std::string said;
   membership::config config = at_loopback("lonely");
@@ -87,7 +88,7 @@ TEST_CASE("a seed name that cannot be resolved is logged, and the node keeps run
   CHECK_FALSE(lonely.ended());
 }
 
-TEST_CASE("a seed name at whose address no node answers is logged", "[membership][socket][seeds]") {
+TEST_CASE("a seed name at whose address no node answers is logged", "[membership][socket][seed_addresses]") {
   asio::io_context context;
   asio::ip::tcp::acceptor unused{context, {asio::ip::address_v4::loopback(), 0}};
   const std::string name = "localhost:" + std::to_string(unused.local_endpoint().port());
@@ -103,7 +104,7 @@ TEST_CASE("a seed name at whose address no node answers is logged", "[membership
 }
 
 TEST_CASE("a restarted node rejoins its cluster from the member snapshot of its last run",
-          "[membership][socket][seeds]") {
+          "[membership][socket][seed_addresses]") {
   asio::io_context context;
   const scratch place;
   const std::string file = place.file("members");
@@ -126,14 +127,14 @@ TEST_CASE("a restarted node rejoins its cluster from the member snapshot of its 
   CHECK(run_until(context, [&] { return has_left && !std::filesystem::exists(file); }));
 }
 
-TEST_CASE("a snapshot written by commit 27cdf93 can still be read", "[membership][seeds]") {
+TEST_CASE("a snapshot written by commit 27cdf93 can still be read", "[membership][seed_addresses]") {
   std::vector<endpoint> found;
   REQUIRE_FALSE(membership::read_snapshot(RELEASED_DATA "/27cdf93/data/member-snapshot", "kept", found));
   CHECK(found == std::vector<endpoint>{endpoint::v4(127, 0, 0, 1, 28102)});
 }
 
 TEST_CASE("an unusable snapshot is renamed with the suffix .unread, and the node starts without it",
-          "[membership][socket][seeds]") {
+          "[membership][socket][seed_addresses]") {
   asio::io_context context;
   const scratch place;
   const std::string file = place.file("members");

@@ -79,7 +79,7 @@ const endpoint new_place = endpoint::v4(10, 0, 0, 2, 7946);
 }  // namespace
 
 TEST_CASE("the name of a seed is looked up until it has an address, and only the first failure is reported",
-          "[membership][seeds][name]") {
+          "[membership][seed_addresses][name]") {
   seeking node{1ms, 4ms};
   CHECK(node.names->add({"db.example", 7946}, 8));
   REQUIRE(node.until([&] { return node.server.asked() >= 4; }));
@@ -90,7 +90,7 @@ TEST_CASE("the name of a seed is looked up until it has an address, and only the
 }
 
 TEST_CASE("a node that is alone looks up a known name again, since the address may have changed",
-          "[membership][seeds][name]") {
+          "[membership][seed_addresses][name]") {
   seeking node{1ms, 4ms};
   node.server.answer(old_place);
   CHECK(node.names->add({"db.example", 7946}, 8));
@@ -101,7 +101,7 @@ TEST_CASE("a node that is alone looks up a known name again, since the address m
   CHECK(node.names->name_of(old_place).empty());
 }
 
-TEST_CASE("a node that is alone looks up a name again when its ttl ends", "[membership][seeds][name]") {
+TEST_CASE("a node that is alone looks up a name again when its ttl ends", "[membership][seed_addresses][name]") {
   seeking node{1ms, 1h};
   node.server.answer(old_place);
   node.server.set_ttl(2ms);
@@ -109,7 +109,7 @@ TEST_CASE("a node that is alone looks up a name again when its ttl ends", "[memb
   CHECK(node.until([&] { return node.server.asked() >= 30; }));  // pauses that double would take days
 }
 
-TEST_CASE("a name that is given again is looked up at once", "[membership][seeds][name]") {
+TEST_CASE("a name that is given again is looked up at once", "[membership][seed_addresses][name]") {
   seeking node{1h, 1h};
   node.server.answer(old_place);
   CHECK(node.names->add({"db.example", 7946}, 1));
@@ -121,7 +121,7 @@ TEST_CASE("a name that is given again is looked up at once", "[membership][seeds
 }
 
 TEST_CASE("a look-up that blocks delays neither the end of a node nor that of its context",
-          "[membership][seeds][name]") {
+          "[membership][seed_addresses][name]") {
   const auto begun = std::make_shared<std::promise<void>>();
   const auto ended = std::make_shared<std::promise<void>>();
   std::promise<void> release;
