@@ -295,7 +295,7 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
       {{"chain", "status", "--force"}, "--force", "artillery chain --help"},
       {{"chain", "repair", "--yes"}, "--force", "artillery chain --help"},
       {{"members", "--watch", "--timeout", "soon"}, "--timeout", "500ms"},
-      {{"seek", "--timeout", "1s", "--timeout", "2s"}, "--timeout", "can be given only once"},
+      {{"seek", "printer", "--timeout", "1s", "--timeout", "2s"}, "--timeout", "can be given only once"},
   });
 }
 
@@ -316,6 +316,23 @@ TEST_CASE("options of get, put, cas and del are parsed", "[tool][command line]")
   CHECK(parse<tool::write_options>({"cas", "k", "v", "--version", "3.9"}).expected ==
         artillery::replication::version{3, 9});
   CHECK(parse<tool::write_options>({"del", "k"}).what == tool::write_options::kind::del);
+}
+
+TEST_CASE("words that look like lists or separators stay as they are", "[tool][command line]") {
+  for (const std::string word :
+       {"[a,b]", "[]", "[[]]", "[[aabb]]", "[[1,2],[3]]", "{}", "%%", "++", "a\x1f", "\"a\""}) {
+    INFO(word);
+    CHECK(parse<tool::write_options>({"put", word, word}).key == word);
+    CHECK(parse<tool::write_options>({"put", word, word}).value == word);
+    CHECK(parse<tool::get_options>({"get", word}).keys == std::vector<std::string>{word});
+    CHECK(parse<tool::get_options>({"get", "k", "--output=" + word}).output == word);
+    CHECK(parse<tool::event_options>({"event", "t", word}).payload == word);
+    CHECK(parse<tool::lock_options>({"lock", "k", "--", word, word}).program == std::vector<std::string>{word, word});
+    CHECK(parse<tool::announce_options>({"announce", "t", "--port", "1", "--", word}).command ==
+          std::vector<std::string>{word});
+  }
+  CHECK(parse<tool::event_options>({"event", "t", ""}).payload == "");
+  CHECK_THAT(refusal_of({"del", "k", "[a]"}), Catch::Contains("[a]\n"));
 }
 
 TEST_CASE("options of send, query, answer, leave, watch and reachability are parsed", "[tool][command line]") {

@@ -1,8 +1,10 @@
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <asio/io_context.hpp>
 #include <asio/local/stream_protocol.hpp>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -171,14 +173,16 @@ TEST_CASE("a command waits while the agent has too many new connections", "[tool
   agent.bind(path);
   agent.listen(0);
   std::vector<asio::local::stream_protocol::socket> earlier;
-  std::error_code full;
-  while (!full) {
+  // Newer versions of Asio report success for a connection that a full backlog refused.
+  const asio::local::stream_protocol::endpoint address{path};
+  for (int result = 0; result == 0;) {
     auto& next = earlier.emplace_back(context);
     next.open();
     next.non_blocking(true);
-    next.connect(path, full);
+    result = ::connect(next.native_handle(), address.data(), static_cast<socklen_t>(address.size()));
   }
-  REQUIRE(full == asio::error::no_buffer_space);  // what Asio makes of EAGAIN here
+  const int refusal = errno;
+  REQUIRE(refusal == EAGAIN);
   auto connected = std::async(std::launch::async, [&] { tool::control::client{path}; });
   for (std::size_t i = 0; i < earlier.size(); ++i) agent.accept();
   CHECK_NOTHROW(connected.get());

@@ -49,7 +49,7 @@ def requests(cluster):
         check(agent.get("/state", Host=host).status == status, f"the host {host} gets {status}")
     for request, status in ((b"OPTIONS /healthz HTTP/1.0\r\n\r\n", 200), (b"\x16\x03\x01\x02\x00", 400), (b"GET /\n\n", 400),
                             (b"GET /\xc0\xff%00 HTTP/1.0\r\n\r\n", 404), (b"GET / HTTP/1.1\r\n" + b"a: b\r\n" * 9000, 431),
-                            (b"GET /healthz HTTP/1.0\r\nRange: bytes=" + b"-," * 4000 + b"-\r\n\r\n", 200),
+                            (b"GET /healthz HTTP/1.0\r\nRange: bytes=" + b"0-," * 2666 + b"0-\r\n\r\n", 200),
                             (b"GET /" + b"a" * 8000 + b" HTTP/1.0\r\n\r\n", 404),
                             (b"POST / HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\n" + b"x" * 50_000, 405)):
         answer = exchange(agent, request)

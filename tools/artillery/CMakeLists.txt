@@ -17,6 +17,7 @@ add_library(artillery_command STATIC
   config/agent_file.cpp
   help_format.cpp
   object_options.cpp
+  verbatim_words.cpp
   backup_json.cpp
   bench/latencies.cpp
   bench/load.cpp

@@ -15,6 +15,7 @@
 #include "exit_code.hpp"
 #include "help_format.hpp"
 #include "notation.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -92,8 +93,10 @@ std::string explain(const CLI::App& app, const CLI::ParseError& error) {
   const std::string prefix = chosen.empty() ? "" : at.get_name() + " ";
   const auto commands = at.get_subcommands([](const CLI::App*) { return true; });
   std::string text = error.what();
-  if (const auto repeated = text.find(": At Most 1 required but received"); repeated != std::string::npos)
-    text = text.substr(0, repeated) + " can be given only once";
+  for (const char* wording : {": At Most 1 required but received", ": At most 1 required but received"}) {
+    if (const auto repeated = text.find(wording); repeated != std::string::npos)
+      text = text.substr(0, repeated) + " can be given only once";
+  }
   if (!commands.empty() && at.get_subcommands().empty()) {
     const auto unknown = at.remaining();
     if (!unknown.empty()) text = "there is no command '" + prefix + unknown.front() + "'";
@@ -209,8 +212,7 @@ void add_stream_options(CLI::App& app, stream_options& options, CLI::Option* fla
 }
 
 CLI::Option* add_words(CLI::App& app, const std::string& name, const std::string& description) {
-  // With "extra arguments", CLI11 would split a word such as `[a,b]`. It also takes words until it has the minimum
-  // number, which `take_all` does not enforce.
+  // CLI11 takes words, also after `--`, until it has the minimum number, which `take_all` does not enforce.
   constexpr int words_max = 1 << 20;
   return app.add_option(name)
       ->description(description)
@@ -261,14 +263,15 @@ std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen) {
 command parse_command_line(std::vector<std::string> words) {
   std::optional<command> chosen;
   const auto app = make_command_line(chosen);
+  keep_words_verbatim(*app);
   try {
-    app->parse(std::vector<std::string>{words.rbegin(), words.rend()});  // CLI11 expects the last word first
+    parse_marked(*app, words);
   } catch (const CLI::CallForHelp&) {
     throw help_requested{app->help()};
   } catch (const CLI::CallForVersion&) {
     throw help_requested{version_line()};
   } catch (const CLI::ParseError& error) {
-    throw failure{exit_code::wrong_use, explain(*app, error)};
+    throw failure{exit_code::wrong_use, without_marks(explain(*app, error))};
   }
   if (!chosen) throw failure{exit_code::wrong_use, "no command was chosen"};
   if (const auto* agent = std::get_if<agent_options>(&*chosen); agent != nullptr && !agent->config.path.empty()) {

@@ -42,8 +42,8 @@ std::optional<std::uint16_t> parse_port(const std::string& text) {
 /// SRV records.
 std::optional<host_port> parse_host_port(const std::string& text) {
   const std::string default_port = std::to_string(artillery::membership::config::default_port);
-  // An IPv6 address with a port needs brackets. CLI11 removes those of an address without one.
-  if (std::count(text.begin(), text.end(), ':') > 1 && parse_address(text) && !artillery::parse_endpoint(text))
+  // An IPv6 address needs brackets only with a port.
+  if (std::count(text.begin(), text.end(), ':') > 1 && !text.starts_with('[') && parse_address(text))
     return host_port{text, default_port};
   const bool is_service = text.starts_with("srv:") && !parse_port(text.substr(4));
   const std::size_t colon = text.starts_with('[') ? text.find(':', text.find(']')) : text.find(':', is_service ? 4 : 0);
@@ -51,6 +51,7 @@ std::optional<host_port> parse_host_port(const std::string& text) {
   const bool is_bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
   if (is_bracketed) host = host.substr(1, host.size() - 2);
   if (host.empty() || host.find_first_of("[]") != std::string::npos) return std::nullopt;
+  if (is_bracketed && host.find(',') != std::string::npos) return std::nullopt;
   if (colon == std::string::npos) return host_port{host, default_port};
   return parse_port(text.substr(colon + 1)) ? std::optional{host_port{host, text.substr(colon + 1)}} : std::nullopt;
 }

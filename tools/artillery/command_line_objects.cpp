@@ -3,6 +3,7 @@
 #include "command_line.hpp"
 #include "notation.hpp"
 #include "object_options.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -42,8 +43,9 @@ Examples:
 }
 
 void add_value(CLI::App& app, write_options& options) {
-  CLI::Option* value = app.add_option("VALUE", options.value, "The value, any bytes; - reads it from standard input")
-                           ->type_name("TEXT|-");
+  CLI::Option* value =
+      add_optional_text(app, "VALUE", options.value, "The value, any bytes; - reads it from standard input")
+          ->type_name("TEXT|-");
   app.add_option("--file", options.file, "Read the value from this file")->type_name("FILE")->excludes(value);
 }
 

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "command_line.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -20,7 +21,8 @@ CLI::Option* add_topic(CLI::App& app, std::string& topic) {
 }
 
 CLI::Option* add_payload(CLI::App& app, std::optional<std::string>& payload) {
-  return app.add_option("PAYLOAD", payload, "Payload, any bytes; - reads it from standard input; the default is none")
+  return add_optional_text(app, "PAYLOAD", payload,
+                           "Payload, any bytes; - reads it from standard input; the default is none")
       ->type_name("TEXT|-");
 }
 

@@ -7,12 +7,11 @@
 namespace tool {
 
 /// Formats help texts: names and types in one column, wrapped descriptions in the next, with the default and the
-/// environment variable of each option. Exclusions between options are not shown.
-class help_format : public CLI::Formatter {
+/// environment variable of each option. Exclusions between options are not shown. It uses nothing of CLI11's own
+/// layout, which differs between versions, and breaks the lines of examples in newer ones.
+class help_format : public CLI::FormatterBase {
 public:
-  help_format();
-  [[nodiscard]] std::string make_option_opts(const CLI::Option* option) const override;
-  [[nodiscard]] std::string make_option_desc(const CLI::Option* option) const override;
+  [[nodiscard]] std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override;
 };
 
 }  // namespace tool

@@ -2,6 +2,7 @@
 
 #include "notation.hpp"
 #include "output/table.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -53,11 +54,7 @@ void add_ack_option(CLI::App& app, bool& head_acknowledges) {
 
 void range_words::add_to(CLI::App& app, CLI::Option* other) {
   const auto add = [&](const char* name, std::optional<std::string>& target, const char* description) {
-    return app
-        .add_option_function<std::string>(
-            name, [&target](const std::string& text) { target = text; }, description)
-        ->type_name("TEXT")
-        ->excludes(other);
+    return add_optional_text(app, name, target, description)->type_name("TEXT")->excludes(other);
   };
   CLI::Option* start = add("--prefix", prefix, "All keys that begin with this text");
   add("--from", from, "First key of a range")->excludes(start);

@@ -10,6 +10,7 @@
 #include "command_line.hpp"
 #include "config/settings.hpp"
 #include "suggestion.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool::config {
 
@@ -19,13 +20,13 @@ namespace {
 struct agent_definitions {
   explicit agent_definitions(bool has_read_file) {
     add_agent_command(program, chosen, has_read_file);
+    keep_words_verbatim(program);
     agent = program.get_subcommand("agent");
   }
 
-  void parse(const std::vector<std::string>& words) {
-    std::vector<std::string> reversed{words.rbegin(), words.rend()};
-    reversed.emplace_back("agent");
-    program.parse(std::move(reversed));
+  void parse(std::vector<std::string> words) {
+    words.insert(words.begin(), "agent");
+    parse_marked(program, words);
   }
 
   /// The options that a file can set.
@@ -107,7 +108,7 @@ private:
       throw mistake(path_, value.line, "seed: invalid address '" + value.text + R"(': write a list as ["a", "b"])");
     try {
       option.clear();
-      option.add_result(value.text);
+      option.add_result(marked(value.text));
       option.run_callback();
     } catch (const CLI::ParseError& refused) {
       const std::string problem = refused.what();
@@ -147,7 +148,8 @@ void apply_settings(const std::vector<setting>& settings, agent_definitions& to,
     // To CLI11, a flag that is false still excludes other options.
     if (is_switch(*option) && parse_switch(given.values.front().text) == false) continue;
     source.lines.emplace(given.name, given.line);
-    for (const setting_value& value : given.values) option->add_result(is_switch(*option) ? "true" : value.text);
+    for (const setting_value& value : given.values)
+      option->add_result(is_switch(*option) ? "true" : marked(value.text));
   }
 }
 
@@ -166,7 +168,7 @@ agent_options read_agent_options(const std::string& path, const std::vector<std:
     apply_settings(settings, all, source);
     all.parse(words);
   } catch (const CLI::ParseError& refused) {
-    throw located(source, failure{exit_code::wrong_use, refused.what()});
+    throw located(source, failure{exit_code::wrong_use, without_marks(refused.what())});
   }
   for (const CLI::Option* option : all.settable()) {
     std::vector<std::string>& values = source.values[setting_name(*option)];
