@@ -1,10 +1,10 @@
 # artillery_check_dependency(<name> TITLE <text> TARGET <target> VERSIONS <oldest> <newest> DEBIAN <package>
 #                            PROBE <code> [SOURCES <file>...] [WITHOUT <text>])
 #
-# Decides whether a library that was searched for can be used, and sets artillery_has_<name>. It reads <name>_FOUND and
-# <name>_VERSION. PROBE is a program that must compile and link. VERSIONS are the oldest that is accepted, and the
-# newest that is tested. A newer version is used if SOURCES, the project's files that depend most on the library,
-# compile with it.
+# Decides whether a library that was searched for can be used, and sets artillery_has_<name>. It reads <name>_FOUND,
+# <name>_VERSION and <name>_PROBLEM. PROBE is a program that must compile and link. VERSIONS are the oldest that is
+# accepted, and the newest that is tested. A newer version is used if SOURCES, the project's files that depend most on
+# the library, compile with it.
 #
 # WITHOUT says what is left out if the library cannot be used. A library without it is required.
 function(artillery_check_dependency name)
@@ -17,11 +17,13 @@ function(artillery_check_dependency name)
   set(problem "")
   if(version AND version VERSION_LESS oldest)
     set(problem "${library} is too old")
+  elseif(${name}_PROBLEM)
+    set(problem "${arg_TITLE} ${${name}_PROBLEM}")
   elseif(NOT ${name}_FOUND)
     set(problem "${arg_TITLE} was not found")
   elseif(NOT arg_WITHOUT AND NOT PROJECT_IS_TOP_LEVEL)
     # The surrounding project may supply the library in a way that a probe cannot see. That must not stop its build.
-  elseif(NOT ARTILLERY_USABLE_${name} STREQUAL "version ${version}")
+  elseif(NOT ARTILLERY_USABLE_${name} STREQUAL "version ${version} in ${${name}_DIR}")
     artillery_try_dependency(error ${name} ${arg_TARGET} EXECUTABLE "${arg_PROBE}")
     if(error)
       set(problem "${library} does not work with this compiler (${error})")
@@ -37,7 +39,7 @@ function(artillery_check_dependency name)
 
   if(NOT problem)
     # A failure is not remembered, so that the next configuration finds a repaired library.
-    set(ARTILLERY_USABLE_${name} "version ${version}" CACHE INTERNAL "")
+    set(ARTILLERY_USABLE_${name} "version ${version} in ${${name}_DIR}" CACHE INTERNAL "")
     set(artillery_has_${name} TRUE PARENT_SCOPE)
     return()
   endif()

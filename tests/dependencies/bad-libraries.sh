@@ -28,6 +28,23 @@ says "rocksdb_store is left out: RocksDB 8.0.0 does not work with this compiler"
 with_rocksdb 99.0.0 $'#include <string>\nnamespace rocksdb { struct Status { std::string ToString() { return {}; } }; }'
 says "rocksdb_store is left out: RocksDB 99.0.0 is too new"
 
+# with_broken_package <text of its CMake file>
+with_broken_package() {
+  mkdir -p "$scratch/broken"
+  echo "$1" >"$scratch/broken/benchmarkConfig.cmake"
+  PKG_CONFIG_LIBDIR="$scratch/broken" succeeds configure -DARTILLERY_BENCH=ON "-Dbenchmark_DIR=$scratch/broken"
+  says "the benchmarks are left out: Google Benchmark has a broken CMake package"
+}
+
+with_broken_package 'message(FATAL_ERROR "a file of this package is missing")'
+for property in 'INTERFACE_LINK_LIBRARIES missing::library' 'INTERFACE_INCLUDE_DIRECTORIES /missing/folder'; do
+  with_broken_package "add_library(benchmark::benchmark INTERFACE IMPORTED)
+    set_target_properties(benchmark::benchmark PROPERTIES $property)"
+done
+
+succeeds configure -DCMAKE_DISABLE_FIND_PACKAGE_RocksDB=ON
+says "rocksdb_store is left out: RocksDB is disabled"
+
 fake_asio "$scratch/asio" 101802
 fails configure "-DAsio_INCLUDE_DIR=$scratch/asio"
 says "Asio 1.18.2 is too old. Versions 1.22 to" libasio-dev

@@ -2,6 +2,10 @@
 cmake_minimum_required(VERSION 3.25)
 project(artillery_subdirectory_consumer LANGUAGES CXX)
 
+# A module of the user's project must not replace artillery's module of the same name.
+file(WRITE "${PROJECT_BINARY_DIR}/modules/FindAsio.cmake" "set(Asio_FOUND TRUE)")
+list(APPEND CMAKE_MODULE_PATH "${PROJECT_BINARY_DIR}/modules")
+
 set(ARTILLERY_UNITY ON)
 add_subdirectory("${ARTILLERY_TREE}" artillery EXCLUDE_FROM_ALL)
 foreach(option IN ITEMS TESTS EXAMPLES BENCH TOOLS WERROR)
