@@ -1,6 +1,6 @@
 artillery_tier(system)
 
-# How the build treats its libraries. `./dev check newer-headers` runs newer-headers.sh.
+# How the build treats its libraries and tools. `./dev check` runs newer-headers.sh and planted-lint.sh.
 if(ARTILLERY_SANITIZE OR CMAKE_CROSSCOMPILING)
   return()
 endif()
@@ -13,6 +13,7 @@ endfunction()
 
 dependency_test("a bad optional library is left out, and a bad required one stops the configuration" bad-libraries.sh)
 dependency_test("without a package manager, ./dev names all that is missing" nothing-installed.sh)
+dependency_test("./dev recovers from a failed configuration, and keeps its tree under another path" odd-orders.sh)
 if(ARTILLERY_CONSUMER_TESTS AND ARTILLERY_INSTALL)
   set(title "a program with another Asio, or other settings of it, is refused")
   dependency_test("${title}" other-asio.sh "${PROJECT_BINARY_DIR}/tests/consumer/prefix" "${Asio_VERSION}")

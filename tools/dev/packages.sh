@@ -47,7 +47,7 @@ package_source() {
   case "${ARTILLERY_PACKAGES:-}" in
     apt | conda | system) echo "$ARTILLERY_PACKAGES" ;;
     "")
-      if [[ -d "$conda_prefix" ]]; then
+      if [[ -f "$conda_prefix/requested-packages" ]]; then
         echo conda
       elif has_current_apt; then
         echo apt
