@@ -6,7 +6,7 @@ check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
   "system         the system tier: installed package, released programs and data, networks, guides, crashes"
-  "seeds          fixed seeds of the simulator, and the runs that failed once"
+  "seeds          the first quarter of the simulator's fixed seeds, and the runs that failed once"
   "newer-headers  the files that depend most on a library, with conda-forge's newest version of it"
   "asan           the fast tier with clang++ and the address and undefined behaviour sanitizers"
   "tsan           the tests with threads under the thread sanitizer"
@@ -15,7 +15,7 @@ check_parts=(
   "release        the fast and the system tier, optimized"
   "long           the long tier: explorer, histories, tools of the simulator, the live page; also with sanitizers"
   "upgrades       rolling upgrades from each release"
-  "fresh-seeds    seeds of the simulator that never ran before"
+  "more-seeds     all fixed seeds, and seeds that never ran before"
   "mutants        the simulator finds every mutant"
   "traces         g++ and clang++ give the same traces"
   "split          a cluster that is split for two minutes"
@@ -36,11 +36,15 @@ check_system() { ./dev test --tier system; }
 check_asan() { ./dev test asan --tier fast; }
 check_tsan() { ./dev test tsan; }
 check_format() { ./dev format --check; }
-check_lint() { ./dev lint; }
 check_upgrades() { ./dev test release --tier long -L upgrade; }
 check_split() { ./dev endurance split; }
 check_failovers() { ./dev endurance model failovers 100; }
 check_packages() { ./dev package --test; }
+
+check_lint() {
+  ./dev lint
+  tests/dependencies/planted-lint.sh
+}
 
 check_release() {
   ./dev test release -LE '^long$'
@@ -69,14 +73,15 @@ simulator=tests/sim/command/artillery_simulator
 check_seeds() {
   local kind status=0
   ./dev build quick artillery_simulator
-  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds "${fixed_seeds[$kind]}" || status=1; done
+  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 4)) || status=1; done
   "build/quick/$simulator" corpus || status=1
   return "$status"
 }
 
-check_fresh_seeds() {
+check_more_seeds() {
   local kind status=0 first=$((1000000 + RANDOM * 32768 + RANDOM))
-  echo "seeds from $first on"
+  for kind in "${sim_kinds[@]}"; do ./dev sim "$kind" --first 1 --seeds "${fixed_seeds[$kind]}" || status=1; done
+  echo "fresh seeds from $first on"
   for kind in "${sim_kinds[@]}"; do ./dev sim "$kind" --first "$first" --seeds "${fresh_seeds[$kind]}" || status=1; done
   return "$status"
 }
