@@ -101,7 +101,7 @@ void proposer::decide(time_point now, effects<register_event>& out) {
   const bool may_swap =
       swaps && (found.view.epoch == front->expected ||
                 (mutant(register_mutation::ignores_accepted_values) && found.view.epoch <= front->expected + 1));
-  const bool fits = is_same_register(front->next, found.view) && !front->next.voters.empty();
+  const bool fits = swaps && is_same_register(front->next, found.view) && !front->next.voters.empty();
   if (may_swap && fits && front->next.epoch == front->expected + 1) {
     front->is_proposed = true;
     return propose(front->next, now, out);
