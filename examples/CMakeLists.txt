@@ -1,6 +1,6 @@
 # Each example is at most 60 lines, uses public headers only, and is run by ctest.
 if(ARTILLERY_LINKS_WITH_MOLD)
-  add_link_options(-fuse-ld=mold)
+  add_link_options($<$<LINK_LANGUAGE:CXX>:-fuse-ld=mold>)  # the C compiler may be of another make
 endif()
 artillery_precompile(artillery_example_headers
   HEADERS <artillery/node.hpp> <asio/co_spawn.hpp> <asio/detached.hpp> <asio/io_context.hpp> <asio/use_awaitable.hpp>

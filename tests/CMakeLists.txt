@@ -7,7 +7,7 @@ elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
 endif()
 
 if(ARTILLERY_LINKS_WITH_MOLD)
-  add_link_options(-fuse-ld=mold)
+  add_link_options($<$<LINK_LANGUAGE:CXX>:-fuse-ld=mold>)
 endif()
 
 # Catch2 with its function main. Its library may be missing, or made for another standard library or processor.

@@ -409,7 +409,7 @@ TEST_CASE("a node can be used from several threads at the same time", "[node][th
     users.emplace_back([&, user] {
       const std::string key = "k" + std::to_string(user);
       for (int i = 0; i < 50; ++i) {
-        one.async_put(key, std::to_string(i), asio::use_future).get();
+        (void)one.async_put(key, std::to_string(i), asio::use_future).get();
         const auto result = one.async_read(key, strong, asio::use_future).get();
         if (!result.found() || result.value->text() != std::to_string(i)) ++wrong;
         const auto local = one.try_read(key);

@@ -194,7 +194,7 @@ TEST_CASE("each executor for clients reads the store, until the replica is destr
   const crew runner{io, 1};
   for (client& each : clients) {
     each.async_run(asio::detached);
-    each.async_put("k", "v", asio::use_future).get();
+    (void)each.async_put("k", "v", asio::use_future).get();
   }
   static_cast<void>(objects->take_readers());
   for (client& each : clients) CHECK(each.async_read("k", strong, asio::use_future).get().value == bytes{"v"});
@@ -204,7 +204,7 @@ TEST_CASE("each executor for clients reads the store, until the replica is destr
   CHECK(objects->take_readers() == std::set{id_in(first), id_in(second)});
 
   for (std::size_t i = 0; i < 1000; ++i) clients.at(i % 2).async_read("k", strong, asio::detached);
-  clients.front().async_read("k", strong, asio::use_future).get();
+  (void)clients.front().async_read("k", strong, asio::use_future).get();
   for (std::size_t i = 0; i < 1000; ++i) clients.at(i % 2).async_read("k", strong, asio::detached);
   here.reset();
   objects.reset();  // a sanitizer reports any later read
@@ -322,7 +322,7 @@ TEST_CASE("clients and replicas can be destroyed while other threads run their h
     for (auto& each : writes) {
       REQUIRE(each.wait_for(20s) == std::future_status::ready);
       try {
-        each.get();
+        (void)each.get();
       } catch (const std::system_error&) {  // operations_test checks which error
       }
     }

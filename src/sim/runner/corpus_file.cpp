@@ -33,6 +33,7 @@ std::error_code read_corpus_entries(const std::string& file, std::vector<corpus_
   errno = 0;
   std::ifstream stream{file};
   if (!stream) return error_of_stream();
+  errno = 0;
   std::size_t number = 0;
   for (std::string text; std::getline(stream, text);) {
     const std::size_t sign = text.find('#');
@@ -40,8 +41,10 @@ std::error_code read_corpus_entries(const std::string& file, std::vector<corpus_
     corpus_entry entry{{std::istream_iterator<std::string>{words}, {}}, {}, ++number};
     if (sign != std::string::npos) entry.found = trimmed(text.substr(sign + 1));
     if (!entry.words.empty()) into.push_back(std::move(entry));
+    errno = 0;
   }
-  return stream.bad() ? error_of_stream() : std::error_code{};
+  // libc++ reports a failed read as the end of the file.
+  return stream.bad() || errno != 0 ? error_of_stream() : std::error_code{};
 }
 
 std::string corpus_line_of(const std::string& options, const std::string& found) {
