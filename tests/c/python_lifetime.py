@@ -8,6 +8,7 @@ import sys
 import tempfile
 import threading
 import unittest
+import warnings
 
 import artillery
 
@@ -84,6 +85,7 @@ def forked():
 
     loop = asyncio.new_event_loop()
     node = loop.run_until_complete(start())
+    warnings.filterwarnings("ignore", ".*multi-threaded, use of fork")  # from Python 3.12 on, for any thread
     child = os.fork()
     if child == 0:
         assert asyncio.run(use(node)) is artillery.Status.FORKED
