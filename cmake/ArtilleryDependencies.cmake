@@ -15,6 +15,16 @@ artillery_check_dependency(Asio TITLE "standalone Asio" TARGET asio::asio VERSIO
 
 # cereal 1.3.0 calls its target "cereal", and does not tell its version.
 artillery_find_library(cereal TARGET cereal::cereal PACKAGE cereal PACKAGE_TARGETS cereal PKG_CONFIG cereal)
+# Its headers suffice. Debian keeps the package in a folder of one processor type, where a cross build does not look.
+if(NOT cereal_FOUND)
+  find_path(ARTILLERY_CEREAL_HEADERS cereal/cereal.hpp)
+  if(ARTILLERY_CEREAL_HEADERS)
+    set(cereal_FOUND TRUE)
+    unset(cereal_PROBLEM)
+    add_library(cereal::cereal INTERFACE IMPORTED)
+    set_target_properties(cereal::cereal PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "${ARTILLERY_CEREAL_HEADERS}")
+  endif()
+endif()
 artillery_check_dependency(cereal TITLE cereal TARGET cereal::cereal VERSIONS 1.3.0 1.3.2 DEBIAN libcereal-dev
   PROBE "#include <cereal/cereal.hpp>\nint main() {}"
   SOURCES src/discovery/message.cpp)

@@ -190,6 +190,6 @@ command_check() {
   done
   report_parts
   # Last, the closing lines of the main test run.
-  [[ "$wanted" != *" test "* ]] || sed -n '/tests passed, [0-9]* tests* failed out of [0-9]*/,$p' "$logs/test.log"
+  [[ "$wanted" != *" test "* ]] || sed -n '/^[0-9]*% tests passed/,$p' "$logs/test.log"
   ((${#failed_parts[@]} == 0))
 }
