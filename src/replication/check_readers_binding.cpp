@@ -76,6 +76,8 @@ std::string fault_seen_by_readers(engine& checked) {
     }
     is_over = true;
   }};
+  // On a busy machine, all batches could be written before the reader begins.
+  while (reads == 0 && !is_over) std::this_thread::yield();
   std::exception_ptr failure;
   try {
     for (std::uint64_t number = 1; number <= batches_max && !is_over; ++number) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <condition_variable>
 #include <cstddef>
 #include <map>
 #include <mutex>
@@ -19,7 +21,7 @@ public:
   bool forgets_erases = false;
   bool forgets_checksums = false;
   bool ranges_skip_first = false;
-  bool writes_in_two_steps = false;  ///< others can read between them
+  bool writes_in_two_steps = false;  ///< once, it waits between them for another thread that reads ranges
 
   [[nodiscard]] artillery::replication::stored fetch(std::string_view key) const override {
     const std::lock_guard guard{mutex_};
@@ -29,6 +31,8 @@ public:
   [[nodiscard]] std::vector<artillery::replication::object> read_range(std::string_view from,
                                                                        std::size_t bytes_max) const override {
     const std::lock_guard guard{mutex_};
+    if (writes_in_two_steps && std::this_thread::get_id() != maker_) ++reads_of_others_;
+    has_read_.notify_all();
     std::vector<artillery::replication::object> found;
     auto at = ranges_skip_first ? objects_.upper_bound(from) : objects_.lower_bound(from);
     for (std::size_t size = 0; at != objects_.end() && size <= bytes_max; ++at) {
@@ -52,9 +56,10 @@ public:
     if (fails_with) throw std::system_error{fails_with};
     for (const auto& each : changes) {
       if (writes_in_two_steps && &each == &changes[changes.size() / 2]) {
-        guard.unlock();
-        std::this_thread::yield();
-        guard.lock();
+        const int before = reads_of_others_;
+        if (before > 0 && !was_read_between_)
+          was_read_between_ =
+              has_read_.wait_for(guard, std::chrono::seconds{30}, [&] { return reads_of_others_ > before; });
       }
       artillery::replication::stored next = each.newest;
       if (forgets_checksums) next.checksum = 0;
@@ -92,6 +97,10 @@ public:
 
 private:
   mutable std::mutex mutex_;
+  mutable std::condition_variable has_read_;
+  mutable int reads_of_others_ = 0;
+  bool was_read_between_ = false;
+  std::thread::id maker_ = std::this_thread::get_id();
   std::map<std::string, artillery::replication::stored, std::less<>> objects_;
   artillery::replication::version newest_;
   int clears_ = 0;
