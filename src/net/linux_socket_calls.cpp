@@ -46,8 +46,9 @@ int family_of(int socket) noexcept {
 }
 
 std::error_code prepare_v4(int socket, const datagram_options& options) noexcept {
-  // Without this, a socket receives messages for every group that any program on the machine has joined.
-  if (auto error = set(socket, IPPROTO_IP, IP_MULTICAST_ALL, 0)) return error;
+  // Without this, a socket receives messages for every group that any program on the machine has joined. qemu-user
+  // does not have this option, and its sockets work without it.
+  request(socket, IPPROTO_IP, IP_MULTICAST_ALL, 0);
   if (auto error = set(socket, IPPROTO_IP, IP_MULTICAST_LOOP, options.multicast_loop ? 1 : 0)) return error;
   if (auto error = set(socket, IPPROTO_IP, IP_MULTICAST_TTL, int{options.multicast_hops})) return error;
   if (options.unicast_interface != 0) request(socket, IPPROTO_IP, IP_UNICAST_IF, htonl(options.unicast_interface));
@@ -69,11 +70,17 @@ int clamp_to_int(std::size_t value) noexcept {
 }
 
 std::error_code change_group(int socket, const endpoint& group, std::uint32_t interface, bool join) noexcept {
-  group_req request{};
-  request.gr_interface = interface;
-  const auto address = to_socket_address(group);
-  std::memcpy(&request.gr_group, &address.storage, sizeof request.gr_group);
-  return set(socket, group.is_v6() ? IPPROTO_IPV6 : IPPROTO_IP, join ? MCAST_JOIN_GROUP : MCAST_LEAVE_GROUP, request);
+  // MCAST_JOIN_GROUP would serve both families, but qemu-user does not have it.
+  if (group.is_v6()) {
+    ipv6_mreq request{};
+    std::memcpy(&request.ipv6mr_multiaddr, group.address().data(), sizeof request.ipv6mr_multiaddr);
+    request.ipv6mr_interface = interface;
+    return set(socket, IPPROTO_IPV6, join ? IPV6_JOIN_GROUP : IPV6_LEAVE_GROUP, request);
+  }
+  ip_mreqn request{};
+  std::memcpy(&request.imr_multiaddr, group.address().data(), sizeof request.imr_multiaddr);
+  request.imr_ifindex = static_cast<int>(interface);
+  return set(socket, IPPROTO_IP, join ? IP_ADD_MEMBERSHIP : IP_DROP_MEMBERSHIP, request);
 }
 
 void read_details(msghdr& message, received_datagram& result) noexcept {
@@ -179,7 +186,8 @@ std::error_code prepare_datagram_socket(int socket, const datagram_options& opti
   request_receive_buffer(socket, options.receive_buffer);
   request(socket, SOL_SOCKET, SO_RXQ_OVFL, 1);  // for `received_datagram::dropped`
   if (options.send_buffer != 0) request(socket, SOL_SOCKET, SO_SNDBUF, clamp_to_int(options.send_buffer));
-  if (auto error = set_multicast_interface(socket, options.multicast_interface)) return error;
+  if (options.multicast_interface != 0)
+    if (auto error = set_multicast_interface(socket, options.multicast_interface)) return error;
   return family_of(socket) == AF_INET6 ? prepare_v6(socket, options) : prepare_v4(socket, options);
 }
 

@@ -161,8 +161,19 @@ check_libcxx() {
   ARTILLERY_PACKAGES=conda ARTILLERY_WERROR=ON "$logs/libcxx/dev" test libcxx --tier fast
 }
 
-# Leaves out the tests that start other programs of the build, since the system cannot run these by itself.
-check_aarch64() { ./dev test aarch64 --tier fast -E '^(tool|tool_process_tests|python): |^example: store.py$|^discovery_beacon_tests: .*process'; }
+check_aarch64() {
+  skip_without_conda
+  # The qemu of Debian 12 lacks options of multicast.
+  conda_install "$root/$logs/qemu" qemu-execve-aarch64
+  mkdir -p "$logs/qemu/path"
+  ln -sf ../bin/qemu-execve-aarch64 "$logs/qemu/path/qemu-aarch64"
+  # The system cannot run the programs of this build by itself, so tests that start one are left out.
+  local start_programs='^(tool|tool_process_tests|python): |^example: store.py$|^discovery_beacon_tests: .*process'
+  start_programs+='|^fail_point_tests: the variable'
+  # qemu has neither SO_RXQ_OVFL nor IPV6_MULTICAST_IF.
+  local need_options='^net_tests: datagrams that arrive (while the receive buffer|faster than)|a link-local group without an interface is joined'
+  PATH="$root/$logs/qemu/path:$PATH" ./dev test aarch64 --tier fast -E "$start_programs|$need_options"
+}
 
 check_workflow() {
   skip_without_conda

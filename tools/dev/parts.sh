@@ -15,7 +15,7 @@ allowed_skips=(
   "consumer: the systemd unit is valid, and confines the agent"                                    # needs systemd-analyze
   "network: *"                                       # needs root, iproute2, nftables and network namespaces
   split packages debian-13                           # need root, and namespaces
-  newer-headers newest libcxx workflow               # need micromamba or conda
+  newer-headers newest libcxx aarch64 workflow       # need micromamba or conda
 )
 
 is_allowed_skip() {
