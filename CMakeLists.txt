@@ -21,6 +21,7 @@ option(ARTILLERY_INSTALL "Make install rules and the CMake package" ${PROJECT_IS
 option(ARTILLERY_WERROR "Treat warnings as errors; the presets do" OFF)
 option(ARTILLERY_UNITY "Compile several sources in one translation unit: a build from nothing takes a third of the CPU" OFF)
 option(ARTILLERY_PRECOMPILE "Compile the headers that most tests and examples include only once" OFF)
+option(ARTILLERY_SHORT_BUILD "Do not optimize the command, and let the compiler use more memory" OFF)
 option(ARTILLERY_CONSUMER_TESTS "Let ctest install the library and build a consumer for each component" ${PROJECT_IS_TOP_LEVEL})
 option(ARTILLERY_HEADER_CHECKS "Compile each public header alone" ${PROJECT_IS_TOP_LEVEL})
 option(ARTILLERY_FAIL_POINTS "Compile the fail points (docs/fail-points.md); for tests only" OFF)

@@ -24,6 +24,16 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
+# g++ takes 7 % less time if it collects its garbage later, and a quarter more memory.
+if(ARTILLERY_SHORT_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  cmake_host_system_information(RESULT machine QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
+  list(JOIN machine " / " mebibytes_for_each_job)
+  math(EXPR mebibytes_for_each_job "${mebibytes_for_each_job}")
+  if(mebibytes_for_each_job GREATER 3000)
+    add_compile_options(--param=ggc-min-heapsize=1048576)
+  endif()
+endif()
+
 # Otherwise ccache cannot reuse a precompiled header of clang.
 if(ARTILLERY_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")

@@ -59,14 +59,14 @@ function(artillery_program name)
   artillery_link_names(links ${arg_LINKS})
   target_link_libraries(${name} PRIVATE ${links} artillery_warnings cereal::cereal)
   artillery_build_rules(${name})
-  if(ARTILLERY_SANITIZE)
+  if(ARTILLERY_SANITIZE OR artillery_is_unoptimized)
     artillery_link_optimized_first(${name} ${links})
   endif()
 endfunction()
 
-# Links the libraries of src/ before the program's own files. Under a sanitizer only these libraries are optimized. Of an
-# inline function that several files contain, the linker keeps the first copy. With the copies of an unoptimized program,
-# the libraries would take twice the processor time.
+# Links the libraries of src/ before the program's own files. This is for programs that are not optimized. Of an inline
+# function that several files contain, the linker keeps the first copy. With the copies of such a program, the libraries
+# would take twice the processor time.
 function(artillery_link_optimized_first name)
   set(sources "${PROJECT_SOURCE_DIR}/src")
   set(queue ${ARGN})
