@@ -1,5 +1,5 @@
-# Under a sanitizer only the libraries are optimized. Code that calls them compiles in half the time without
-# optimization.
+# In these builds only the libraries are optimized. Code that calls them compiles faster without optimization: by a
+# fifth, and under a sanitizer by half.
 if(ARTILLERY_SANITIZE OR ARTILLERY_SHORT_BUILD)
   add_compile_options(-O0)
   set(artillery_is_unoptimized TRUE)
