@@ -48,7 +48,8 @@ int family_of(int socket) noexcept {
 std::error_code prepare_v4(int socket, const datagram_options& options) noexcept {
   // Without this, a socket receives messages for every group that any program on the machine has joined. qemu-user
   // does not have this option, and its sockets work without it.
-  request(socket, IPPROTO_IP, IP_MULTICAST_ALL, 0);
+  if (auto error = set(socket, IPPROTO_IP, IP_MULTICAST_ALL, 0); error && error != std::errc::no_protocol_option)
+    return error;
   if (auto error = set(socket, IPPROTO_IP, IP_MULTICAST_LOOP, options.multicast_loop ? 1 : 0)) return error;
   if (auto error = set(socket, IPPROTO_IP, IP_MULTICAST_TTL, int{options.multicast_hops})) return error;
   if (options.unicast_interface != 0) request(socket, IPPROTO_IP, IP_UNICAST_IF, htonl(options.unicast_interface));
