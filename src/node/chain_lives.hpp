@@ -11,8 +11,8 @@
 #include "artillery/membership/types.hpp"
 #include "artillery/node/keys.hpp"
 #include "artillery/node_id.hpp"
-#include "artillery/replication/quorum_authority.hpp"
 #include "artillery/replication/types.hpp"
+#include "artillery/replication/voters.hpp"
 
 // Which nodes of a chain are present, and whether they are still the processes that the chain's view lists. Pure.
 

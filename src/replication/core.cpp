@@ -110,6 +110,10 @@ replica_status core::status() const {
   now.history_bytes = history_.weight();
   now.expiring_objects = lifetimes_.objects();
   now.client_sessions = lifetimes_.sessions();
+  now.stored_epoch = kept_epoch_;
+  now.last_epoch = log_.last().epoch;
+  now.is_passive = passive_;
+  now.has_copy = is_whole_ && log_.last_seq() != 0 && read_back_ <= log_.last_seq();
   return now;
 }
 

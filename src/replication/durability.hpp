@@ -68,8 +68,34 @@ struct kept_mark {};
 /// The objects of the checkpoint or copy that has just begun are in the user's engine.
 struct kept_elsewhere {};
 
-using kept_item = std::variant<kept_name, kept_epoch, kept_record, kept_nothing, kept_checkpoint, kept_part, kept_whole,
-                               kept_copy, kept_copied, kept_mark, kept_committed, kept_elsewhere>;
+/// A point at which the chain continued with the log of one replica. Records that this log lacked are not in the chain.
+struct branch_point {
+  std::uint64_t epoch = 0;      ///< first epoch of the branch
+  version base;                 ///< newest record of that log
+  bool is_new_history = false;  ///< a founding, a force, a restore or an operator's restart, and not rule R14
+
+  friend bool operator==(const branch_point&, const branch_point&) noexcept = default;
+};
+/// Maximum number of branch points that a replica keeps.
+inline constexpr std::size_t branch_points_max = 256;
+/// The branch points of the replica's log, oldest first. They replace those that were kept before.
+struct kept_branches {
+  std::vector<branch_point> points;
+};
+/// The log so far has committed records that the chain lacks. Its files must be saved before the next item is written.
+struct kept_aside {
+  version committed;  ///< newest record that is known to be committed
+};
+/// These records at the end of the log may have been acknowledged, and the chain lacks them. They must be saved before
+/// the next item is written.
+struct kept_unconfirmed {
+  version base;  ///< the record before them
+  std::vector<record> records;
+};
+
+using kept_item =
+    std::variant<kept_name, kept_epoch, kept_record, kept_nothing, kept_checkpoint, kept_part, kept_whole, kept_copy,
+                 kept_copied, kept_mark, kept_committed, kept_elsewhere, kept_branches, kept_aside, kept_unconfirmed>;
 
 /// Weight of an item that can be large. Of the others, there are few.
 [[nodiscard]] inline std::size_t weight_of(const kept_item& what) noexcept {
@@ -91,6 +117,7 @@ struct restored {
   bool in_engine = false;   // the objects of the checkpoint are in the user's engine
   std::vector<session_row> sessions;
   std::vector<record> records;  // in order, from the one after `base` on; perhaps committed, perhaps not
+  std::vector<branch_point> branches;
 };
 
 /// Tracks how far the records are on this replica's disk, if it has one, and on the disks of all replicas above.

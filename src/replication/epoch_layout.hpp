@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "artillery/replication/view.hpp"
+
 // Layout of an epoch: generation (9 bits), drawn (20 bits), step (24 bits).
 // - The generation counts how often a chain replaced a lost one, or began with a backup of another.
 // - The drawn bits are random and distinguish chains of one generation.
@@ -56,6 +58,11 @@ inline constexpr std::uint64_t epoch_generation_max = 511;
 /// Whether a chain that replaces no other may begin with `epoch`.
 [[nodiscard]] constexpr bool is_first_epoch(std::uint64_t epoch) noexcept {
   return generation_of(epoch) == 0 && begins_chain(epoch);
+}
+
+/// Whether this is the first view of a chain that was founded without data. Nothing is written in its epoch.
+[[nodiscard]] inline bool begins_empty_chain(const view& chosen) noexcept {
+  return is_first_epoch(chosen.epoch);
 }
 
 }  // namespace artillery::replication

@@ -539,6 +539,16 @@ struct replica_status {
   std::size_t history_bytes = 0;     ///< size of the changes that are kept for watches
   std::size_t expiring_objects = 0;  ///< objects that expire, end with a session, or have a large value
   std::size_t client_sessions = 0;   ///< sessions with which objects can end, uploads and large values
+  /// Epoch that was in force when the replica last wrote to its `directory` before this start. 0: there was none.
+  std::uint64_t stored_epoch = 0;
+  std::uint64_t last_epoch = 0;  ///< epoch in which the record `last` was written
+  /// True while the replica has restarted from its disk under its former name, and takes no part in the chain yet.
+  bool is_passive = false;
+  /// True if the replica has objects with which a chain could begin, even old ones. False for an incomplete copy.
+  bool has_copy = false;
+  /// Alarms about committed data that this replica held and the chain does not have. Each text says where that data is,
+  /// and what to do. An alarm stays until an operator has removed or moved that data, also across restarts.
+  std::vector<std::string> alarms = {};
 };
 
 }  // namespace artillery::replication

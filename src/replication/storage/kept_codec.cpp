@@ -24,7 +24,8 @@ enum class item_kind : std::uint8_t {
   copied = 9,
   mark = 10,
   committed = 11,
-  elsewhere = 12
+  elsewhere = 12,
+  branches = 13
 };
 
 constexpr std::uint8_t record_applied = 1;
@@ -99,6 +100,38 @@ void put_item(encoded_items& out, const kept_mark& /*item*/) {
 }
 void put_item(encoded_items& out, const kept_elsewhere& /*item*/) {
   begin_item(out, item_kind::elsewhere);
+}
+
+// These two are orders to the writer. In the log, they only hold their places.
+void put_item(encoded_items& out, const kept_aside& /*item*/) {
+  begin_item(out, item_kind::mark);
+}
+void put_item(encoded_items& out, const kept_unconfirmed& /*item*/) {
+  begin_item(out, item_kind::mark);
+}
+
+void put_item(encoded_items& out, const kept_branches& item) {
+  writer to = begin_item(out, item_kind::branches);
+  to.put_varint(item.points.size());
+  for (const branch_point& each : item.points) {
+    to.put_varint(each.epoch);
+    put_version(to, each.base);
+    to.put(static_cast<std::uint8_t>(each.is_new_history));
+  }
+}
+
+kept_branches take_kept_branches(reader& in) {
+  constexpr std::size_t point_size_min = 4;
+  kept_branches item;
+  item.points.resize(in.take_count(branch_points_max, point_size_min));
+  for (branch_point& each : item.points) {
+    each.epoch = in.take_varint();
+    each.base = take_version(in);
+    const auto flags = in.take<std::uint8_t>();
+    if (flags > 1) in.fail();
+    each.is_new_history = flags == 1;
+  }
+  return item;
 }
 
 void put_item(encoded_items& out, const kept_committed& item) {
@@ -215,6 +248,7 @@ kept_item kept_reader::take_item() {
     case item_kind::mark: return kept_mark{};
     case item_kind::committed: return kept_committed{in_.take_varint()};
     case item_kind::elsewhere: return kept_elsewhere{};
+    case item_kind::branches: return take_kept_branches(in_);
   }
   in_.fail();
   return kept_mark{};

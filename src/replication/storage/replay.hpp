@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <utility>
 
 #include "replication/durability.hpp"
 #include "replication/sessions.hpp"
@@ -54,6 +55,9 @@ private:
   void take(kept_copy&& begins);
   void take(const kept_copied& ends);
   void take(const kept_mark& /*mark*/) noexcept {}
+  void take(kept_branches&& known) noexcept { found_.branches = std::move(known.points); }
+  void take(const kept_aside& /*saved*/) noexcept {}
+  void take(const kept_unconfirmed& /*saved*/) noexcept {}
   void take(const kept_elsewhere& /*objects*/) noexcept {
     if (!skips_copy_) found_.in_engine = true;
   }

@@ -27,7 +27,10 @@ public:
   void open(std::uint64_t number, const endpoint& to) override { out_.open(number, to); }
   void close(std::uint64_t number) override { out_.close(number); }
   void persist(operation op, std::span<const bytes> slices) override { out_.persist(op, slices); }
-  void deliver(event event) override { replica_.events_.push_back(event); }
+  void deliver(event event) override {
+    replica_.events_.push_back(event);
+    if (replica_.callers_.on_event) replica_.callers_.on_event(event);
+  }
   void answer(request_id request, std::error_code error, const read_result& result) override {
     replica_.check_still(request, error);
     replica_.callers_.on_read(request, error, result);
@@ -421,6 +424,12 @@ void replica_program::cancel(request_id request, time_point now, network_effects
 void replica_program::change(request_id request, const view_change& what, std::optional<time_point> deadline,
                              time_point now, network_effects& out) {
   step(now, out, [&](const step_context& at) { core_.change(request, what, deadline, at); });
+  after_input(now, out);
+}
+
+void replica_program::run(const std::function<void(replication::core&, const step_context&)>& input, time_point now,
+                          network_effects& out) {
+  step(now, out, [&](const step_context& at) { input(core_, at); });
   after_input(now, out);
 }
 

@@ -54,6 +54,8 @@ struct replica_callers {
   std::shared_ptr<replica_disk> disk{};  ///< none: nothing is persisted
   /// Called once when the process ends in any way, or when it becomes another replica. Receives its last state.
   std::function<void(const class replica_program&)> on_end;
+  /// Called inside a step of the core, so it must not call the program.
+  std::function<void(const replication::event&)> on_event{};
 };
 
 /// One replica of a chain as a program of the simulator: the core, its store, the driver's part, and the process's
@@ -87,6 +89,10 @@ public:
   void change(replication::request_id request, const replication::view_change& what, std::optional<time_point> deadline,
               time_point now, network_effects& out);
   void answered(const replication::authority_answer& answer, time_point now, network_effects& out);
+
+  /// Passes any other input to the core.
+  void run(const std::function<void(replication::core&, const replication::step_context&)>& input, time_point now,
+           network_effects& out);
 
   /// Begins a backup, unless one is in progress. `done` is called if it is completed.
   void back_up(replica_backup::completed done, time_point now, network_effects& out);

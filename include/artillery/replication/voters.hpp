@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "artillery/endpoint.hpp"
+#include "artillery/node_id.hpp"
+#include "artillery/replication/view.hpp"
+
+/// Value types of `quorum_authority`.
+namespace artillery::replication {
+
+/// Deprecated name of `voter_address`. The type keeps this name, because existing programs may forward-declare it.
+struct voter_place {
+  node_id node;
+  endpoint at;
+
+  friend bool operator==(const voter_place&, const voter_place&) = default;
+};
+
+/// Address of a voter: the node id, and the endpoint of that node's `quorum_authority`.
+using voter_address = voter_place;
+
+/// Snapshot of the state of a `quorum_authority`.
+struct quorum_status {
+  bool is_running = false;
+  bool votes = false;  ///< true if this node has a voter whose last write succeeded
+  /// Identifies the first view that the voters hold; 0 if there is none yet, or it is not known here.
+  std::uint64_t genesis = 0;
+  std::uint64_t epoch = 0;  ///< epoch of the newest view that this node's voter has accepted
+  /// Voters that have not answered yet, while the chain is being founded.
+  std::vector<node_id> missing;
+  /// The `genesis` that this node's voter has stored; 0 if there is none yet. If another node founds the chain, this
+  /// value can be known before `genesis` is.
+  std::uint64_t voted_genesis = 0;
+  /// Voters of the newest view that this node's voter has accepted. Empty if there is none.
+  std::vector<node_id> voters = {};
+};
+
+/// Result of `quorum_authority::async_force`.
+struct forced_register {
+  view first;  ///< first view of the new register, with one replica, and with this node as the only voter
+  /// Path of the file with this voter's state for the lost register. Empty if there is no such file.
+  std::string kept;
+
+  // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
+  forced_register() = default;
+  forced_register(view begun, std::string beside) : first{std::move(begun)}, kept{std::move(beside)} {}
+};
+
+/// A change of a chain's voters by one voter.
+struct voter_change {
+  node_id gone;         ///< voter that votes no more; none: a voter is only added
+  voter_address added;  ///< new voter, and where it listens; none: a voter is only removed
+
+  /// Replaces the voter `gone`. If the node of `added` is the same, the node lost its directory and votes again.
+  [[nodiscard]] static voter_change replace(const node_id& gone, const voter_address& added) { return {gone, added}; }
+  [[nodiscard]] static voter_change add(const voter_address& added) { return {{}, added}; }
+  [[nodiscard]] static voter_change remove(const node_id& gone) { return {gone, {}}; }
+
+  friend bool operator==(const voter_change&, const voter_change&) = default;
+};
+
+}  // namespace artillery::replication
