@@ -77,6 +77,9 @@ public:
   /// Gives a removed node a new name. Call this once the readers of its process know that it serves nothing. The node
   /// keeps its copy until the tail sends another one.
   void begin_anew(std::uint64_t incarnation, const step_context& at);
+  /// The authority is that of another chain from now on, whose epochs may be lower. This node closes its links, forgets
+  /// its view and asks anew. It keeps its copy. No effect at a replica that takes part in its view.
+  void forget_view(const step_context& at);
 
   /// Processes one whole frame of a stream. The core keeps slices of it.
   void receive(const connection& from, const bytes& frame, const step_context& at);
@@ -493,6 +496,7 @@ private:
   bool tail_opened_ = false;         // known here, in this epoch
   bool told_opened_ = false;         // and reported to the predecessor
   question_id next_question_ = 1;
+  question_id first_question_ = 0;  // earlier ones went to the authority of another chain
   std::optional<inquiry> reading_;
   time_point read_at_{};           // when to ask for the newest view again
   std::uint64_t heard_epoch_ = 0;  // the latest epoch that a peer mentioned

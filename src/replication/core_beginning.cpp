@@ -16,7 +16,9 @@ namespace artillery::replication {
 bool core::has_lost_copy(bool is_first_view) const noexcept {
   const bool is_new_chain = is_first_epoch(view_.epoch) || mutant(mutation::trusts_its_name);
   const bool has_all = passive_ && (view_.storage == storage_mode::disk || mutant(mutation::counts_any_disk));
-  return is_first_view && follows_views() && !has_all && !is_new_chain;
+  // After `forget_view`, it may hold the log of another chain. That must not become the start of an empty one.
+  const bool is_foreign = !passive_ && log_.last_seq() != 0;
+  return is_first_view && follows_views() && !has_all && (!is_new_chain || is_foreign);
 }
 
 /// The head ends the first epoch. A head of the first release does not: it writes in that epoch. Then the tail ends it,

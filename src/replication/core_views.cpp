@@ -60,6 +60,22 @@ void core::begin_anew(std::uint64_t incarnation, const step_context& at) {
   ask_newest(at);
 }
 
+void core::forget_view(const step_context& at) {
+  if (!managed_ || position_ != nowhere) return;
+  close_member_links(at);
+  while (accepted_.size() != 0) drop(connection::stream(accepted_.begin()->key), at);
+  view_ = {};
+  chosen_in_ = {};
+  proposal_.reset();
+  rival_at_.reset();
+  heard_epoch_ = 0;
+  settled_in_ = 0;
+  alone_epoch_ = 0;
+  first_question_ = next_question_;
+  settle_changes(at);
+  ask_newest(at);
+}
+
 // --- R2 ---
 
 void core::put_in_force(const chosen_view& chosen, const step_context& at) {
@@ -314,6 +330,7 @@ void core::propose(view next, const step_context& at) {
 // --- answers ---
 
 void core::handle_answer(const authority_view& told, const step_context& at) {
+  if (told.id < first_question_) return;
   if (reading_ && reading_->id == told.id) {
     reading_.reset();
     // A replica of the view notices a change when it renews its lease. All other nodes have to ask.

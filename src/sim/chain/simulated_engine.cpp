@@ -43,4 +43,11 @@ void simulated_engine::crash(detail::random& random) {
   before_.clear();
 }
 
+std::shared_ptr<simulated_engine> simulated_engine::copy() const {
+  auto other = std::make_shared<simulated_engine>();
+  other->now_ = now_;
+  other->before_ = before_;
+  return other;
+}
+
 }  // namespace artillery::sim

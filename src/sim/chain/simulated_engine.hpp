@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -27,6 +28,8 @@ public:
 
   /// Ends the process. A random number of the batches that were not synced is lost.
   void crash(detail::random& random);
+  /// Returns another engine with the same contents.
+  [[nodiscard]] std::shared_ptr<simulated_engine> copy() const;
 
 private:
   struct state {
