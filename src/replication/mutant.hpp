@@ -108,6 +108,8 @@ enum class mutation : std::uint8_t {
   long_frames_are_silence,      ///< a peer counts as silent while a long frame is on its way
   absence_uncounted,            ///< an answer that an object is absent does not say how much of the log it reflects
   leaves_with_last_copy,        ///< a node leaves without checking what the others hold
+  holder_misses_loss,           ///< the holder of a lock no longer observes its object once a watch has failed
+  grace_outlasts_lock,          ///< a holder that cannot renew its session begins to stop when the lock expires
   always_asks_tail,             ///< every strong read asks the tail: correct, but pointless
 };
 
@@ -122,6 +124,8 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::counts_any_disk:
     case mutation::early_before_adoption:
     case mutation::forced_knows_all_readers:
+    case mutation::grace_outlasts_lock:  // this and the next: tests/replication/lock_holder_test.cpp
+    case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
     case mutation::leaves_with_last_copy:
     case mutation::opens_with_held:

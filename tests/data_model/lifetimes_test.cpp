@@ -121,6 +121,28 @@ TEST_CASE("a lock passes to a waiting session, with a higher fencing token", "[l
   CHECK(chain.value_of("lock") == "1");
 }
 
+TEST_CASE("a holder learns that its lock was erased, also from replicas without a history", "[lifetimes]") {
+  const bool has_history = GENERATE(true, false);
+  data_nodes chain{1, [&](node_config& config, std::size_t) {
+                     if (!has_history) config.history_bytes_max = 0;
+                   }};
+  node& here = chain.at(0);
+  const client_session session = chain.open_session(here, session_options{1h});
+  const auto fence = chain.run<version>([&](auto done) { here.async_lock("lock", "me", session, done); });
+  const auto wait_for_loss = [&](duration grace) {
+    pending<lock_loss> call;
+    here.async_wait_lock_lost("lock", fence, session, grace, call);
+    return call;
+  };
+  CHECK(chain.wait_for(wait_for_loss(31min)).error == errc::invalid_argument);
+  const pending<lock_loss> loss = wait_for_loss(1s);
+  chain.put("other", "1");
+  CHECK_FALSE(loss.has_ended());
+  chain.transact(transaction{}.erase("lock"));
+  CHECK(chain.wait_for(loss).result.why == lock_loss::reason::object_changed);
+  CHECK(session.is_open());
+}
+
 TEST_CASE("a session that cannot be renewed is no longer open", "[lifetimes]") {
   data_nodes chain{3};
   client_session session = chain.open_session(chain.tail(), session_options{1s});

@@ -21,3 +21,9 @@ artillery_test(storage_tests
   SOURCES check_store_test.cpp disk_watch_test.cpp engine_queue_test.cpp storage/backup_file_test.cpp storage/chain_disk_test.cpp storage/copies_on_disk_test.cpp storage/real_files_test.cpp storage/replay_test.cpp storage/segment_test.cpp storage/disk_copy_test.cpp
   LINKS replication
   LABELS tsan)
+# These classes need little else, so their tests can have the mutants.
+set(model "${PROJECT_SOURCE_DIR}/src/replication/model")
+artillery_test(lock_holder_tests
+  SOURCES lock_holder_test.cpp "${model}/key_range.cpp" "${model}/lock_holder.cpp" "${model}/session_keeper.cpp"
+  LINKS base)
+target_compile_definitions(lock_holder_tests PRIVATE ARTILLERY_MUTANTS)

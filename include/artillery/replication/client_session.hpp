@@ -56,9 +56,12 @@ public:
   [[nodiscard]] session_id id() const noexcept;
   /// Returns false once the session was closed, has ended, or could not be renewed within its time to live.
   [[nodiscard]] bool is_open() const noexcept;
+  /// Returns the time before which the chain does not let the session expire. Each renewal moves it. It lies in the
+  /// past once `is_open` is false.
+  [[nodiscard]] time_point open_until() const noexcept;
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
-  /// Waits until `is_open` is false. The holder of a lock must stop its work then.
+  /// Waits until `is_open` is false. The holder of a lock needs `object_operations::async_wait_lock_lost` instead.
   /// Completes: without an error after `async_close`, otherwise with `errc::session_ended`.
   /// Signature: void(std::error_code).
   /// Cancellation: all types. The session stays open.
@@ -81,6 +84,8 @@ public:
   }
 
 private:
+  friend class object_operations;
+
   static void start_wait(const std::shared_ptr<session_binding>& self, detail::completion<void(std::error_code)> done);
   static void start_close(const std::shared_ptr<session_binding>& self, detail::completion<void(std::error_code)> done);
 

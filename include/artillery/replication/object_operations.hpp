@@ -15,6 +15,7 @@
 #include "artillery/replication/client_session.hpp"
 #include "artillery/replication/command.hpp"
 #include "artillery/replication/large_values.hpp"
+#include "artillery/replication/lock_loss.hpp"
 #include "artillery/replication/options.hpp"
 #include "artillery/replication/queries.hpp"
 #include "artillery/replication/transaction.hpp"
@@ -40,6 +41,7 @@ public:
   using watch_signature = void(std::error_code, replication::watch);
   using session_signature = void(std::error_code, client_session);
   using lock_signature = void(std::error_code, version);
+  using lock_loss_signature = void(std::error_code, lock_loss);
   using upload_signature = void(std::error_code, upload);
   using download_signature = void(std::error_code, download);
 
@@ -196,6 +198,21 @@ public:
     return begin<lock_signature>(std::forward<Token>(token), start_lock, std::move(key), std::move(value), holder.id());
   }
 
+  /// Waits until the holder of a lock must stop its work: the session has ended, or the object no longer has the
+  /// version `fence` that `async_lock` returned. The call continues through failovers and restarts of the chain.
+  /// `grace` is the time that the work needs to stop, from 0 to half of the session's time to live. If the session
+  /// cannot be renewed, the call completes that long before the lock can expire. Keep the session until the work has
+  /// stopped, since closing it releases the lock. With a grace, the session is renewed twice as often.
+  /// Signature: void(std::error_code, lock_loss).
+  /// Errors: `errc::invalid_argument` (the key or the grace).
+  /// Cancellation: all types. The session keeps the lock.
+  template <class Token>
+  auto async_wait_lock_lost(bytes key, const version& fence, const client_session& holder, duration grace,
+                            Token&& token) {
+    return begin<lock_loss_signature>(std::forward<Token>(token), start_wait_lock_lost, std::move(key), fence,
+                                      holder.binding_, grace);
+  }
+
   // --- large values ---
 
   /// Begins to write a value of up to `replica_config::large_value_size_max` bytes. Pass its `size` if it is known.
@@ -263,6 +280,9 @@ private:
                                  completion_for<session_signature> when_over);
   static void start_lock(access chain, bytes key, bytes value, session_id holder,
                          completion_for<lock_signature> when_over);
+  static void start_wait_lock_lost(access chain, bytes key, const version& fence,
+                                   std::shared_ptr<session_binding> holder, duration grace,
+                                   completion_for<lock_loss_signature> when_over);
   static void start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size, const write_options& options,
                                completion_for<upload_signature> when_over);
   static void start_get_stream(access chain, bytes key, const read_options& options,

@@ -1,13 +1,16 @@
 // A lock is an object that ends with its holder's session.
 #include <algorithm>
+#include <asio/bind_cancellation_slot.hpp>
 #include <asio/error.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <utility>
 
 #include "artillery/replication/object_operations.hpp"
+#include "replication/model/lock_holder.hpp"
 #include "replication/model/reserved.hpp"
 #include "replication/operations/composed_binding.hpp"
+#include "replication/operations/session_binding.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -108,6 +111,63 @@ private:
   bool looks_later_ = false;
 };
 
+/// Runs a `lock_holder` until it reports the loss.
+class lock_observer final : public composed {
+public:
+  lock_observer(const std::shared_ptr<chain_access>& chain, lock_holder holder,
+                std::shared_ptr<session_binding> session,
+                detail::completion<object_operations::lock_loss_signature> done)
+      : composed{chain},
+        holder_{std::move(holder)},
+        session_{std::move(session)},
+        done_{std::move(done)},
+        timer_{executor()} {}
+
+  void start() {
+    on_cancel(done_.slot(), [this] { end(asio::error::operation_aborted); });
+    on_strand([this] {
+      if (!done_) return;
+      auto session_ended = [this, alive = shared_from_this()](std::error_code) { advance(); };
+      session_->wait({asio::bind_cancellation_slot(wait_cancellation_.slot(), std::move(session_ended)), executor()});
+      advance();
+    });
+  }
+
+private:
+  void advance() {
+    if (!done_) return;
+    const time_point now = clock::now();
+    std::optional<query> next = holder_.advance(session_->open_until(), now);
+    if (holder_.loss()) return end({}, *holder_.loss());
+    // The timer does not count the time for which the machine is suspended.
+    timer_.expires_after(std::min(*holder_.next_deadline() - now, session_check_interval));
+    timer_.async_wait([this, alive = shared_from_this()](std::error_code error) {
+      if (!error) advance();
+    });
+    if (!next) return;
+    const read_options options = next->what == query::kind::changes ? read_options{poll_timeout} : read_options{};
+    const auto then = [this](std::error_code error, const query_result& result) {
+      holder_.on_answer(error, result, clock::now());
+      advance();
+    };
+    ask(std::move(*next), strong, options, then, query_cancellation_.slot());
+  }
+
+  void end(std::error_code error, const lock_loss& loss = {}) {
+    done_(error, loss);
+    timer_.cancel();
+    wait_cancellation_.emit(asio::cancellation_type::all);
+    query_cancellation_.emit(asio::cancellation_type::all);
+  }
+
+  lock_holder holder_;
+  const std::shared_ptr<session_binding> session_;
+  detail::completion<object_operations::lock_loss_signature> done_;
+  asio::steady_timer timer_;
+  asio::cancellation_signal wait_cancellation_;
+  asio::cancellation_signal query_cancellation_;
+};
+
 }  // namespace
 
 void object_operations::start_lock(access chain, bytes key, bytes value, session_id holder,
@@ -117,6 +177,17 @@ void object_operations::start_lock(access chain, bytes key, bytes value, session
   taking.if_absent(key).put(key, std::move(value), ends_with(holder));
   if (const objection why = check_transaction(taking, chain->value_size_max())) return when_over(why.error, {});
   std::make_shared<lock_attempts>(chain, std::move(key), std::move(taking), holder, std::move(when_over))->start();
+}
+
+void object_operations::start_wait_lock_lost(access chain, bytes key, const version& fence,
+                                             std::shared_ptr<session_binding> holder, duration grace,
+                                             completion_for<lock_loss_signature> when_over) {
+  if (check_query({.keys = {key}}) || grace < duration{0}) return when_over(errc::invalid_argument, {});
+  if (holder == nullptr) return when_over({}, {lock_loss::reason::session_ended, clock::now()});
+  if (grace > holder->time_to_live() / 2) return when_over(errc::invalid_argument, {});
+  if (grace > duration{0}) holder->renew_often();
+  lock_holder decisions{std::move(key), fence, holder->id(), grace};
+  std::make_shared<lock_observer>(chain, std::move(decisions), std::move(holder), std::move(when_over))->start();
 }
 
 }  // namespace artillery::replication

@@ -2,15 +2,13 @@
 
 #include <algorithm>
 #include <asio/error.hpp>
-#include <chrono>
+#include <optional>
 #include <utility>
 
 #include "artillery/replication/object_operations.hpp"
 
 namespace artillery::replication {
 namespace {
-
-constexpr duration renewal_retry_pause = std::chrono::milliseconds{20};
 
 /// Opens a session. If that has waited long, for example for a chain, the time to live counts from a renewal.
 class session_opener final : public composed {
@@ -50,47 +48,50 @@ private:
 
 }  // namespace
 
-session_binding::session_binding(const std::shared_ptr<chain_access>& chain, session_id id, duration time_to_live)
-    : composed{chain}, id_{id}, time_to_live_{time_to_live}, timer_{executor()} {}
+session_binding::session_binding(const std::shared_ptr<chain_access>& chain, session_id id, duration time_to_live,
+                                 time_point opened_at)
+    : composed{chain},
+      id_{id},
+      time_to_live_{time_to_live},
+      keeper_{time_to_live, opened_at},
+      open_until_{keeper_.open_until()},
+      timer_{executor()} {}
 
 std::shared_ptr<session_binding> session_binding::keep(const std::shared_ptr<chain_access>& chain, session_id id,
                                                        duration time_to_live, time_point opened_at) {
-  auto session = std::make_shared<session_binding>(chain, id, time_to_live);
-  session->renewed(opened_at);
+  auto session = std::make_shared<session_binding>(chain, id, time_to_live, opened_at);
+  session->on_strand([self = session.get()] { self->advance(); });
   return session;
 }
 
-/// The head counts from a later moment than the request. A thousandth is for the drift of the clocks.
-void session_binding::renewed(time_point asked_at) {
-  open_until_ = asked_at + (time_to_live_ - time_to_live_ / 1000);
-  renew_in(asked_at + time_to_live_ / 3 - clock::now());
-}
-
-void session_binding::renew_in(duration pause) {
-  timer_.expires_after(std::max(pause, duration{0}));
-  timer_.async_wait([this, alive = shared_from_this()](std::error_code error) {
-    if (!error && !has_ended_) renew();
+void session_binding::renew_often() {
+  on_strand([this] {
+    keeper_.renew_often();
+    advance();
   });
 }
 
-void session_binding::renew() {
+void session_binding::advance() {
   const time_point now = clock::now();
-  if (now >= open_until_.load()) return end(errc::session_ended);
-  send(session_renewal{id_}, write_options{open_until_.load() - now},
-       [this, now](std::error_code error, const plan_answer&) {
-         if (has_ended_) return;
-         // Once the user could see that the session is not open, it must not open again.
-         if (!error && is_open()) return renewed(now);
-         const bool is_final =
-             error == errc::session_ended || error == errc::not_running || error == asio::error::operation_aborted;
-         if (is_final || !is_open()) return end(errc::session_ended);
-         renew_in(std::min(renewal_retry_pause, open_until_.load() - clock::now()));
-       });
+  const std::optional<duration> timeout = keeper_.advance(now);
+  const std::optional<time_point> deadline = keeper_.next_deadline();
+  if (!deadline) return end(errc::session_ended);
+  open_until_ = keeper_.open_until();
+  timer_.expires_after(*deadline - now);
+  timer_.async_wait([this, alive = shared_from_this()](std::error_code error) {
+    if (!error) advance();
+  });
+  if (!timeout) return;
+  send(session_renewal{id_}, write_options{*timeout}, [this](std::error_code error, const plan_answer&) {
+    keeper_.on_renewal(error == asio::error::operation_aborted ? errc::not_running : error, clock::now());
+    advance();
+  });
 }
 
 void session_binding::end(std::error_code why) {
   if (std::exchange(has_ended_, true)) return;
-  open_until_ = time_point::min();
+  keeper_.end();
+  open_until_ = keeper_.open_until();
   why_ended_ = why;
   timer_.cancel();
   waiting_.complete_all(why);
@@ -140,6 +141,11 @@ session_id client_session::id() const noexcept {
 
 bool client_session::is_open() const noexcept {
   return binding_ && binding_->is_open();
+}
+
+time_point client_session::open_until() const noexcept {
+  // Not `time_point::min()`, since callers subtract from it.
+  return binding_ ? std::max(binding_->open_until(), time_point{}) : time_point{};
 }
 
 const asio::any_io_executor& client_session::get_executor() const noexcept {

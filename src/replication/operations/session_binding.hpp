@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "artillery/replication/client_session.hpp"
+#include "replication/model/session_keeper.hpp"
 #include "replication/operations/composed_binding.hpp"
 
 namespace artillery::replication {
@@ -18,11 +19,15 @@ public:
   /// `opened_at`: when the request for the session was made.
   [[nodiscard]] static std::shared_ptr<session_binding> keep(const std::shared_ptr<chain_access>& chain, session_id id,
                                                              duration time_to_live, time_point opened_at);
-  session_binding(const std::shared_ptr<chain_access>& chain, session_id id, duration time_to_live);
+  session_binding(const std::shared_ptr<chain_access>& chain, session_id id, duration time_to_live,
+                  time_point opened_at);
 
   // --- any thread ---
   [[nodiscard]] session_id id() const noexcept { return id_; }
-  [[nodiscard]] bool is_open() const noexcept { return clock::now() < open_until_.load(); }
+  [[nodiscard]] duration time_to_live() const noexcept { return time_to_live_; }
+  [[nodiscard]] time_point open_until() const noexcept { return open_until_.load(); }
+  [[nodiscard]] bool is_open() const noexcept { return clock::now() < open_until(); }
+  void renew_often();
   void wait(done when_ended);
   /// `when_closed` may be empty.
   void close(done when_closed);
@@ -30,14 +35,13 @@ public:
   void let_go();
 
 private:
-  void renewed(time_point asked_at);
-  void renew_in(duration pause);
-  void renew();
+  void advance();
   void end(std::error_code why);
 
   const session_id id_;
   const duration time_to_live_;
-  std::atomic<time_point> open_until_{};  // the chain does not end the session earlier, unless its member fails
+  session_keeper keeper_;
+  std::atomic<time_point> open_until_;  // of the keeper, for other threads
   asio::steady_timer timer_;
   detail::waiting_list<void(std::error_code)> waiting_;
   bool has_ended_ = false;

@@ -3,6 +3,7 @@
 
 #include "agent/long_request.hpp"
 #include "agent/request_fields.hpp"
+#include "control/lock_times.hpp"
 #include "control/reply.hpp"
 #include "notation.hpp"
 #include "output/table.hpp"
@@ -13,6 +14,15 @@ namespace {
 
 using artillery::bytes;
 namespace replication = artillery::replication;
+
+const char* explain_loss(replication::lock_loss::reason why) {
+  switch (why) {
+    case replication::lock_loss::reason::not_renewed: return "its session could not be renewed in time";
+    case replication::lock_loss::reason::session_ended: return "its session has ended";
+    case replication::lock_loss::reason::object_changed: break;
+  }
+  return "its object was erased or changed";
+}
 
 /// Takes a lock with a session of its own, and holds it until the client sends `unlock` or disconnects.
 class lock_request final : public long_request {
@@ -35,15 +45,24 @@ public:
                                 holder_ = std::move(opened);
                                 try_once();
                               }));
-    beat_every(std::min<artillery::duration>(time_to_live / 6, std::chrono::seconds{1}));
+    const control::lock_times times{time_to_live};
+    time_to_stop_ = times.grace + times.margin;
+    beat_every(times.margin);
     client().receive(step([this](const control::message&) { unlock(); }));
   }
 
 private:
   void release() override {
     waiting_.cancel();
-    watch_ = {};
     holder_ = {};
+  }
+
+  /// With `held_ms`, the client can stop in time even if this agent hangs.
+  [[nodiscard]] nlohmann::json beat() const override {
+    nlohmann::json message = long_request::beat();
+    const artillery::duration left = std::max(holder_.open_until() - artillery::clock::now(), artillery::duration{0});
+    if (is_held_) message["held_ms"] = std::chrono::floor<std::chrono::milliseconds>(left).count();
+    return message;
   }
 
   /// Unlike `async_lock`, a transaction has a timeout, and explains its errors.
@@ -79,30 +98,25 @@ private:
 
   void hold(const replication::version& token) {
     is_held_ = true;
-    client().send(control::encode({{"ok", true},
-                                   {"more", true},
-                                   {"token", to_text(token)},
-                                   {"session", std::to_string(static_cast<std::uint64_t>(holder_.id()))}}),
-                  {});
-    holder_.async_wait_ended(step([this](std::error_code error) {
-      if (error) lose("its session could not be renewed in time");
-    }));
-    watch_ = node().watch(replication::key_range::only(key_), token);
-    watch_object();
+    nlohmann::json reply = beat();
+    reply["token"] = to_text(token);
+    reply["session"] = std::to_string(static_cast<std::uint64_t>(holder_.id()));
+    client().send(control::encode(std::move(reply)), {});
+    node().async_wait_lock_lost(key_, token, holder_, time_to_stop_,
+                                cancellable_step([this](std::error_code error, const replication::lock_loss& loss) {
+                                  if (is_held_) error ? refuse(error) : lose(loss);
+                                }));
   }
 
-  /// Notices if somebody erases or overwrites the object. Without a history of changes, only the session is observed.
-  void watch_object() {
-    watch_.async_next(step([this](std::error_code error, const replication::change_batch& batch) {
-      if (error == artillery::errc::timed_out && is_held_) return watch_object();
-      if (error) return;
-      const bool has_expired = batch.changes.at(0).what == replication::change::kind::expire;
-      lose(has_expired ? "its session has ended" : "another client has erased or changed its object");
-    }));
-  }
-
-  void lose(const std::string& why) {
-    if (is_held_) finish(control::error_reply(control::lock_lost, why));
+  /// Keeps the session while the client stops its work. Closing it would pass the lock on if the chain answers again.
+  void lose(const replication::lock_loss& loss) {
+    stop_beating();
+    waiting_.expires_after(loss.stop_by - artillery::clock::now());
+    client().send(control::encode(control::error_reply(control::lock_lost, explain_loss(loss.why))), step([this] {
+                    waiting_.async_wait(step([this](std::error_code error) {
+                      if (!error) client().stop();
+                    }));
+                  }));
   }
 
   void unlock() {
@@ -115,9 +129,9 @@ private:
   bytes value_;
   std::optional<artillery::duration> wait_;  ///< not set: no limit
   artillery::duration timeout_{};
-  asio::steady_timer waiting_;
+  artillery::duration time_to_stop_{};
+  asio::steady_timer waiting_;  ///< for the lock, and later for the client to stop
   replication::client_session holder_;
-  replication::watch watch_;
   bool is_held_ = false;
 };
 

@@ -22,9 +22,13 @@ void long_request::cancel() {
 void long_request::beat_every(artillery::duration interval) {
   beat_.expires_after(interval);
   beat_.async_wait(step([this, interval](std::error_code error) {
-    if (error) return;
-    client_->send(control::encode({{"ok", true}, {"more", true}}), step([this, interval] { beat_every(interval); }));
+    if (error || !is_beating_) return;
+    client_->send(control::encode(beat()), step([this, interval] { beat_every(interval); }));
   }));
+}
+
+void long_request::stop_beating() {
+  is_beating_ = false;
 }
 
 void long_request::finish(nlohmann::json reply) {

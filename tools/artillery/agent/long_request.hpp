@@ -34,6 +34,8 @@ public:
 protected:
   /// Releases the objects of the library.
   virtual void release() {}
+  /// Returns the message that `beat_every` sends.
+  [[nodiscard]] virtual nlohmann::json beat() const { return {{"ok", true}, {"more", true}}; }
 
   /// Returns a handler that keeps this request alive, and calls `next` unless the request has ended.
   template <class Next>
@@ -48,8 +50,9 @@ protected:
     return asio::bind_cancellation_slot(cancellation_.slot(), step(std::move(next)));
   }
 
-  /// Sends `{"ok": true, "more": true}` at this interval, so that the client can tell that the agent still works.
+  /// Sends `beat` at this interval, so that the client can tell that the agent still works.
   void beat_every(artillery::duration interval);
+  void stop_beating();
   /// Sends the last message, and closes the connection.
   void finish(nlohmann::json reply);
   void refuse(std::error_code error, const std::string& problem = {});
@@ -62,6 +65,7 @@ private:
   artillery::node& node_;
   asio::steady_timer beat_;
   asio::cancellation_signal cancellation_;
+  bool is_beating_ = true;
   bool has_ended_ = false;
 };
 

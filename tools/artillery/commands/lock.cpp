@@ -12,6 +12,7 @@
 #include "commands/object_messages.hpp"
 #include "commands/progress_line.hpp"
 #include "control/client.hpp"
+#include "control/lock_times.hpp"
 #include "control/reply.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
@@ -48,21 +49,70 @@ std::optional<int> take_lock_signals(int signals, std::optional<locked_program>&
   return program ? program->result() : std::nullopt;
 }
 
+/// Tracks the agent's messages, which say how long the lock lasts at least.
+class lock_deadlines {
+public:
+  explicit lock_deadlines(artillery::duration time_to_live) : time_to_live_{time_to_live}, times_{time_to_live} {}
+
+  void note(const json& message) {
+    const artillery::time_point now = artillery::clock::now();
+    // The agent of an earlier release does not say it. Its session outlasts half of the time to live and the grace.
+    const auto held = message.find("held_ms");
+    const bool is_known = held != message.end() && held->is_number_integer();
+    const artillery::duration left = is_known ? std::chrono::milliseconds{held->get<int>()} : time_to_live_;
+    kill_at_ = now + left - times_.margin;
+    silence_ends_ = now + time_to_live_ / 2;
+  }
+
+  [[nodiscard]] artillery::time_point next_message_by() const { return std::min(silence_ends_, stop_at()); }
+  /// Whether the session lasts longer than the program may need to stop.
+  [[nodiscard]] bool has_time() const { return artillery::clock::now() < stop_at(); }
+  [[nodiscard]] artillery::duration grace_left() const {
+    return std::min(times_.grace, kill_at_ - artillery::clock::now());
+  }
+
+private:
+  [[nodiscard]] artillery::time_point stop_at() const { return kill_at_ - times_.grace; }
+
+  artillery::duration time_to_live_;
+  control::lock_times times_;
+  artillery::time_point kill_at_{};
+  artillery::time_point silence_ends_{};
+};
+
 /// Returns the exit code when the lock is no longer needed. Throws `failure` with the reason if the lock is lost.
-int hold_lock(control::client& client, const lock_options& options, int signals,
-              std::optional<locked_program>& program) {
-  // The agent sends a message six times, and renews the session three times, in each time to live. So the session of
-  // an agent that has stopped working outlasts this timeout.
-  const artillery::duration timeout = options.time_to_live / 2;
-  artillery::time_point deadline = artillery::clock::now() + timeout;
-  while (true) {
-    if (const auto news = client.receive_unless(signals, deadline)) {
+int hold_lock(control::client& client, lock_deadlines& deadlines, int signals, std::optional<locked_program>& program) {
+  while (deadlines.has_time()) {
+    std::optional<control::message> news;
+    try {
+      news = client.receive_unless(signals, deadlines.next_message_by());
+    } catch (const failure&) {
+      if (deadlines.has_time()) throw;
+      break;
+    }
+    if (news) {
       control::require_ok(news->head);
-      deadline = artillery::clock::now() + timeout;
+      deadlines.note(news->head);
     } else if (const auto code = take_lock_signals(signals, program)) {
       return *code;
     }
   }
+  throw failure{exit_code::lock_lost, "its session could not be renewed in time"};
+}
+
+/// Starts the program. Without one, prints the token.
+void begin_work(const lock_options& options, json held, const sigset_t& mask, std::optional<locked_program>& program) {
+  const std::string token = output::field_text(held, "token");
+  if (options.program.empty()) {
+    held.erase("held_ms");
+    held["key"] = bytes_to_json(options.key);
+    output::table table{{"KEY", "TOKEN"}};
+    table.add({options.key, token});
+    return output::print(options.common.format, held, table.text());
+  }
+  ::setenv("ARTILLERY_LOCK_KEY", options.key.c_str(), 1);
+  ::setenv("ARTILLERY_LOCK_TOKEN", token.c_str(), 1);
+  program.emplace(options.program, mask);
 }
 
 /// A failure is only reported: the exit code of the program matters more, and the lock ends by itself.
@@ -81,27 +131,19 @@ void release_lock(control::client& client, const lock_options& options) {
 exit_code run(const lock_options& options) {
   control::client client{options.common.socket_path()};
   json held = acquire_lock(client, options);
-  const std::string token = output::field_text(held, "token");
+  lock_deadlines deadlines{options.time_to_live};
+  deadlines.note(held);
   sigset_t inherited;
   ::sigprocmask(SIG_BLOCK, nullptr, &inherited);
   const control::file_descriptor signals = catch_signals({SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGCHLD});
   std::optional<locked_program> program;
-  if (options.program.empty()) {
-    held["key"] = bytes_to_json(options.key);
-    output::table table{{"KEY", "TOKEN"}};
-    table.add({options.key, token});
-    output::print(options.common.format, held, table.text());
-  } else {
-    ::setenv("ARTILLERY_LOCK_KEY", options.key.c_str(), 1);
-    ::setenv("ARTILLERY_LOCK_TOKEN", token.c_str(), 1);
-    program.emplace(options.program, inherited);
-  }
+  if (deadlines.has_time()) begin_work(options, std::move(held), inherited, program);
   try {
-    const int code = hold_lock(client, options, signals.number(), program);
+    const int code = hold_lock(client, deadlines, signals.number(), program);
     release_lock(client, options);
     return static_cast<exit_code>(code);
   } catch (const failure& failed) {
-    if (program) program->end(std::min<artillery::duration>(options.time_to_live / 6, std::chrono::seconds{2}));
+    if (program) program->end(deadlines.grace_left());
     throw failure{exit_code::lock_lost, "the lock '" + output::printable(options.key) + "' is lost: " + failed.what() +
                                             (program ? ". The program was ended" : "")};
   }
