@@ -9,7 +9,7 @@ artillery_library(replication
     message.cpp metrics.cpp next_view.cpp opening.cpp peer_settings.cpp register/proposer.cpp
     register/proposer_ballots.cpp register/proposer_genesis.cpp register/proposer_looks.cpp register/proposer_terms.cpp
     register/next_voters.cpp register/quorum_authority.cpp register/quorum_binding.cpp
-    register/quorum_force_binding.cpp register/quorum_voters_binding.cpp
+    register/quorum_core.cpp register/quorum_texts.cpp register/force_procedure.cpp register/voter_change_procedure.cpp epoch_layout.cpp
     register/register_codec.cpp register/register_core.cpp register/register_message.cpp repair.cpp replica.cpp
     replica_binding.cpp replica_disk_binding.cpp replica_engine_binding.cpp replica_store_binding.cpp sessions.cpp static_authority.cpp versions.cpp
     register/voter_directory_binding.cpp register/voter_state.cpp register/voter_survey.cpp

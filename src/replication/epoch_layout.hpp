@@ -1,21 +1,28 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "artillery/replication/view.hpp"
 
-// Layout of an epoch: generation (9 bits), drawn (20 bits), step (24 bits).
-// - The generation counts how often a chain replaced a lost one, or began with a backup of another.
-// - The drawn bits are random and distinguish chains of one generation.
-// - The step grows by one with each view of a chain.
+// An epoch grows by one with each view of a chain. The first epoch has one of two forms (docs/register.md, "Epochs").
 //
-// These are 53 bits in all, so a JSON reader that stores numbers as doubles reads them exactly.
+// Timed: the time of day in microseconds since 1970, with drawn bits in place of the low 20.
+//
+// By generation, where the time or the support of a voter is missing: generation (9 bits), drawn (20 bits), step (24
+// bits). The generation counts how often a chain began with a backup of another, or was forced by an earlier release.
+//
+// Both have at most 53 bits, so a JSON reader that stores numbers as doubles reads them exactly.
 
 namespace artillery::replication {
 
 inline constexpr unsigned epoch_step_bits = 24;
 inline constexpr unsigned epoch_drawn_bits = 20;
 inline constexpr std::uint64_t epoch_generation_max = 511;
+inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 53U) - 1;
+
+// --- first epochs by generation ---
 
 [[nodiscard]] constexpr std::uint64_t generation_of(std::uint64_t epoch) noexcept {
   return epoch >> (epoch_step_bits + epoch_drawn_bits);
@@ -27,7 +34,7 @@ inline constexpr std::uint64_t epoch_generation_max = 511;
   return generation << (epoch_step_bits + epoch_drawn_bits) | mark << epoch_step_bits | 1U;
 }
 
-/// Whether a chain may begin with `epoch`.
+/// Whether `epoch` is a first epoch by generation.
 [[nodiscard]] constexpr bool begins_chain(std::uint64_t epoch) noexcept {
   constexpr std::uint64_t steps = (std::uint64_t{1} << epoch_step_bits) - 1;
   return (epoch & steps) == 1;
@@ -38,8 +45,8 @@ inline constexpr std::uint64_t epoch_generation_max = 511;
   return epoch == first_epoch_of(generation_of(epoch), 0);
 }
 
-/// A replica that was restored from a backup keeps this epoch until a chain is founded with it. No view has this epoch,
-/// and all epochs of the new chain are above it.
+/// A replica that was restored from a backup keeps this epoch until a chain is founded with it. No view has this epoch.
+/// The epochs of the new chain are above it, unless they are timed.
 [[nodiscard]] constexpr std::uint64_t epoch_of_restored(std::uint64_t generation) noexcept {
   return first_epoch_of(generation, 0) - 1;
 }
@@ -55,14 +62,64 @@ inline constexpr std::uint64_t epoch_generation_max = 511;
   return epoch == 1 ? first_epoch_of(0, ~std::uint64_t{0}) : epoch;
 }
 
-/// Whether a chain that replaces no other may begin with `epoch`.
+/// Whether `epoch` is the first epoch by generation of a chain that replaces no other.
 [[nodiscard]] constexpr bool is_first_epoch(std::uint64_t epoch) noexcept {
   return generation_of(epoch) == 0 && begins_chain(epoch);
 }
 
-/// Whether this is the first view of a chain that was founded without data. Nothing is written in its epoch.
-[[nodiscard]] inline bool begins_empty_chain(const view& chosen) noexcept {
-  return is_first_epoch(chosen.epoch);
+// --- timed first epochs; `time` is a time of day in microseconds since 1970 ---
+
+inline constexpr std::uint64_t epoch_drawn_mask = (std::uint64_t{1} << epoch_drawn_bits) - 1;
+/// An earlier time counts as the beginning of 2020.
+inline constexpr std::uint64_t epoch_time_min = std::uint64_t{1'577'836'800} * 1'000'000;
+/// A later time counts as this one, in 2254. It leaves room for more chains.
+inline constexpr std::uint64_t epoch_time_max = first_epoch_of(epoch_generation_max, 0) - 1;
+/// Least distance of a first epoch from the epochs that it must exceed. The former chain may take so many more steps.
+inline constexpr std::uint64_t epoch_gap = std::uint64_t{1} << 21U;
+
+/// Returns the first epoch of a chain that begins at `time`. It is at least `epoch_gap` above the epoch `above`. So it
+/// exceeds `epoch_max` if `above` is too high. `drawn`: 64 random bits, of which the upper ones are used.
+[[nodiscard]] constexpr std::uint64_t timed_epoch(std::uint64_t time, std::uint64_t above,
+                                                  std::uint64_t drawn) noexcept {
+  const std::uint64_t least = std::min(above, epoch_max) + epoch_gap + epoch_drawn_mask;
+  const std::uint64_t start = std::max(std::clamp(time, epoch_time_min, epoch_time_max), least);
+  return (start & ~epoch_drawn_mask) | drawn >> (64U - epoch_drawn_bits);
 }
+
+/// Whether `epoch` is in the range of timed epochs.
+[[nodiscard]] constexpr bool is_timed_epoch(std::uint64_t epoch) noexcept {
+  return epoch >= timed_epoch(0, 0, 0) && epoch <= epoch_max;
+}
+
+/// Returns `first` with the epoch of a founding at `time`. `first` has its voters, and an undrawn epoch. The low bits
+/// are a hash of the voters, so all founders get the same ones. Returns nothing if the founding cannot be timed: a
+/// backup's epochs are too high, or `begins_empty_chain` would not recognise the view.
+[[nodiscard]] std::optional<view> timed_first_view(view first, std::uint64_t time);
+
+/// Whether this is the first view of a chain that was founded without data. Nothing is written in its epoch.
+[[nodiscard]] bool begins_empty_chain(const view& chosen) noexcept;
+
+/// Changes the timed epoch of the first view of a chain with data, if `begins_empty_chain` holds by chance.
+void mark_as_not_empty(view& first) noexcept;
+
+// --- the time of a chain that begins with a backup ---
+
+/// A node draws the incarnation of a new replica as the time of day, followed by this many random bits.
+inline constexpr unsigned incarnation_drawn_bits = 12;
+/// No incarnation holds this time, in 2112, or a later one.
+inline constexpr std::uint64_t incarnation_time_end = std::uint64_t{1} << (64U - incarnation_drawn_bits);
+
+[[nodiscard]] constexpr std::uint64_t time_of_incarnation(std::uint64_t incarnation) noexcept {
+  return incarnation >> incarnation_drawn_bits;
+}
+
+/// Returns the incarnation for a replica that is restored from a backup: `drawn`, or a later one if the clock is behind
+/// the backup's highest epoch. A chain that begins at the time of the result has higher epochs than the backup.
+[[nodiscard]] std::uint64_t incarnation_of_restored(std::uint64_t drawn, std::uint64_t backup_epoch) noexcept;
+
+/// Returns the epoch with which a node that is a chain of its own begins at `time`. `stored` and `incarnation` are on
+/// the disk of its replica; `stored` is 0 if there is none, and may be that of `epoch_of_restored`.
+[[nodiscard]] std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation,
+                                              std::uint64_t drawn) noexcept;
 
 }  // namespace artillery::replication

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -91,31 +92,6 @@ struct quorum_config {
                               duration lease = std::chrono::seconds{1});
 
 // --- events ---
-
-/// A voter does not behave as configured. Each alarm is reported once for each voter and reason, and also logged as an
-/// error.
-struct quorum_alarm {
-  enum class reason : std::uint8_t {
-    /// The voter holds another first view, or cannot accept this one any more. Either the chain was founded twice, or
-    /// its founding was never completed.
-    other_genesis,
-    /// The voter can never vote again. Either its directory was lost or replaced, or a damaged request has used up its
-    /// ballots.
-    voter_lost,
-    voters_disagree,  ///< the voter was founded with a different list of voters than is configured here
-    wrong_node,       ///< the process at the voter's endpoint has another node id than is configured
-    /// The voter of this node cannot write to its disk. The voter retries by itself, and takes no part in view changes
-    /// until a write succeeds. When a write succeeds, the recovery is logged and `quorum_status::votes` is true again.
-    disk_failed
-  };
-
-  reason why{};
-  node_id voter;
-  /// Explains to operators what is wrong and what to do.
-  std::string explanation;
-};
-
-[[nodiscard]] std::string_view to_string(quorum_alarm::reason reason) noexcept;
 
 /// `lost` events were dropped, because they were not fetched in time.
 struct quorum_overflow {
@@ -206,13 +182,27 @@ public:
         std::forward<Token>(token), get_executor(),
         [self = binding_,
          first = view(std::forward<View>(first))](detail::completion<void(std::error_code, view)> done) mutable {
-          start_found(self, std::move(first), std::move(done));
+          start_found(self, std::move(first), std::nullopt, std::move(done));
         });
   }
   /// Overload for a view that is written in braces.
   template <class Token>
   auto async_found(lent_view first, Token&& token) {
     return async_found(first.copy(), std::forward<Token>(token));
+  }
+  /// Founds the chain with a first epoch that is the time of day `time`, in microseconds since 1970 and to about one
+  /// second. So the versions of a chain that is founded again later are higher. If founders pass different times, one
+  /// of these times counts. The time is ignored if a voter runs the release 054ca21f or an earlier one, or if the chain
+  /// has no data and `first.storage` is not `memory`. The replicas of `first` must not run such a release, unless they
+  /// vote. Otherwise like the overload without a time.
+  template <std::convertible_to<view> View, class Token>
+  auto async_found(View&& first, std::chrono::system_clock::time_point time, Token&& token) {
+    return detail::initiate<void(std::error_code, view)>(
+        std::forward<Token>(token), get_executor(),
+        [self = binding_, first = view(std::forward<View>(first)),
+         time](detail::completion<void(std::error_code, view)> done) mutable {
+          start_found(self, std::move(first), time, std::move(done));
+        });
   }
 
   /// Replaces, adds or removes one voter of the chain. A majority of the present voters must be alive. The new voter
@@ -237,36 +227,48 @@ public:
 
   /// Founds a new register with this node as the only voter. Use this function only if a majority of the chain's voters
   /// is lost permanently. There is no other way to change the view of such a chain. The new register belongs to a new
-  /// chain, with another genesis and a much higher epoch. The new chain begins with the data of one replica,
-  /// `survivor`. The caller must make sure that no replica of the lost chain holds more data, and that none of its
-  /// replicas serves requests any more. `known` is the last view that `survivor` knew. If `survivor` has restarted with
-  /// the data on its disk and has received no view since, pass a view with epoch 0. The call then uses the newest view
-  /// that this node's voter has accepted. `reached_at` is the endpoint at which other nodes reach the voter of this
-  /// node. The call first asks the voters for the newest view, for at most `quorum_config::patience`.
-  /// Completes: when the state of the new register is on disk. The voter's state for the lost register is kept in a
-  /// separate file.
-  /// Signature: void(std::error_code, forced_register).
-  /// Errors, after which nothing has changed: errc::has_quorum (a majority of the voters answers, so a new register is
-  /// refused); errc::stale_epoch (`known` does not list `survivor`, or a voter has accepted a later view without
-  /// `survivor`, whose copy may therefore be outdated); errc::not_serving (this node has no voter, or never knew the
-  /// register); errc::genesis_mismatch (the voter of this node belongs to another chain); errc::invalid_argument (the
-  /// arguments do not result in a valid view); errc::busy and errc::would_overflow (try again); errc::already_running
-  /// (another `async_force` call or a founding is in progress); a system error of the disk; the error of `async_run`,
-  /// after the authority has ended; errc::not_running.
-  /// Cancellation: none.
+  /// chain, with another genesis and a higher epoch, which is taken from this node's clock. The new chain begins with
+  /// the data of one replica, `survivor`. The caller must make sure that no replica of the lost chain holds more data,
+  /// and that none of its replicas serves requests any more. `known` is the last view that `survivor` knew. If
+  /// `survivor` has restarted with the data on its disk and has received no view since, pass a view with epoch 0. The
+  /// call then uses the newest view that this node's voter has accepted. `reached_at` is the endpoint at which other
+  /// nodes reach the voter of this node. The call first asks the voters for the newest view, for at most
+  /// `quorum_config::patience`. Completes: when the state of the new register is on disk. The voter's state for the
+  /// lost register is kept in a separate file. Signature: void(std::error_code, forced_register). Errors, after which
+  /// nothing has changed: errc::has_quorum (a majority of the voters answers, so a new register is refused);
+  /// errc::stale_epoch (`known` does not list `survivor`, or a voter has accepted a later view without `survivor`,
+  /// whose copy may therefore be outdated); errc::not_serving (this node has no voter, or never knew the register);
+  /// errc::genesis_mismatch (the voter of this node belongs to another chain); errc::invalid_argument (the arguments do
+  /// not result in a valid view); errc::busy and errc::would_overflow (try again); errc::already_running (another
+  /// `async_force` call or a founding is in progress); a system error of the disk; the error of `async_run`, after the
+  /// authority has ended; errc::not_running. Cancellation: none.
   template <std::convertible_to<view> View, class Token>
   auto async_force(View&& known, const replica_id& survivor, const endpoint& reached_at, Token&& token) {
     return detail::initiate<void(std::error_code, forced_register)>(
         std::forward<Token>(token), get_executor(),
         [self = binding_, known = view(std::forward<View>(known)), survivor,
          reached_at](detail::completion<void(std::error_code, forced_register)> done) mutable {
-          start_force(self, std::move(known), survivor, reached_at, std::move(done));
+          start_force(self, {std::move(known), {survivor, {}}, false, reached_at}, false, std::move(done));
         });
   }
   /// Overload for a view that is written in braces.
   template <class Token>
   auto async_force(lent_view known, const replica_id& survivor, const endpoint& reached_at, Token&& token) {
     return async_force(known.copy(), survivor, reached_at, std::forward<Token>(token));
+  }
+
+  /// Like `async_force`, but begins the new chain with any copy, even one that may lack acknowledged writes. Call this
+  /// function only if an operator has consented to that loss. This node needs a directory, but its voter need not
+  /// belong to the lost chain, or to any. If this authority knows no voters, it uses those of `copy.basis`, if there
+  /// are any. Completes, Signature, Cancellation: as for `async_force`. Errors: those of `async_force`, except for
+  /// errc::stale_epoch and errc::genesis_mismatch. errc::not_serving means that this node has no directory.
+  template <class Token>
+  auto async_force_from_copy(const surviving_copy& copy, Token&& token) {
+    return detail::initiate<void(std::error_code, forced_register)>(
+        std::forward<Token>(token), get_executor(),
+        [self = binding_, own = copy](detail::completion<void(std::error_code, forced_register)> done) mutable {
+          start_force(self, std::move(own), true, std::move(done));
+        });
   }
 
   /// Returns the next event, and waits for one if the queue is empty. If several calls wait, each event completes only
@@ -337,8 +339,9 @@ private:
 
   static void start_run(const binding& self, detail::completion<void(std::error_code)> done);
   static void start_ready(const binding& self, detail::completion<void(std::error_code, endpoint)> done);
-  static void start_found(const binding& self, view first, detail::completion<void(std::error_code, view)> done);
-  static void start_force(const binding& self, view known, const replica_id& survivor, const endpoint& reached_at,
+  static void start_found(const binding& self, view first, std::optional<std::chrono::system_clock::time_point> time,
+                          detail::completion<void(std::error_code, view)> done);
+  static void start_force(const binding& self, surviving_copy copy, bool takes_any_copy,
                           detail::completion<void(std::error_code, forced_register)> done);
   static void start_change_voter(const binding& self, const voter_change& what,
                                  detail::completion<void(std::error_code, view)> done);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,49 @@ struct quorum_status {
   std::uint64_t voted_genesis = 0;
   /// Voters of the newest view that this node's voter has accepted. Empty if there is none.
   std::vector<node_id> voters = {};
+  /// True if this node's voter has accepted a view after the chain's first one, or belongs to a forced chain. Such a
+  /// chain may hold data.
+  bool has_served = false;
+};
+
+/// A voter does not behave as configured. Each alarm is reported once for each voter and reason, and also logged as an
+/// error.
+struct quorum_alarm {
+  enum class reason : std::uint8_t {
+    /// The voter holds another first view, or cannot accept this one any more. Either the chain was founded twice, or
+    /// its founding was never completed.
+    other_genesis,
+    /// The voter can never vote again. Either its directory was lost or replaced, or a damaged request has used up its
+    /// ballots.
+    voter_lost,
+    voters_disagree,  ///< the voter was founded with a different list of voters than is configured here
+    wrong_node,       ///< the process at the voter's endpoint has another node id than is configured
+    /// The voter of this node cannot write to its disk. The voter retries by itself, and takes no part in view changes
+    /// until a write succeeds. When a write succeeds, the recovery is logged and `quorum_status::votes` is true again.
+    disk_failed
+  };
+
+  reason why{};
+  node_id voter;
+  /// Explains to operators what is wrong and what to do.
+  std::string explanation;
+};
+
+[[nodiscard]] std::string_view to_string(quorum_alarm::reason reason) noexcept;
+
+/// Arguments of `quorum_authority::async_force_from_copy`: the copy with which a new chain begins.
+struct surviving_copy {
+  /// The newest view that this node knows of the lost chain. If it knows none: a view with only `chain`, the settings
+  /// of the leases, and the highest `epoch` that the node has stored.
+  view basis;
+  member survivor;          ///< the replica with the copy, at its present address; `basis` need not list it
+  bool is_passive = false;  ///< true if that replica has restarted from its disk, and has not served since
+  endpoint voter_at;        ///< where other nodes reach the voter of this node
+
+  // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
+  surviving_copy() = default;
+  surviving_copy(view known, const member& replica, bool passive, const endpoint& voter)
+      : basis{std::move(known)}, survivor{replica}, is_passive{passive}, voter_at{voter} {}
 };
 
 /// Result of `quorum_authority::async_force`.

@@ -82,7 +82,7 @@ void acceptor::take(const connection& from, register_request question, time_poin
       case register_question::identify:
         // Not a hand-over, which may never be chosen.
         answer.value = state_.basis.epoch == 0 ? state_.value : state_.basis;
-        if (question.asks_features) answer.features = feature_drawn_epoch | feature_terms;
+        if (question.asks_features) answer.features = feature_drawn_epoch | feature_terms | feature_timed_epoch;
         break;
       case register_question::found:
         question.term == 0 ? found(question, answer) : begin_term(question, answer, now);
@@ -179,8 +179,8 @@ void acceptor::found(const register_request& question, register_reply& answer) {
   }
   const bool names_this_voter =
       is_listed(first.voters, state_.self) || mutant(register_mutation::votes_without_its_disk);
-  if (first.chain != state_.chain || !begins_chain(first.epoch) || question.genesis != genesis_of(first) ||
-      !names_this_voter) {
+  const bool may_begin = begins_chain(first.epoch) || is_timed_epoch(first.epoch);
+  if (first.chain != state_.chain || !may_begin || question.genesis != genesis_of(first) || !names_this_voter) {
     answer.verdict = voter_verdict::unfit;
     return;
   }

@@ -27,23 +27,36 @@ struct force_findings {
   const view* told = nullptr;       ///< the newest view that voters reported to this proposer, chosen or not
 };
 
-/// Returns why another register must not be founded, or no error. See `quorum_authority::async_force`.
+/// Returns why another register must not be founded with any copy, or no error.
+[[nodiscard]] std::error_code objection_to_any_force(const force_findings& found);
+
+/// The same, and also objects if `survivor` may lack committed writes. See `quorum_authority::async_force`.
 [[nodiscard]] std::error_code objection_to_force(const force_findings& found, const view& known,
                                                  const replica_id& survivor);
 
 /// Returns the state of the voter of the chain that begins with `first`.
 [[nodiscard]] voter_state first_vote(const view& first);
 
+/// What determines the first epoch of a forced chain.
+struct force_time {
+  std::uint64_t time_of_day = 0;  ///< in microseconds since 1970
+  std::uint64_t above = 0;        ///< the highest epoch that voters are known to hold
+};
+
 /// Returns the first view of the chain that continues with `survivor` alone after `known`. Its only voter is `voter`.
 /// Its tail waits for the end of every lease of the lost chain, including leases of replicas that were appended after
 /// `known`.
 ///
-/// Its epoch is above every epoch that the lost chain can still reach, in case more of that chain is alive than was
+/// Its epoch is timed, and `epoch_gap` above every known one, in case more of the lost chain is alive than was
 /// assumed. So everything that has an epoch can be told apart and fenced. `drawn` is random. It distinguishes two
 /// chains that replace the same one by mistake.
 ///
-/// Returns nothing if `survivor` is no replica of `known`, or if this was done too often (about five hundred times).
+/// Returns nothing if `survivor` is no replica of `known`, or if the epochs are used up.
 [[nodiscard]] std::optional<view> forced_view(const view& known, const replica_id& survivor, const member& voter,
-                                              std::uint64_t drawn);
+                                              std::uint64_t drawn, const force_time& when = {});
+
+/// The same for any replica. `basis` need not list it, and needs only its chain and the settings of its leases.
+[[nodiscard]] std::optional<view> forced_view_of_copy(const view& basis, const member& survivor, const member& voter,
+                                                      std::uint64_t drawn, const force_time& when);
 
 }  // namespace artillery::replication

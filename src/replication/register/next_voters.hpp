@@ -6,8 +6,8 @@
 #include <system_error>
 #include <vector>
 
-#include "artillery/replication/quorum_authority.hpp"
 #include "artillery/replication/types.hpp"
+#include "artillery/replication/voters.hpp"
 #include "replication/register/register_event.hpp"
 
 // Which voters a chain has after a change, and whether they can be its voters.

@@ -242,6 +242,8 @@ void proposer::resend(time_point now, network_effects& out) {
     case phase::found:
       question.what = register_question::found;
       question.genesis = genesis_of(round_.value);
+      if (round_.asks_first_voter)
+        return voters_.ask(*voters_.find(round_.value.voters.front().id.node), question, out);
       break;
     case phase::look:
       question.what = register_question::report;
@@ -285,6 +287,7 @@ std::uint64_t proposer::hash(time_point now) const {
   h.add(round_.what).add(next_number_ - round_.number).add(round_.yes.bits()).add(round_.no.bits()).add(round_.agreed);
   add_ballot(round_.at);
   add_ballot(round_.highest.chosen_in);
+  if (round_.asks_first_voter) h.add(true);
   if (round_.value.epoch != 0) h.add(genesis_of(round_.value));
   h.add(round_.highest.view.epoch);
   for (const acquaintance& one : round_.met) h.add(one.incarnation).add(one.genesis);

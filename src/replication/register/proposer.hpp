@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
@@ -90,7 +91,10 @@ public:
   /// Derives the epoch from these incarnations if all voters support that. Every voter must answer and take the view.
   /// The event `founding` reports the result. Several nodes may do this at once with equal views, and again at any
   /// later time. Once the view is in force, this works even if some voters are unavailable.
-  void found(view first, time_point now, effects<register_event>& out);
+  void found(view first, time_point now, effects<register_event>& out) { found(std::move(first), {}, now, out); }
+  /// The same with a timed epoch, if there is a time and all voters support that. `time_of_day`: in microseconds since
+  /// 1970. If founders have different times, the one counts that reaches the first voter first.
+  void found(view first, std::optional<std::uint64_t> time_of_day, time_point now, effects<register_event>& out);
 
   /// Asks these nodes who they are. The event `voters_met` has the result. A new survey replaces the one in progress.
   /// If one of the nodes is in a later term of this chain, this process continues there.
@@ -132,7 +136,8 @@ private:
     phase what = phase::idle;
     std::uint64_t number = 0;
     ballot at;
-    view value;  // for `found` and `accept`
+    view value;                     // for `found` and `accept`
+    bool asks_first_voter = false;  // for `found`: the others are asked after the first voter has taken the view
     tally yes;
     tally no;
     time_point next_send;
@@ -179,11 +184,12 @@ private:
   [[nodiscard]] const acquaintance& holder_of(std::uint64_t genesis) const;
   [[nodiscard]] bool is_used(std::uint64_t genesis) const;
   [[nodiscard]] bool can_all_take(const view& first) const;
-  [[nodiscard]] std::optional<view> own_founding(std::uint64_t genesis, const std::vector<member>& voters) const;
+  [[nodiscard]] std::optional<view> own_founding(const acquaintance& holder, const std::vector<member>& voters) const;
+  [[nodiscard]] bool do_all_support(std::uint8_t feature) const noexcept;
   void ask_for_use(network_effects& out);
   void go_by(std::uint64_t genesis, effects<register_event>& out);
   void found_with_all(time_point now, effects<register_event>& out);
-  void ask_all_to_take(view first, time_point now, network_effects& out);
+  void ask_all_to_take(view first, bool asks_first_voter, time_point now, network_effects& out);
   void taken(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
   void all_have_taken();
   void send_first_view(std::size_t voter, network_effects& out);
@@ -212,11 +218,12 @@ private:
   std::vector<std::uint64_t> rounds_;  // the highest round that each voter is known to have promised
   std::uint64_t next_number_;
   std::deque<waiting_question> questions_;
-  std::optional<view> first_;       // view to be founded
-  std::optional<view> founded_;     // view that this process has founded
-  bool confirms_founding_ = false;  // only a ballot is missing to complete the founding
-  time_point founding_until_{};     // when the round `found` returns to `identify`, which may then give up
-  bool has_open_proposal_ = false;  // a view was proposed here, and its outcome is not known
+  std::optional<view> first_;                   // view to be founded
+  std::optional<std::uint64_t> founding_time_;  // time of day for its epoch
+  std::optional<view> founded_;                 // view that this process has founded
+  bool confirms_founding_ = false;              // only a ballot is missing to complete the founding
+  time_point founding_until_{};                 // when the round `found` returns to `identify`, which may then give up
+  bool has_open_proposal_ = false;              // a view was proposed here, and its outcome is not known
   round round_;
   chosen_view known_;                        // the newest view that this process knows; epoch 0: none
   bool needs_ballot_ = false;                // a read without a ballot did not answer the current questions

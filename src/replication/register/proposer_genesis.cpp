@@ -24,8 +24,10 @@ std::uint64_t drawn_epoch(std::uint64_t undrawn, const std::vector<member>& vote
 
 }  // namespace
 
-void proposer::found(view first, time_point now, effects<register_event>& out) {
+void proposer::found(view first, std::optional<std::uint64_t> time_of_day, time_point now,
+                     effects<register_event>& out) {
   first_ = std::move(first);
+  founding_time_ = mutant(register_mutation::draws_first_epoch) ? std::nullopt : time_of_day;
   confirms_founding_ = false;
   if (round_.what != phase::identify) round_ = {};
   for (waiting_question& one : questions_) one.is_under_way = false;
@@ -73,12 +75,12 @@ void proposer::judge_geneses(time_point now, effects<register_event>& out) {
     if (is_other) alarm(voter_alarm::kind::other_genesis, i, who, one.genesis, out);
   }
   const view held = holder_of(common).value;
-  if (first_ && !own_founding(common, held.voters)) {
+  if (first_ && !own_founding(holder_of(common), held.voters)) {
     return end_founding({founding::outcome::other_genesis, {}, common}, out);
   }
   if ((round_.is_used && round_.genesis == common) || is_used(common)) return go_by(common, out);
   // As far as is known, no view was chosen after the first one. So `held` is the first view itself.
-  if (are_all_met && can_all_take(held)) return ask_all_to_take(held, now, out);
+  if (are_all_met && can_all_take(held)) return ask_all_to_take(held, false, now, out);
   if (round_.genesis != common) {
     round_.genesis = common;
     round_.is_used = false;
@@ -124,14 +126,28 @@ bool proposer::can_all_take(const view& first) const {
   });
 }
 
-/// Returns the first view of this founding if it has that genesis. Founders of the first release begin with epoch 1.
-std::optional<view> proposer::own_founding(std::uint64_t genesis, const std::vector<member>& voters) const {
+/// Returns the first view of this founding if it has the genesis of `holder`. Founders of the first release begin with
+/// epoch 1. Another founder may have had any time, or none.
+std::optional<view> proposer::own_founding(const acquaintance& holder, const std::vector<member>& voters) const {
   view first = *first_;
   first.voters = voters;
-  if (genesis_of(first) == genesis) return first;
-  first.epoch = drawn_epoch(first_->epoch, voters);
-  if (is_undrawn(first_->epoch) && genesis_of(first) == genesis) return first;
+  if (genesis_of(first) == holder.genesis) return first;
+  if (!is_undrawn(first.epoch)) return std::nullopt;
+  // The holder may have accepted later views, whose steps have changed the time in the epoch.
+  constexpr std::uint64_t steps_max = std::uint64_t{1} << epoch_step_bits;
+  for (std::uint64_t steps = 0; steps <= steps_max && is_timed_epoch(holder.value.epoch - steps);
+       steps += epoch_drawn_mask + 1) {
+    auto timed = timed_first_view(first, holder.value.epoch - steps);
+    if (timed && genesis_of(*timed) == holder.genesis) return timed;
+  }
+  first.epoch = drawn_epoch(first.epoch, voters);
+  if (genesis_of(first) == holder.genesis) return first;
   return std::nullopt;
+}
+
+bool proposer::do_all_support(std::uint8_t feature) const noexcept {
+  return std::all_of(round_.met.begin(), round_.met.end(),
+                     [feature](const acquaintance& one) { return (one.features & feature) != 0; });
 }
 
 /// Finds out whether a first view was in force that a majority has taken, while some voters do not answer. Ballots are
@@ -162,7 +178,7 @@ void proposer::go_by(std::uint64_t genesis, effects<register_event>& out) {
     round_ = {};
     return;
   }
-  founded_ = own_founding(genesis, theirs);
+  founded_ = own_founding(holder_of(genesis), theirs);
   end_founding({founding::outcome::founded, *founded_, genesis}, out);
 }
 
@@ -175,25 +191,27 @@ void proposer::found_with_all(time_point now, effects<register_event>& out) {
   std::sort(all.begin(), all.end(), [](const member& a, const member& b) { return a.id.node < b.id.node; });
   view first = *first_;
   first.voters = all;
-  const bool takes_drawn = std::all_of(round_.met.begin(), round_.met.end(), [](const acquaintance& one) {
-    return (one.features & feature_drawn_epoch) != 0;
-  });
-  if (takes_drawn && is_undrawn(first.epoch)) first.epoch = drawn_epoch(first.epoch, all);
+  std::optional<view> timed;
+  if (founding_time_ && do_all_support(feature_timed_epoch)) timed = timed_first_view(first, *founding_time_);
+  if (do_all_support(feature_drawn_epoch) && is_undrawn(first.epoch)) first.epoch = drawn_epoch(first.epoch, all);
   for (const acquaintance& one : round_.met) {
     if (one.genesis == 0) continue;
-    const auto begun = own_founding(one.genesis, all);
+    const auto begun = own_founding(one, all);
     if (!begun) return end_founding({founding::outcome::other_genesis, {}, one.genesis}, out);
     first = *begun;
+    timed.reset();
   }
-  ask_all_to_take(std::move(first), now, out);
+  // Founders with different times must not each reach some of the voters. So the first voter decides between them.
+  ask_all_to_take(timed.value_or(first), timed.has_value(), now, out);
 }
 
-void proposer::ask_all_to_take(view first, time_point now, network_effects& out) {
+void proposer::ask_all_to_take(view first, bool asks_first_voter, time_point now, network_effects& out) {
   for (const member& one : first.voters) {
     if (const auto at = voters_.find(one.id.node)) voters_.meet(*at, one.id.incarnation);
   }
   round_ = {};
   round_.value = std::move(first);
+  round_.asks_first_voter = asks_first_voter;
   begin(phase::found, now, out);
 }
 
@@ -201,11 +219,14 @@ void proposer::taken(std::size_t voter, const register_reply& answer, time_point
   if (answer.what != register_question::found) return;
   if (answer.verdict == voter_verdict::yes) {
     round_.yes.add(voter);
-    if (round_.yes.count() == voters_.size()) all_have_taken();
+    if (round_.yes.count() == voters_.size()) return all_have_taken();
+    if (std::exchange(round_.asks_first_voter, false)) resend(now, out);
     return;
   }
-  // A voter has another incarnation than it reported before. So the founding begins again.
-  const bool is_met_anew = answer.verdict == voter_verdict::other_voter;
+  // A voter has another incarnation than it reported before, or the first voter may have taken this view with another
+  // time. So the founding begins again.
+  const bool is_met_anew = answer.verdict == voter_verdict::other_voter ||
+                           (answer.verdict == voter_verdict::other_genesis && round_.asks_first_voter);
   if (first_ && !is_met_anew) {
     const bool is_other = answer.verdict == voter_verdict::other_genesis;
     const auto outcome = is_other ? founding::outcome::other_genesis : founding::outcome::unfit;

@@ -94,27 +94,28 @@ void quorum_authority::start_ready(const binding& self, detail::completion<void(
 }
 
 void quorum_authority::start_found(const binding& self, view first,
+                                   std::optional<std::chrono::system_clock::time_point> time,
                                    detail::completion<void(std::error_code, view)> done) {
   const auto number = self->founding_calls.reserve();
   detail::on_cancel(done.slot(), self, [number](quorum_binding& of) { of.founding_calls.cancel(number); });
-  net::submit(self, [number, first = std::move(first), done = std::move(done)](quorum_binding& of) mutable {
-    of.found(number, std::move(first), std::move(done));
-  });
+  const auto time_of_day = time ? std::optional{microseconds_since_1970(*time)} : std::nullopt;
+  net::submit(self,
+              [number, first = std::move(first), time_of_day, done = std::move(done)](quorum_binding& of) mutable {
+                of.found(number, std::move(first), time_of_day, std::move(done));
+              });
 }
 
-void quorum_authority::start_force(const binding& self, view known, const replica_id& survivor,
-                                   const endpoint& reached_at,
+void quorum_authority::start_force(const binding& self, surviving_copy copy, bool takes_any_copy,
                                    detail::completion<void(std::error_code, forced_register)> done) {
-  net::submit(self,
-              [known = std::move(known), survivor, reached_at, done = std::move(done)](quorum_binding& of) mutable {
-                of.force({std::move(known), survivor, reached_at, std::move(done)});
-              });
+  net::submit(self, [copy = std::move(copy), takes_any_copy, done = std::move(done)](quorum_binding& of) mutable {
+    of.force(copy, takes_any_copy, std::move(done));
+  });
 }
 
 void quorum_authority::start_change_voter(const binding& self, const voter_change& what,
                                           detail::completion<void(std::error_code, view)> done) {
   net::submit(self,
-              [what, done = std::move(done)](quorum_binding& of) mutable { of.change_voter({what, std::move(done)}); });
+              [what, done = std::move(done)](quorum_binding& of) mutable { of.change_voter(what, std::move(done)); });
 }
 
 void quorum_authority::start_next_event(const binding& self,
@@ -127,26 +128,32 @@ void quorum_authority::start_next_event(const binding& self,
 
 std::error_code quorum_authority::use_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return errc::invalid_argument;
-  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) mutable { of.use_voters(std::move(voters)); });
+  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) {
+    of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.use_voters(voters, now, out); });
+  });
   return {};
 }
 
 std::error_code quorum_authority::change_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return errc::invalid_argument;
-  net::submit(binding_,
-              [voters = std::move(voters)](quorum_binding& of) mutable { of.change_voters(std::move(voters)); });
+  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) {
+    of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.change_voters(voters, now, out); });
+  });
   return {};
 }
 
 void quorum_authority::follow_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return;
-  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) { of.follow_voters(voters); });
+  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) {
+    of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.follow_voters(voters, now, out); });
+  });
 }
 
 void quorum_authority::locate_voters(std::vector<voter_address> places) {
   std::erase_if(places, [](const voter_address& one) { return one.at.is_none() || one.at.is_any(); });
-  net::submit(binding_,
-              [places = std::move(places)](quorum_binding& of) mutable { of.locate_voters(std::move(places)); });
+  net::submit(binding_, [places = std::move(places)](quorum_binding& of) {
+    of.call([&](quorum_core& c, time_point, quorum_core::sink&) { c.locate_voters(places); });
+  });
 }
 
 void quorum_authority::use_fallback(message_path send) {

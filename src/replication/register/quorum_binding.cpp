@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <asio/error.hpp>
 #include <asio/post.hpp>
+#include <chrono>
 #include <functional>
 #include <utility>
 
 #include "artillery/error.hpp"
 #include "base/metrics.hpp"
 #include "net/durable_file.hpp"
-#include "replication/epoch_layout.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -21,58 +21,6 @@ net::driver_options quorum_driver_options(const quorum_config& given, std::share
   options.keys = given.keys;
   options.persister = std::move(writer);
   return options;
-}
-
-std::string explanation_of(const voter_alarm& alarm) {
-  const std::string voter =
-      "the voter " + to_string(alarm.configured.id.node) + " at " + to_string(alarm.configured.at);
-  switch (alarm.what) {
-    case voter_alarm::kind::other_genesis:
-      return voter +
-             " holds another first view: this chain was founded twice, with different lists of replicas or voters. Its "
-             "vote is not counted, and nothing was changed. If a replica of either chain serves, keep all directories, "
-             "and configure the other nodes like those of that chain. Only if none serves, stop all nodes, remove the "
-             "directories of all voters, and found the chain again with one list";
-    case voter_alarm::kind::lost:
-      return voter +
-             " is not the one that the chain lists: its directory was lost or replaced, and its vote with it. The "
-             "chain "
-             "works as long as the other voters are a majority. Let this node or another one vote in its place before "
-             "another voter is lost (artillery chain replace, or async_change_voter)";
-    case voter_alarm::kind::voters_disagree:
-      return voter +
-             " was founded with other voters than are configured here, so its vote is not counted. Nothing was "
-             "changed. Correct the list here, or start that voter "
-             "with its own directory";
-    case voter_alarm::kind::wrong_node:
-      return voter + " answers as node " + to_string(alarm.voter.node) +
-             ", so its vote is not counted. Either two nodes have the same id, or the list of voters has a wrong "
-             "address: give each process its own node id, and correct the list";
-    case voter_alarm::kind::out_of_rounds:
-      return voter +
-             " has promised the highest possible ballot because of a damaged request, and cannot accept a new view. "
-             "The chain works as long as the other voters are a majority. If they are not, the view cannot change "
-             "any more: stop all nodes except one replica, and force a new register there (async_force, or artillery "
-             "chain repair --force)";
-    case voter_alarm::kind::half_founded:
-      return voter +
-             " never accepted the first view of this chain, and cannot accept it any more: it holds another one, or "
-             "lost its directory. The founding was never completed, so no replica has served this chain. Stop all of "
-             "its nodes, remove the directories of all its voters, and found it again";
-  }
-  return voter;
-}
-
-quorum_alarm::reason reason_of(voter_alarm::kind what) noexcept {
-  switch (what) {
-    case voter_alarm::kind::half_founded:
-    case voter_alarm::kind::other_genesis: return quorum_alarm::reason::other_genesis;
-    case voter_alarm::kind::out_of_rounds:
-    case voter_alarm::kind::lost: return quorum_alarm::reason::voter_lost;
-    case voter_alarm::kind::voters_disagree: return quorum_alarm::reason::voters_disagree;
-    case voter_alarm::kind::wrong_node: return quorum_alarm::reason::wrong_node;
-  }
-  return quorum_alarm::reason::wrong_node;
 }
 
 /// Number of the path that does not need UDP. The datagram socket has number 0.
@@ -110,14 +58,6 @@ bool is_short(std::error_code error) noexcept {
          error == std::errc::no_buffer_space || error == std::errc::not_enough_memory || net::is_disk_full(error);
 }
 
-}  // namespace
-
-std::vector<member> as_members(const std::vector<voter_place>& voters) {
-  std::vector<member> all;
-  for (const voter_place& one : voters) all.push_back({{one.node, 0}, one.at});
-  return all;
-}
-
 proposer_config proposer_config_of(const quorum_config& given) {
   proposer_config config;
   config.cluster = given.cluster;
@@ -132,6 +72,7 @@ proposer_config proposer_config_of(const quorum_config& given) {
   return config;
 }
 
+/// Completes a waiting handler with an error and no result.
 void refuse(const quorum_binding::asker& waiting, std::error_code why) {
   std::visit(
       [&why](const auto& done) {
@@ -149,27 +90,24 @@ void refuse(const quorum_binding::asker& waiting, std::error_code why) {
       waiting);
 }
 
+}  // namespace
+
+std::uint64_t microseconds_since_1970(std::chrono::system_clock::time_point time) noexcept {
+  const auto count = std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count();
+  return count < 0 ? 0 : static_cast<std::uint64_t>(count);
+}
+
 // --- the board ---
 
-void quorum_board::post(const register_core& from) {
-  const acceptor* voter = from.voter();
-  std::vector<node_id> missing;
-  for (const member& one : from.proposer().missing()) missing.push_back(one.id.node);
+void quorum_board::post(const quorum_core& from) {
+  quorum_status now = from.status();
+  const register_core& parts = from.parts();
   const std::lock_guard lock{mutex_};
-  status_.votes = voter != nullptr && !voter->is_failing();
-  const std::uint64_t epoch = voter == nullptr ? 0 : voter->state().value.epoch;
-  if (std::exchange(status_.epoch, epoch) != epoch) {
-    status_.voters.clear();
-    if (voter != nullptr) {
-      for (const member& one : voter->state().value.voters) status_.voters.push_back(one.id.node);
-    }
-  }
-  status_.genesis = from.proposer().genesis();
-  status_.voted_genesis = voter == nullptr ? 0 : voter->state().genesis;
-  status_.missing.swap(missing);
-  asked_ = from.proposer().counters();
-  if (voter != nullptr) voted_ = voter->counters();
-  misdirected_ = from.misdirected();
+  now.is_running = status_.is_running;
+  status_ = std::move(now);
+  asked_ = parts.proposer().counters();
+  if (parts.voter() != nullptr) voted_ = parts.voter()->counters();
+  misdirected_ = parts.misdirected();
 }
 
 void quorum_board::bound_to(const endpoint& at) {
@@ -232,15 +170,13 @@ void quorum_board::visit(const metric_sink& visit) const {
 quorum_binding::quorum_binding(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
                                std::shared_ptr<voter_writer> writer, detail::random random)
     : driver{std::move(executor), quorum_driver_options(given, writer),
-             register_core{proposer_config_of(given), random.fork("proposer")}},
+             quorum_core{proposer_config_of(given), random.fork("core")}},
       options{std::move(given)},
       events{options.events_max, [](std::uint64_t lost) { return quorum_event{quorum_overflow{lost}}; }},
       board_{std::move(board)},
       writer_{std::move(writer)},
       fresh_{random.fork("voter").next()},
-      later_{random.fork("later")},
-      begin_timer_{this->executor()},
-      voters_{options.voters} {}
+      begin_timer_{this->executor()} {}
 
 std::error_code quorum_binding::on_start() {
   if (const std::string fault = options.validate(); !fault.empty()) {
@@ -298,7 +234,6 @@ voter_problem quorum_binding::listen() {
                        (remedy.empty() ? "" : "; " + remedy)};
   }
   board_->bound_to(datagrams_bound());
-  if (!places_.empty()) locate_voters(std::move(places_));  // told before the start
   log(log_level::info, (writer_->has_directory() ? "voter listens at " : "no voter here; requests are sent from ") +
                            to_string(datagrams_bound()));
   starting.complete_all({}, datagrams_bound());
@@ -308,8 +243,9 @@ voter_problem quorum_binding::listen() {
 /// Returns the address to bind. A voter that returns uses the port that it had when the chain was founded, since the
 /// others send their questions there.
 endpoint quorum_binding::where_to_bind() const {
-  if (options.bind.port() != 0 || takes_any_port_) return options.bind;
-  for (const member& one : founded_with_) {
+  const acceptor* const voter = core().parts().voter();
+  if (options.bind.port() != 0 || takes_any_port_ || voter == nullptr) return options.bind;
+  for (const member& one : voter->state().voters()) {
     if (one.id.node == options.node) return options.bind.with_port(one.at.port());
   }
   return options.bind;
@@ -318,24 +254,14 @@ endpoint quorum_binding::where_to_bind() const {
 voter_problem quorum_binding::take_directory() {
   voter_directory directory;
   const voter_problem problem =
-      directory.open(options.directory, {options.chain, options.node, as_members(voters_), fresh_});
+      directory.open(options.directory, {options.chain, options.node, core().voters(), fresh_});
   if (problem) return problem;
   const voter_state found = directory.found();
-  founded_with_ = found.voters();
   writer_->use(std::move(directory), [weak = std::weak_ptr{weak_from_this()}](std::error_code error) {
     const auto self = std::static_pointer_cast<quorum_binding>(weak.lock());
     if (self != nullptr) net::submit(self, [error](quorum_binding& of) { of.disk_changed(error); });
   });
-  call([&](register_core& c, time_point now, effects<register_event>& out) { c.vote(found, now, out); });
-  if (found.promised.round + 1 == 0) {
-    const member here{found.self, options.bind};
-    told(voter_alarm{voter_alarm::kind::out_of_rounds, here, found.self, found.genesis});
-  }
-  if (voters_.empty() && !founded_with_.empty()) {
-    std::vector<voter_place> places;
-    for (const member& one : founded_with_) places.push_back({one.id.node, one.at});
-    use_voters(std::move(places));
-  }
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.vote(found, options.bind, now, out); });
   return {};
 }
 
@@ -343,10 +269,10 @@ void quorum_binding::disk_changed(std::error_code error) {
   if (!running()) return;
   if (!error) return log(log_level::warning, "the voter of this node can write to " + options.directory + " again");
   const std::string remedy{remedy_for_disk(error)};
-  raise(quorum_alarm::reason::disk_failed, options.node,
-        "the voter of this node cannot write to " + options.directory + ": " + error.message() +
-            (remedy.empty() ? "" : "; " + remedy) +
-            ". Until it can, it takes no part in changes of the view. It tries again by itself");
+  handle(quorum_alarm{quorum_alarm::reason::disk_failed, options.node,
+                      "the voter of this node cannot write to " + options.directory + ": " + error.message() +
+                          (remedy.empty() ? "" : "; " + remedy) +
+                          ". Until it can, it takes no part in changes of the view. It tries again by itself"});
 }
 
 void quorum_binding::on_stop(std::error_code why) {
@@ -357,34 +283,14 @@ void quorum_binding::on_stop(std::error_code why) {
   starting.close(why);
   founding_calls.close(why);
   for (const auto& [id, waiting] : std::exchange(asked_, {})) refuse(waiting, errc::not_running);
-  if (changing_) end_change(errc::not_running, {});
+  for (auto& [id, waiting] : std::exchange(forces_, {})) waiting(errc::not_running, forced_register{});
+  for (auto& [id, waiting] : std::exchange(changes_, {})) waiting(errc::not_running, view{});
 }
 
 void quorum_binding::ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting) {
   // The run begins before the directory and the port are open.
   if (running() && datagrams_bound().port() != 0) return waiting({}, datagrams_bound());
   starting.add(number, std::move(waiting));
-}
-
-void quorum_binding::use_voters(std::vector<voter_place> voters) {
-  if (!voters_.empty()) {
-    const bool are_same = std::equal(voters.begin(), voters.end(), voters_.begin(), voters_.end(),
-                                     [this](const voter_place& a, const voter_place& b) {
-                                       return a.node == b.node && (a.at == b.at || options.voters_move);
-                                     });
-    if (!are_same) log(log_level::warning, "another list of voters was ignored: the voters are already known");
-    return;
-  }
-  voters_ = std::move(voters);
-  call([this](register_core& c, time_point now, effects<register_event>& out) {
-    c.use_voters(as_members(voters_), now, out);
-    c.locate(as_members(places_));
-  });
-}
-
-void quorum_binding::locate_voters(std::vector<voter_place> places) {
-  places_ = std::move(places);
-  call([this](register_core& c, time_point, effects<register_event>&) { c.locate(as_members(places_)); });
 }
 
 /// A message to the voter of this process needs no network.
@@ -402,87 +308,98 @@ void quorum_binding::take_message(const node_id& from, const bytes& message) {
   if (running()) receive_datagram(fallback_path, fallback_address(from), message);
 }
 
-void quorum_binding::found(std::uint64_t number, view first, founded waiting) {
-  if (stopped()) return waiting(stopped(), view{});
-  const bool is_first =
-      first.chain == options.chain && is_undrawn(first.epoch) && first.voters.empty() && !check_view(first);
-  if (!is_first) return waiting(errc::invalid_argument, view{});
-  if (founding_ && *founding_ != first) return waiting(errc::already_running, view{});
-  founding_calls.add(number, std::move(waiting));
-  if (std::exchange(founding_, first)) return;
-  call([&first](register_core& c, time_point now, effects<register_event>& out) {
-    c.found(std::move(first), now, out);
+// --- calls ---
+
+void quorum_binding::found(std::uint64_t number, view first, std::optional<std::uint64_t> time_of_day,
+                           view_completion waiting) {
+  std::error_code refusal;
+  const bool ran = call([&](quorum_core& c, time_point now, quorum_core::sink& out) {
+    refusal = c.found(std::move(first), time_of_day, now, out);
   });
+  if (!ran) return waiting(stopped(), view{});
+  if (refusal) return waiting(refusal, view{});
+  founding_calls.add(number, std::move(waiting));  // no founding ends before a voter has answered
 }
 
 void quorum_binding::ask(const replica_id& who, authority_question question, asker waiting) {
+  if (stopped()) return refuse(waiting, errc::not_running);
   const question_id id = ++last_id_;
   std::visit([id](auto& one) { one.id = id; }, question);
   asked_.emplace(id, std::move(waiting));
-  const bool ran =
-      call([&](register_core& c, time_point now, effects<register_event>& out) { c.ask(who, question, now, out); });
-  if (ran) return;
-  if (const auto unheard = take(id)) refuse(*unheard, errc::not_running);
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.ask(who, question, now, out); });
 }
 
-std::optional<quorum_binding::asker> quorum_binding::take(question_id id) {
-  auto found = asked_.extract(id);
-  if (found.empty()) return std::nullopt;
-  return std::move(found.mapped());
+void quorum_binding::force(const surviving_copy& copy, bool takes_any_copy, force_completion waiting) {
+  if (!running()) return waiting(stopped() ? stopped() : errc::not_running, forced_register{});
+  const question_id id = ++last_id_;
+  forces_.emplace(id, std::move(waiting));
+  const std::uint64_t time_of_day = microseconds_since_1970(std::chrono::system_clock::now());
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) {
+    if (takes_any_copy) return c.force_from_copy(id, copy, time_of_day, now, out);
+    c.force(id, copy.basis, copy.survivor.id, copy.voter_at, time_of_day, now, out);
+  });
+}
+
+void quorum_binding::change_voter(const voter_change& what, view_completion waiting) {
+  if (!running()) return waiting(stopped() ? stopped() : errc::not_running, view{});
+  const question_id id = ++last_id_;
+  changes_.emplace(id, std::move(waiting));
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.change_voter(id, what, now, out); });
 }
 
 // --- events of the core ---
 
-void quorum_binding::on_event(register_event what) {
-  std::visit([this](const auto& one) { told(one); }, what);
+void quorum_binding::on_event(quorum_core_event what) {
+  std::visit([this](auto& one) { handle(std::move(one)); }, what);
 }
 
-void quorum_binding::told(const authority_answer& answer) {
-  const auto waiting = take(std::visit([](const auto& one) { return one.id; }, answer));
-  if (!waiting) return;
+void quorum_binding::handle(const authority_answer& answer) {
+  const auto entry = asked_.extract(std::visit([](const auto& one) { return one.id; }, answer));
+  if (entry.empty()) return;
+  const asker& waiting = entry.mapped();
   if (const auto* newest = std::get_if<authority_view>(&answer)) {
-    std::get<authority::read_handler> (*waiting)({}, newest->newest, newest->fences);
+    std::get<authority::read_handler>(waiting)({}, newest->newest, newest->fences);
   } else if (const auto* done = std::get_if<authority_cas_done>(&answer)) {
     using outcome = authority_cas_done::outcome;
-    if (done->what == outcome::unknown || !done->now) return refuse(*waiting, errc::outcome_unknown);
+    if (done->what == outcome::unknown || !done->now) return refuse(waiting, errc::outcome_unknown);
     const std::error_code error = done->what == outcome::chosen ? std::error_code{} : errc::stale_epoch;
-    std::get<authority::view_handler> (*waiting)(error, *done->now);
+    std::get<authority::view_handler>(waiting)(error, *done->now);
   } else if (const auto* renewed = std::get_if<authority_renewed>(&answer)) {
-    std::get<authority::done_handler> (*waiting)(renewed->yes ? std::error_code{} : errc::stale_epoch);
+    std::get<authority::done_handler>(waiting)(renewed->yes ? std::error_code{} : errc::stale_epoch);
   } else if (const auto* quiet = std::get_if<authority_quieted>(&answer)) {
-    std::get<authority::quiet_handler> (*waiting)({}, quiet->yes);
+    std::get<authority::quiet_handler>(waiting)({}, quiet->yes);
   }
 }
 
-void quorum_binding::told(const given_up& what) {
-  if (const auto waiting = take(what.id)) refuse(*waiting, what.is_late ? errc::timed_out : errc::would_overflow);
+void quorum_binding::handle(const question_failed& what) {
+  if (const auto entry = asked_.extract(what.id)) refuse(entry.mapped(), what.error);
 }
 
-void quorum_binding::told(const founding& result) {
-  founding_.reset();
-  switch (result.what) {
-    case founding::outcome::founded:
-      log(log_level::info, "the chain is founded");
-      return founding_calls.complete_all({}, result.first);
-    case founding::outcome::unfit: return founding_calls.complete_all(errc::invalid_argument, view{});
-    case founding::outcome::other_genesis:
-      log(log_level::error,
-          "chain " + std::to_string(options.chain) +
-              " was founded with another first view than the one given here; nothing was changed. Two lists of "
-              "replicas, or two groups of nodes that started separately, use the same chain number: give this node the "
-              "list of the existing chain, or another chain number. Only if no replica of this chain serves anywhere, "
-              "stop all of its nodes, remove the directories of all its voters, and found it again");
-      return founding_calls.complete_all(errc::other_genesis, view{});
+void quorum_binding::handle(const founding_ended& what) {
+  founding_calls.complete_all(what.error, what.first);
+}
+
+void quorum_binding::handle(force_ended what) {
+  if (auto entry = forces_.extract(what.id)) entry.mapped()(what.error, std::move(what.begun));
+}
+
+void quorum_binding::handle(voter_change_ended what) {
+  if (auto entry = changes_.extract(what.id)) entry.mapped()(what.error, std::move(what.now));
+}
+
+void quorum_binding::handle(const vote_exchange& what) {
+  std::string kept;
+  const std::error_code error = writer_->exchange(what.former, what.next, kept);
+  if (error) {
+    log(log_level::error, "the vote for the new register cannot be written to " + options.directory + ": " +
+                              error.message() + "; nothing was forced");
   }
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.exchanged(error, std::move(kept), now, out); });
 }
 
-void quorum_binding::told(const voter_alarm& what) {
-  raise(reason_of(what.what), what.configured.id.node, explanation_of(what));
-}
-
-void quorum_binding::raise(quorum_alarm::reason why, const node_id& voter, std::string explanation) {
-  log(log_level::error, explanation);
-  events.push(quorum_alarm{why, voter, std::move(explanation)});
+void quorum_binding::handle(quorum_alarm what) {
+  log(log_level::error, what.explanation);
+  events.push(std::move(what));
 }
 
 }  // namespace artillery::replication

@@ -48,7 +48,9 @@ public:
     proposer_.survey(id, std::move(whom), now, out);
   }
   void forget(question_id question) { proposer_.forget(question); }
-  void found(view first, time_point now, effects<register_event>& out) { proposer_.found(std::move(first), now, out); }
+  void found(view first, std::optional<std::uint64_t> time_of_day, time_point now, effects<register_event>& out) {
+    proposer_.found(std::move(first), time_of_day, now, out);
+  }
 
   void receive(const connection& from, bytes_view datagram, time_point now, effects<register_event>& out);
   void completed(operation op, std::error_code error, time_point now, effects<register_event>& out);

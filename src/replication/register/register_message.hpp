@@ -45,6 +45,7 @@ inline constexpr std::uint8_t voter_verdict_max = 7;
 /// Features that a voter supports beyond the first release: bits of `register_reply::features`.
 inline constexpr std::uint8_t feature_drawn_epoch = 1;  ///< takes any first epoch for which `begins_chain` holds
 inline constexpr std::uint8_t feature_terms = 2;        ///< accepts views that change the voters, and knows terms
+inline constexpr std::uint8_t feature_timed_epoch = 4;  ///< takes any first epoch for which `is_timed_epoch` holds
 
 struct register_request {
   register_question what = register_question::identify;

@@ -78,6 +78,8 @@ disk_problem restore_log(backup_reader& from, const std::string& path, const cha
   const std::uint64_t generation = generation_of(from.epoch()) + 1;
   if (generation > epoch_generation_max)
     return {errc::invalid_argument, "this chain was restored or forced too often: its versions are used up"};
+  // The new chain takes its first epoch from the time in this incarnation.
+  log.keep(kept_name{incarnation_of_restored(incarnation, from.epoch())});
   log.keep(kept_epoch{epoch_of_restored(generation)});
   return log.flush(0);
 }

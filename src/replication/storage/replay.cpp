@@ -44,7 +44,8 @@ void replay::begin(const version& base, stage next) {
 }
 
 void replay::take(const kept_epoch& in_force) noexcept {
-  found_.epoch = std::max(found_.epoch, in_force.epoch);
+  // The last one, not the highest: a chain that begins with a backup may have lower epochs than `epoch_of_restored`.
+  found_.epoch = in_force.epoch;
 }
 
 void replay::take(kept_record&& next) {
