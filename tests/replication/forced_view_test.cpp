@@ -4,6 +4,7 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/quorum_authority.hpp"
 #include "catch.hpp"
+#include "replication/epoch_layout.hpp"
 #include "replication/message.hpp"
 #include "replication/opening.hpp"
 
@@ -58,35 +59,41 @@ TEST_CASE("a forced chain starts with one replica and one voter, and waits for a
   CHECK(first->leases == lease_mode::timed);
 }
 
-TEST_CASE("the epochs of a forced chain never overlap those of the lost chain or of another forced chain",
+TEST_CASE("a forced chain begins far above the lost one, and elsewhere than another that is forced at the same time",
           "[replication][register][force]") {
   const view lost = lost_chain();
   const auto first = forced_view(lost, replica(1).id, voter(1), drawn);
   const auto other = forced_view(lost, replica(2).id, voter(2), drawn << 1U);
   REQUIRE((first && other));
-  CHECK(first->epoch > lost.epoch + (std::uint64_t{1} << 40U));
-  CHECK(other->epoch - first->epoch >= std::uint64_t{1} << 24U);  // the epochs of one never reach those of the other
+  CHECK(first->epoch >= lost.epoch + epoch_gap);
+  CHECK(other->epoch != first->epoch);
   CHECK(genesis_of(*first) != genesis_of(*other));
-  // Forces a chain again, after the first forced chain has changed its view.
+  // Forces a chain again at the same time, after the first forced chain has changed its view.
   view lost_again = *first;
   lost_again.epoch += 1000;
   const auto second = forced_view(lost_again, replica(1).id, voter(1), 0);
   REQUIRE(second);
-  CHECK(second->epoch > lost_again.epoch);
+  CHECK(second->epoch >= lost_again.epoch + epoch_gap);
   CHECK(second->epoch > other->epoch);
+  CHECK(second->readers == first->readers);
 }
 
-TEST_CASE("a chain cannot be forced again when its epoch would exceed 53 bits", "[replication][register][force]") {
+TEST_CASE("a chain cannot be forced when its epoch would exceed 53 bits", "[replication][register][force]") {
   view lost = lost_chain();
-  std::uint64_t highest = 0;
-  int times = 0;
-  while (const auto next = forced_view(lost, replica(1).id, voter(1), ~std::uint64_t{0})) {
-    highest = next->epoch;
-    lost.epoch = next->epoch;
-    ++times;
-  }
-  CHECK(times == 511);
-  CHECK(highest < std::uint64_t{1} << 53U);
+  lost.epoch = epoch_max - 2 * epoch_gap;
+  const auto last = forced_view(lost, replica(1).id, voter(1), ~std::uint64_t{0});
+  REQUIRE(last);
+  CHECK(last->epoch < std::uint64_t{1} << 53U);
+  CHECK_FALSE(forced_view(*last, replica(1).id, voter(1), 0));
+}
+
+TEST_CASE("a forced chain is not taken for an empty one, whatever is drawn", "[replication][register][force]") {
+  view empty = of_epoch(1, {replica(1)});
+  empty.voters = {voter(1)};
+  const std::uint64_t epoch = timed_first_view(empty, 0).value().epoch;
+  const view first = forced_view(lost_chain(), replica(1).id, voter(1), epoch << (64U - epoch_drawn_bits)).value();
+  CHECK((first.epoch ^ epoch) == 1);
+  CHECK_FALSE(begins_empty_chain(first));
 }
 
 TEST_CASE("only a replica of the lost chain can start a forced one, however many readers the last view lists",

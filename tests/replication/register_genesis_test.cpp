@@ -349,6 +349,13 @@ TEST_CASE("the founders choose the generation of the first epoch, for a chain th
   CHECK(table.events<founding>(1).at(0).first == begun);
 }
 
+TEST_CASE("a founding ignores its time if a voter cannot take a timed epoch", "[replication][register][epoch]") {
+  small_register table;
+  table.found(0, table.view_of(1, {0, 1}), epoch_time_min);
+  table.pass(1s);
+  CHECK(table.events<founding>(0).at(0).first.epoch == 1);
+}
+
 TEST_CASE("a founder that would derive another first epoch accepts an existing chain that began with epoch 1",
           "[replication][register]") {
   small_register table;

@@ -123,9 +123,9 @@ public:
     sink out{*this, proposer_place(of), of};
     proposer(of).ask(replica(of), question, now, out);
   }
-  void found(std::size_t of, const view& first) {
+  void found(std::size_t of, const view& first, std::optional<std::uint64_t> time_of_day = {}) {
     sink out{*this, proposer_place(of), of};
-    proposer(of).found(first, now, out);
+    proposer(of).found(first, time_of_day, now, out);
   }
   /// Sends a request directly to a voter. Returns the answers that it sends at once.
   std::vector<artillery::replication::register_reply> say(std::size_t to,

@@ -130,5 +130,25 @@ TEST_CASE("a voter that has restarted since the others were lost can force a new
   CHECK(forced.result().first.storage == storage_mode::disk);
 }
 
+TEST_CASE("a node that has lost its vote forces a new register from its copy, at the time of its clock",
+          "[replication][register][sockets][force]") {
+  losing_register all;
+  for (const std::size_t one : {0U, 1U, 2U}) all.voters.kill(one);
+  std::filesystem::remove_all(all.voters.config_of(2).directory);
+  all.voters.restart(2);
+  const member moved{name_of(2), endpoint::v4(127, 0, 0, 1, 9)};
+  const auto before = std::chrono::system_clock::now().time_since_epoch();
+  forced_outcome done;
+  all.voters.at(2).async_force_from_copy({all.known, moved, true, all.voters.places()[2].at}, done);
+  const auto forced = all.voters.wait(done);
+  REQUIRE_FALSE(forced.error());
+  const view& first = forced.result().first;
+  CHECK(first.replicas == std::vector{moved});
+  CHECK(std::chrono::microseconds{first.epoch} > before - 2s);
+  CHECK(forced.result().kept.empty());
+  CHECK(all.voters.read(2).result().now.view == first);
+  CHECK(all.voters.at(2).status().has_served);
+}
+
 }  // namespace
 }  // namespace artillery::replication

@@ -10,6 +10,19 @@
 namespace artillery::replication {
 namespace {
 
+TEST_CASE("a chain that is founded with a time begins with that time as its epoch",
+          "[replication][register][sockets]") {
+  loopback_register voters{3};
+  constexpr std::chrono::seconds since_1970{1'800'000'000};
+  outcome<view> done;
+  voters.at(0).async_found(loopback_register::first({0, 1, 2}), std::chrono::system_clock::time_point{since_1970},
+                           done);
+  const auto founded = voters.wait(done);
+  REQUIRE_FALSE(founded.error());
+  CHECK(std::chrono::abs(std::chrono::microseconds{founded.result().epoch} - since_1970) < 1049ms);
+  CHECK(voters.found(1, loopback_register::first({0, 1, 2})).result() == founded.result());
+}
+
 TEST_CASE("after three voters have founded a chain, each of them reads the same first view",
           "[replication][register][sockets]") {
   loopback_register voters{3};

@@ -231,6 +231,21 @@ bool does_an_epoch_come_again() {
   return table.disk(0).value.epoch == first;
 }
 
+/// Founds a chain again and again, a minute later each time. Returns whether one begins below the one before.
+bool does_an_epoch_fall() {
+  std::uint64_t former = 0;
+  for (std::uint64_t minute = 0; minute < 10; ++minute) {
+    small_register table;
+    table.draws_epochs = true;
+    for (const std::size_t voter : {0U, 1U, 2U}) table.lose_disk(voter, 100 + minute);
+    table.found(0, table.view_of(1, {0, 1, 2}), (30'000'000 + minute) * 60'000'000);
+    table.pass(std::chrono::seconds{1});
+    if (table.disk(0).value.epoch <= former) return true;
+    former = table.disk(0).value.epoch;
+  }
+  return false;
+}
+
 }  // namespace
 
 TEST_CASE("mutant: a chain created again after all voters lost their disks reuses the first epoch",
@@ -239,6 +254,14 @@ TEST_CASE("mutant: a chain created again after all voters lost their disks reuse
   CHECK_FALSE(does_an_epoch_come_again());
   detail::plant(register_mutation::repeats_first_epoch);
   CHECK(does_an_epoch_come_again());
+  detail::plant(register_mutation::none);
+}
+
+TEST_CASE("mutant: a founding that ignores the time of day begins below an earlier chain", "[sim][register][mutants]") {
+  detail::plant(register_mutation::none);
+  CHECK_FALSE(does_an_epoch_fall());
+  detail::plant(register_mutation::draws_first_epoch);
+  CHECK(does_an_epoch_fall());
   detail::plant(register_mutation::none);
 }
 

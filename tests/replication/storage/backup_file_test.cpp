@@ -114,7 +114,7 @@ TEST_CASE("a file of a newer version, and one that is no backup, are named as su
   CHECK(check_backup("/tmp").error == std::errc::is_a_directory);
 }
 
-TEST_CASE("a restored log has everything from the backup, and an epoch below which no new chain begins",
+TEST_CASE("a restored log has everything from the backup, and a marker and an incarnation above its epochs",
           "[replication][backup]") {
   const backup_on_disk on_disk;
   on_disk.write(small_backup());
@@ -126,7 +126,7 @@ TEST_CASE("a restored log has everything from the backup, and an epoch below whi
   memory_store objects{1};
   chain_disk log{{}};
   REQUIRE_FALSE(log.open(on_disk.directory(), meant, objects));
-  CHECK(log.found().incarnation == 99);
+  CHECK(time_of_incarnation(log.found().incarnation) == backup_epoch + epoch_gap);  // the time in 99 is behind
   const restored& data = log.found().data;
   CHECK(data.base == version{backup_epoch, 5});
   CHECK(data.sessions.size() == 1);

@@ -39,6 +39,12 @@ TEST_CASE("a replica finds its newest name and epoch, and its records in order",
   CHECK(objects_in(read.into).empty());
 }
 
+TEST_CASE("the epoch of a new chain replaces the higher marker of a restored backup", "[replication][storage]") {
+  const read_items read{{kept_name{5}, kept_epoch{1000}, kept_epoch{900}}};
+  REQUIRE(read.found);
+  CHECK(read.found->epoch == 900);
+}
+
 TEST_CASE("a complete checkpoint replaces all before it, and an incomplete one leaves nothing",
           "[replication][storage]") {
   const bool is_complete = GENERATE(true, false);
