@@ -1,6 +1,7 @@
 #include "replication/core.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,13 @@ namespace artillery::replication {
 namespace {
 
 constexpr std::size_t cluster_name_max = 255;
+
+std::string engine_alarm(const version& committed) {
+  return "the engine of this replica holds committed data up to version " + std::to_string(committed.epoch) + "." +
+         std::to_string(committed.seq) +
+         " that the chain does not have. Nothing was erased, and the replica does not join. Stop the node, back up or "
+         "move the engine's directory and the node's directory, then start it with empty ones";
+}
 
 }  // namespace
 
@@ -114,6 +122,7 @@ replica_status core::status() const {
   now.last_epoch = log_.last().epoch;
   now.is_passive = passive_;
   now.has_copy = is_whole_ && log_.last_seq() != 0 && read_back_ <= log_.last_seq();
+  if (withholds_) now.alarms.push_back(engine_alarm(known_committed()));
   return now;
 }
 
@@ -158,6 +167,7 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::watermark_query: return handle_watermark_query(from, frame, at);
     case frame_kind::watermark_reply: return handle_watermark_reply(from, frame, at);
     case frame_kind::checkpoint: return handle_checkpoint(from, frame, at);
+    case frame_kind::branches: return handle_branches(from, frame, at);
     case frame_kind::position: return handle_position(from, frame, at);
     case frame_kind::committed: return handle_committed(from, frame, at);
     case frame_kind::lapsed: return handle_lapsed(from, at);
@@ -208,6 +218,12 @@ void core::meet_newcomer(const hello& peer, const step_context& at) {
 
 /// Returns why a peer's hello is refused, if it is.
 std::optional<reply_status> core::objection_to(const hello& peer, const step_context& at) {
+  if (peer.chain == config_.chain && peer.role == link_role::restarted && passive_ && !removed_) {
+    heard_of(peer.epoch, at);
+    election_.greeted(peer);
+    if (election_.is_urgent()) to_tail_.hurry(at.now);
+    return reply_status::unsettled;
+  }
   // A node that is in no view can still send clients the view in force.
   const bool knows_a_view = position_ != nowhere || (managed_ && view_.epoch != 0);
   if (peer.chain != config_.chain || !knows_a_view) return reply_status::not_serving;
@@ -219,7 +235,6 @@ std::optional<reply_status> core::objection_to(const hello& peer, const step_con
   if (peer.role == link_role::restarted) {
     const bool is_known = replication::is_replica(view_, peer.from) || replication::is_learner(view_, peer.from);
     if (is_known && position_ != nowhere && follows_views()) note_failed(peer.from.node);
-    if (is_known && passive_) note_restarted(peer.from, at);
     return reply_status::not_serving;
   }
   note_former_name(peer, at);
@@ -276,9 +291,12 @@ void core::greet(const connection& from, const bytes& frame, const step_context&
   if (peer->role != link_role::client) note_release(peer->from, peer->speaks);
   if (!allows(from.certified, *peer)) {
     note_difference({"certificate", 0, static_cast<std::uint64_t>(from.certified.role)}, peer->from, at);
-    return refuse(from, reply_status::not_serving, at);
+    return refuse(from, reply_status::not_serving, false, at);
   }
-  if (const auto objection = objection_to(*peer, at)) return refuse(from, *objection, at);
+  if (const auto objection = objection_to(*peer, at)) {
+    const bool compares = peer->role == link_role::restarted && peer->chain == config_.chain;
+    return refuse(from, *objection, compares && (passive_ || position_ != nowhere), at);
+  }
   switch (peer->role) {
     case link_role::predecessor: take_as_predecessor(from, at); break;
     case link_role::reader:
@@ -310,18 +328,23 @@ void core::greet(const connection& from, const bytes& frame, const step_context&
                  .commit = commit_});
   send(from.number, at);
   begin_settings(from.number, peer->role, peer->speaks, at);
-  if (peer->role == link_role::learner) reach_learners(at);
+  if (peer->role != link_role::learner) return;
+  if (peer->speaks >= stream_version_with_branches) {
+    encode(scratch_, epoch(), branches_);
+    send(from.number, at);
+  }
+  reach_learners(at);
 }
 
-void core::refuse(const connection& from, reply_status status, const step_context& at) {
+void core::refuse(const connection& from, reply_status status, bool tells_log, const step_context& at) {
   ++counters_.refused_epoch;
   encode(scratch_, cluster_,
          welcome{.status = status,
                  .chain = config_.chain,
                  .epoch = view_.epoch,
                  .from = config_.self,
-                 .last = {},
-                 .commit = 0});
+                 .last = tells_log ? log_.last() : version{},
+                 .commit = tells_log ? known_committed().seq : 0});
   send(from.number, at);
   drop(from, at);
 }
@@ -433,6 +456,7 @@ void core::tend(outgoing_link& link, const step_context& at) {
     case outgoing_link::action::connect:
       ++counters_.links_opened;
       if (&link == &to_tail_ && wants_feed()) redirect_feed();
+      if (&link == &to_tail_ && asks_to_be_dropped()) link.redirect(election_.ask_next());
       link.connect(next_stream_, at.now, at.out);
       next_stream_ += 2;
       return;

@@ -68,10 +68,7 @@ public:
   /// Undoes `retire`. `listens_at`: as for `start`.
   void stay(const endpoint& listens_at) noexcept { listens_at_ = listens_at; }
   /// The others reach this node at another address from now on. If it is a replica, it proposes a view that says so.
-  void move(const endpoint& listens_at) noexcept {
-    if (!listens_at_.is_none()) listens_at_ = listens_at;  // a retired node stays retired
-    has_moved_ = true;
-  }
+  void move(const endpoint& listens_at) noexcept;
   /// Likewise, for a replica that is the whole chain and has no authority: it puts the next view in force itself.
   void move_alone(const endpoint& to, const step_context& at);
   /// Gives a removed node a new name. Call this once the readers of its process know that it serves nothing. The node
@@ -140,6 +137,7 @@ public:
   [[nodiscard]] const replication::sessions& sessions() const noexcept { return sessions_; }
   [[nodiscard]] const view& in_force() const noexcept { return view_; }
   [[nodiscard]] const replica_id& self() const noexcept { return config_.self; }
+  [[nodiscard]] const branch_history& branches() const noexcept { return branches_; }
   [[nodiscard]] const replication::opening& opening() const noexcept { return opening_; }
   /// About the size of what waits in memory for this replica's disk.
   [[nodiscard]] std::size_t unwritten() const noexcept { return disk_.unwritten(); }
@@ -169,7 +167,7 @@ private:
   [[nodiscard]] bool follows_views() const noexcept { return managed_ && view_.leases != lease_mode::endless; }
   /// Whether this node is not a replica, but is a learner or asks to become one.
   [[nodiscard]] bool wants_feed() const noexcept {
-    return follows_views() && !removed_ && !passive_ && position_ == nowhere && view_.epoch != 0;
+    return follows_views() && !removed_ && !passive_ && !withholds_ && position_ == nowhere && view_.epoch != 0;
   }
   [[nodiscard]] bool is_learner() const noexcept;
   [[nodiscard]] const member* successor_in_place() const noexcept;
@@ -179,9 +177,7 @@ private:
   }
   /// A tail opens no links. Before it drops its predecessor, it opens one to ask whether the predecessor answers.
   [[nodiscard]] bool asks_predecessor() const noexcept { return suspects_since_ && is_tail() && has_predecessor(); }
-  [[nodiscard]] time_point predecessor_silent_at() const noexcept {
-    return predecessor_heard_ + 2 * config_.silence_max;
-  }
+  [[nodiscard]] time_point predecessor_silent_at() const noexcept;
   [[nodiscard]] replication::role role() const noexcept;
   [[nodiscard]] tail_state tail() const noexcept;
   [[nodiscard]] outgoing_link* opened(std::uint64_t number) noexcept;
@@ -194,7 +190,7 @@ private:
   void redirect_feed();
   void take_as_predecessor(const connection& from, const step_context& at);
   void replace_reader(const replica_id& from, const step_context& at);
-  void refuse(const connection& from, reply_status status, const step_context& at);
+  void refuse(const connection& from, reply_status status, bool tells_log, const step_context& at);
   void malformed(const connection& from, const step_context& at);
   void drop(const connection& which, const step_context& at);
   void drop_opened(outgoing_link& link, const step_context& at);
@@ -299,11 +295,16 @@ private:
   void handle_checkpoint(const connection& from, const bytes& frame, const step_context& at);
   void handle_committed(const connection& from, const bytes& frame, const step_context& at);
   void report_position(const step_context& at);
+  void handle_branches(const connection& from, const bytes& frame, const step_context& at);
+  void follow_tail(const step_context& at);
+  [[nodiscard]] bool save_unshared(const version& at_tail, const step_context& at);
   void forget_all(const step_context& at);
 
   // core_durable.cpp: what is on disk, and the restart of a replica that finds it there
   void keep(const kept_item& what, const step_context& at);
+  void keep_branches(const step_context& at);
   [[nodiscard]] std::uint64_t durable() const noexcept;
+  [[nodiscard]] version known_committed() const noexcept;
   [[nodiscard]] std::uint64_t committable() const noexcept;
   [[nodiscard]] bool may_open() const noexcept;
   /// Whether this replica may answer reads. Everything that it read back at its start must be committed here, since it
@@ -323,12 +324,12 @@ private:
   void back_up_committed(const record& next, const step_context& at);
   void tend_backup(const step_context& at);
   void handle_durable(const connection& from, const bytes& frame, const step_context& at);
-  [[nodiscard]] const member* other_member() const noexcept;
-  [[nodiscard]] bool asks_to_be_dropped() const noexcept { return passive_ && other_member() != nullptr; }
+  void note_branch(std::uint64_t before, bool was_replica, const step_context& at);
+  [[nodiscard]] bool asks_to_be_dropped() const noexcept { return passive_ && election_.has_peers(); }
   [[nodiscard]] bool is_own_restart() const noexcept;
   [[nodiscard]] bool resumes_by_mistake() const noexcept;
   void become_passive(const step_context& at);
-  void note_restarted(const replica_id& who, const step_context& at);
+  void compare_logs(const welcome& peer, const step_context& at);
   void tend_restart(const step_context& at);
   [[nodiscard]] std::optional<time_point> stands_alone_at() const noexcept;
 
@@ -463,6 +464,7 @@ private:
   detail::random random_;
 
   view view_;
+  bool begins_empty_ = false;  // `begins_empty_chain(view_)`
   std::size_t position_ = nowhere;
   replication::lease lease_;
   std::uint64_t commit_ = 0;
@@ -478,6 +480,7 @@ private:
   time_point expiry_pause_until_{};
   change_history history_;
   waiting_watches watches_;
+  later_epochs later_epochs_;
   std::uint64_t joined_at_ = 0;  // newest record held when this node became a replica
   std::uint64_t flushes_ = 0;
 
@@ -533,8 +536,9 @@ private:
   std::uint64_t kept_epoch_ = 0;        // the epoch in force before the restart
   std::uint64_t read_back_ = 0;         // newest record read from disk, or whose effect a checkpoint brought
   std::uint64_t alone_epoch_ = 0;       // epoch of the view of itself alone that this process proposed; 0: none
-  std::vector<replica_id> restarted_;   // other passive replicas of this view
-  time_point alone_at_{};               // the earliest time to propose such a view, in this epoch
+  version found_committed_;             // newest record read from disk whose effect the store had already
+  restart_election election_;
+  branch_history branches_;
 
   std::optional<replication::disk_copy> backup_;
   bool is_backup_awaited_ = false;  // the driver takes another part
@@ -549,7 +553,9 @@ private:
   std::optional<replica_id> promoting_;
 
   // as a learner
-  bool is_whole_ = true;  // no checkpoint is partly received
+  std::optional<branch_history> offered_;  // by the tail: they apply once this log follows the tail's
+  bool withholds_ = false;  // R15: its engine has committed data that the chain lacks, so it does not join
+  bool is_whole_ = true;    // no checkpoint is partly received
   version checkpoint_base_;
   learner_position reported_;
   std::uint64_t parts_taken_ = 0;

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "replication/core.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/mutant.hpp"
 #include "replication/next_view.hpp"
 
@@ -14,7 +13,7 @@ namespace artillery::replication {
 /// Whether the view lists this process under the name of an earlier one, and it does not hold all that the earlier one
 /// held: it has no disk, or the chain did not wait for disks.
 bool core::has_lost_copy(bool is_first_view) const noexcept {
-  const bool is_new_chain = is_first_epoch(view_.epoch) || mutant(mutation::trusts_its_name);
+  const bool is_new_chain = begins_empty_ || mutant(mutation::trusts_its_name);
   const bool has_all = passive_ && (view_.storage == storage_mode::disk || mutant(mutation::counts_any_disk));
   // After `forget_view`, it may hold the log of another chain. That must not become the start of an empty one.
   const bool is_foreign = !passive_ && log_.last_seq() != 0;
@@ -32,7 +31,7 @@ bool core::may_end_first_epoch(time_point now) const noexcept {
 
 /// Whether nothing may be written yet. A process that restarted now could not tell that it had held data.
 bool core::is_new_chain() const noexcept {
-  return follows_views() && is_first_epoch(view_.epoch) && !mutant(mutation::writes_in_first_epoch);
+  return follows_views() && begins_empty_ && !mutant(mutation::writes_in_first_epoch);
 }
 
 /// Returns an incarnation above every one that the view lists for this node. The distance is random: two processes with
@@ -54,6 +53,7 @@ std::uint64_t core::next_incarnation() noexcept {
 /// The view lists another process of this node. That may be an earlier one, admitted late because of its last request.
 /// So this process asks the other one whether it is alive.
 void core::look_for_rival(const step_context& at) {
+  passive_ = false;
   rival_at_ = successor_in_place()->at;
   to_tail_ = link_to(*successor_in_place());
   tend(to_tail_, at);
@@ -71,7 +71,8 @@ void core::end_rivalry(bool is_there, const step_context& at) {
 /// Returns why this node cannot begin the chain again, if it cannot.
 std::optional<errc> core::objection_to_restart(time_point now) const {
   if (position_ != nowhere) return errc::chain_in_use;
-  if (!follows_views() || removed_ || view_.epoch == 0 || listens_at_.is_none()) return errc::not_serving;
+  if (!follows_views() || removed_ || withholds_ || view_.epoch == 0 || listens_at_.is_none()) return errc::not_serving;
+  if (log_.last().epoch > view_.epoch) return errc::stale_epoch;  // the log is of another chain, with later versions
   const bool is_answered = replica_answered_at_ && *replica_answered_at_ + 2 * config_.silence_max > now;
   return is_answered ? std::optional{errc::chain_in_use} : std::nullopt;
 }
@@ -94,6 +95,7 @@ const member* core::still_to_ask() const noexcept {
 
 /// Records that this node tried to join over this link and got no answer.
 void core::note_unanswered(const outgoing_link& link, const step_context& at) {
+  if (&link == &to_tail_ && asks_to_be_dropped()) return election_.attempt_ended(at.now);
   if (&link != &to_tail_ || !wants_feed() || link.open()) return;
   constexpr std::uint32_t rival_attempts_max = 3;
   if (rival_at_ && feed_attempts_ >= rival_attempts_max) return end_rivalry(false, at);
@@ -115,7 +117,10 @@ void core::tend_chain_restart(const step_context& at) {
   if (!due || at.now < *due || objection_to_restart(at.now)) return;
   // An incomplete copy is useless. So is one that lacks records, if there is a disk: the disk cannot record that.
   if (!is_whole_ || (disk_.on_disk() && read_back_ > log_.last_seq())) forget_all(at);
-  if (auto next = begun_again(view_, {config_.self, listens_at_})) return propose(std::move(*next), at);
+  if (auto next = begun_again(view_, {config_.self, listens_at_})) {
+    alone_epoch_ = next->epoch;
+    return propose(std::move(*next), at);
+  }
   propose_at_ = at.now + config_.failed_after;  // impossible now: too many may still hold leases
 }
 

@@ -47,6 +47,7 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     heard_of(peer->epoch, at);
     note_answer(*peer, at);
     note_release(peer->from, peer->speaks);
+    if (asks_to_be_dropped()) return compare_logs(*peer, at);
   }
   if (peer->status != reply_status::ok || peer->chain != config_.chain || other_epoch ||
       !same_replica(peer->from, expected)) {
@@ -63,6 +64,7 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
   if (!wants_feed()) return;
   begin_settings(link.number(), link_role::learner, peer->speaks, at);
   if (!is_whole_) forget_all(at);
+  offered_.emplace();  // a tail of an older release sends none
   parts_taken_ = 0;
   // Unlike any position, so that the first one on this stream is always reported.
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};
@@ -140,6 +142,7 @@ void core::handle_append(const connection& from, const bytes& frame, const step_
   if (from.number != predecessor_ && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, at);
   auto records = decode_append(frame, value_size_in_log_max(), std::move(arrived_), at.direct != nullptr);
   if (!records) return malformed(from, at);
+  if (feeds_me) follow_tail(at);
   std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
     if (i == prefetched && at.direct != nullptr) prefetched += at.direct->prefetch(std::span{*records}.subspan(i));
@@ -185,6 +188,7 @@ void core::take(record&& next, detail::short_list<asker> waiting, const step_con
       next = std::get<kept_record>(std::move(kept)).record;
     }
     disk_.holds(seq);
+    disk_.took_record(at.now);
     hurry_disk_copy(next);
   }
   if (passes) {

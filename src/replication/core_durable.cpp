@@ -1,5 +1,5 @@
-// A replica with a disk: what counts as durable (R5, R8), and how a replica restarts when its disk is intact (R14 of
-// docs/replication.md).
+// A replica with a disk: what counts as durable (R5, R8), how it restarts from its disk (R14), and where its log
+// branches (R15 of docs/replication.md).
 #include <algorithm>
 #include <utility>
 
@@ -19,11 +19,21 @@ void core::keep(const kept_item& what, const step_context& at) {
   disk_.handed_out(weight_of(what));
 }
 
+/// Call this after each item that lets the disk delete the earlier ones.
+void core::keep_branches(const step_context& at) {
+  if (!branches_.points().empty()) keep(kept_branches{branches_.points()}, at);
+}
+
 /// Newest record that is on all disks down to this replica's, as reported in this epoch.
 std::uint64_t core::durable() const noexcept {
   const bool counts_held = !disk_.on_disk() || mutant(mutation::counts_before_sync);
   const std::uint64_t here = counts_held ? log_.last_seq() : disk_.synced();
   return is_head() || mutant(mutation::commits_by_own_disk) ? here : std::min(here, disk_.above());
+}
+
+/// Newest record that is known to be committed. After a restart, an engine shows more than the log does.
+version core::known_committed() const noexcept {
+  return found_committed_.seq > commit_ ? found_committed_ : log_.committed();
 }
 
 /// R5: the newest record that the tail may commit.
@@ -75,6 +85,7 @@ bool core::copy_to_disk(const step_context& at) {
   const std::deque<session_row> rows = sessions_.rows();
   keep(kept_copy{log_.last(), {rows.begin(), rows.end()}}, at);
   if (disk_.has_engine()) keep(kept_elsewhere{}, at);
+  keep_branches(at);
   disk_copy_.wrote_piece(disk_.items(), 0, at.now);
   return true;
 }
@@ -131,6 +142,8 @@ void core::restore(restored found, const step_context& at) {
   kept_epoch_ = found.epoch;
   log_.continue_after(std::move(found.recent));
   commit_ = found.base.seq;
+  static_cast<void>(disk_.notes_commit(commit_));
+  branches_ = branch_history{std::move(found.branches)};
   for (session_row& row : found.sessions) sessions_.restore(std::move(row));
   lifetimes_.load(at.objects, at.now);
   restore_records(std::move(found.records), at);
@@ -149,17 +162,14 @@ void core::restore_records(std::vector<record> next, const step_context& at) {
 void core::end_restore(const step_context& at) {
   read_back_ = log_.last_seq();
   // An incomplete checkpoint is useless, and must not damage what is written after it.
-  if (log_.last_seq() == 0) keep(kept_nothing{}, at);
+  if (log_.last_seq() == 0) {
+    keep(kept_nothing{}, at);
+    keep_branches(at);
+  }
   // What was read may have been only in a cache. It counts once this mark is on disk.
   keep(kept_mark{}, at);
   disk_.holds(log_.last_seq());
   if (mutant(mutation::trusts_what_it_read)) disk_.synced(1);
-}
-
-const member* core::other_member() const noexcept {
-  const auto other = std::find_if(view_.replicas.begin(), view_.replicas.end(),
-                                  [&](const member& m) { return m.id.node != config_.self.node; });
-  return other == view_.replicas.end() ? nullptr : &*other;
 }
 
 /// Whether the view in force is the one that this process proposed for its restart.
@@ -173,32 +183,32 @@ bool core::resumes_by_mistake() const noexcept {
   return mutant(mutation::restarted_takes_part) && view_.epoch > kept_epoch_;
 }
 
-/// The view lists this replica, but it takes no part. It asks another replica to continue without it. If none serves,
-/// it continues alone.
+/// The view lists this replica, but it takes no part. It asks the other replicas to continue without it. If none
+/// serves, the one with the longest log continues alone.
 void core::become_passive(const step_context& at) {
   // Any serving replica drops one that does not answer. That takes `failed_after` and one step of the authority.
   const duration patience = 3 * config_.failed_after + 2 * config_.authority_timeout;
   const auto spread = static_cast<std::uint64_t>(config_.failed_after.count());
-  alone_at_ = at.now + patience + duration{static_cast<duration::rep>(random_.below(spread))};
-  restarted_.clear();
+  const duration drawn{static_cast<duration::rep>(random_.below(spread))};
+  election_ = {view_, config_.self, log_.last(), patience + drawn, at.now};
   at.out.deliver({event::kind::not_serving, view_.epoch, {}});
-  const member* const other = other_member();
-  // A chain that begins with a backup has no other replica yet.
-  if (other == nullptr && is_epoch_of_restored(kept_epoch_)) alone_at_ = at.now;
-  if (other == nullptr) return;
-  to_tail_ = link_to(*other);
+  if (!election_.has_peers()) return;
+  to_tail_ = link_to(view_.replicas.front());  // `tend` directs each attempt
   tend(to_tail_, at);
 }
 
-/// Another replica of the view has restarted from its disk, too. If all have, none serves, and the first of them need
-/// not wait.
-void core::note_restarted(const replica_id& who, const step_context& at) {
-  if (std::find(restarted_.begin(), restarted_.end(), who) == restarted_.end()) restarted_.push_back(who);
-  const bool is_first = view_.replicas.front().id == config_.self;
-  const bool have_all = std::all_of(view_.replicas.begin(), view_.replicas.end(), [&](const member& each) {
-    return each.id == config_.self || std::find(restarted_.begin(), restarted_.end(), each.id) != restarted_.end();
-  });
-  if (is_first && have_all) alone_at_ = std::min(alone_at_, at.now);
+/// Another replica has answered this passive one.
+void core::compare_logs(const welcome& peer, const step_context& at) {
+  ++counters_.refused_epoch;
+  election_.answered(peer, at.now);
+  drop_opened(to_tail_, at);
+  if (election_.is_urgent()) to_tail_.hurry(at.now);
+  // If its own proposal is chosen, no other replica can restart the chain any more. R15 then saves what it lacks.
+  const bool must_have_all = is_replica(view_, config_.self) && view_.storage == storage_mode::disk && !proposal_;
+  if (!must_have_all || !election_.proves_damage(peer)) return;
+  passive_ = false;
+  removed_ = true;
+  at.out.deliver({event::kind::removed, view_.epoch, {}});
 }
 
 std::optional<time_point> core::stands_alone_at() const noexcept {
@@ -206,17 +216,40 @@ std::optional<time_point> core::stands_alone_at() const noexcept {
       passive_ && (is_replica(view_, config_.self) || mutant(mutation::reopens_when_dropped)) && view_.epoch != 0;
   // In other modes, the disk may lack records that were acknowledged.
   const bool has_all = view_.storage == storage_mode::disk || mutant(mutation::counts_any_disk);
-  return is_listed && has_all && !proposal_ ? std::optional{std::max(alone_at_, propose_at_)} : std::nullopt;
+  const auto due = is_listed && has_all && !proposal_ ? election_.restarts_at() : std::nullopt;
+  return due ? std::optional{std::max(*due, propose_at_)} : std::nullopt;
 }
 
 void core::tend_restart(const step_context& at) {
   const auto due = stands_alone_at();
   if (!due || at.now < *due) return;
+  election_.postpone(at.now + config_.failed_after);
   auto next = alone(view_, {config_.self, listens_at_});
   if (!next) return;
-  alone_at_ = at.now + config_.failed_after;
   alone_epoch_ = next->epoch;
   propose(std::move(*next), at);
+}
+
+// --- R15: branch points ---
+
+/// Adds a branch point if the chain continues with this replica's log alone in the view that was just adopted.
+/// `before`: the epoch in force until now, or 0.
+void core::note_branch(std::uint64_t before, bool was_replica, const step_context& at) {
+  const version last = log_.last();
+  if (before == 0 && is_epoch_of_restored(kept_epoch_) && is_replica(view_, config_.self)) {
+    branches_.add_restored(view_.epoch, last);
+  } else if (position_ == nowhere || (was_replica && view_.epoch - before < epoch_jump_min)) {
+    return;
+  } else if (was_replica) {  // a force
+    branches_.add({view_.epoch, last, true});
+  } else if (before == 0) {  // a founding, or the start of a chain whose view never changes
+    branches_.add({view_.epoch, last, last.seq == 0});
+  } else if (alone_epoch_ == before + 1 && view_.replicas.size() == 1) {  // R14 keeps the disks, `begun_again` does not
+    branches_.add({view_.epoch, last, view_.storage != storage_mode::disk});
+  } else {  // a promotion
+    return follow_tail(at);
+  }
+  keep_branches(at);
 }
 
 }  // namespace artillery::replication

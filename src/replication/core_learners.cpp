@@ -351,6 +351,40 @@ void core::tend_promotion(const step_context& at) {
 
 // --- as a learner ---
 
+void core::handle_branches(const connection& from, const bytes& frame, const step_context& at) {
+  auto points = decode_branches(frame);
+  if (!points || !is_learner() || from.number != to_tail_.number()) return malformed(from, at);
+  offered_ = std::move(points);
+  if (log_.last_seq() == 0) follow_tail(at);
+}
+
+/// This log is a part of the tail's from now on, so it has the same branch points.
+void core::follow_tail(const step_context& at) {
+  if (!offered_) return;
+  const bool differs = *offered_ != branches_;
+  branches_ = *std::exchange(offered_, std::nullopt);
+  if (differs) keep(kept_branches{branches_.points()}, at);
+}
+
+/// R15: saves what a checkpoint would erase and the chain lacks. Returns false if that is impossible. This node then
+/// stays out of the chain.
+bool core::save_unshared(const version& at_tail, const step_context& at) {
+  if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return true;
+  const branch_history& of_chain = offered_ ? *offered_ : branches_;
+  if (of_chain.has_committed(known_committed(), at_tail)) {
+    if (auto end = of_chain.left_out(log_, at_tail, view_.epoch)) keep(*std::move(end), at);
+    return true;
+  }
+  if (!disk_.has_engine()) {
+    keep(kept_aside{known_committed()}, at);
+    return true;
+  }
+  drop_opened(to_tail_, at);
+  withholds_ = true;
+  at.out.deliver({event::kind::not_serving, view_.epoch, {}});
+  return false;
+}
+
 void core::forget_all(const step_context& at) {
   log_.restart({});
   sessions_.clear();
@@ -359,11 +393,13 @@ void core::forget_all(const step_context& at) {
   at.objects.clear();
   commit_ = 0;
   read_back_ = 0;
+  found_committed_ = {};
   is_whole_ = true;
   parts_taken_ = 0;
   disk_copy_.end();
   keep(kept_nothing{}, at);
   disk_.holds_nothing();
+  keep_branches(at);
 }
 
 void core::handle_checkpoint(const connection& from, const bytes& frame, const step_context& at) {
@@ -371,16 +407,19 @@ void core::handle_checkpoint(const connection& from, const bytes& frame, const s
   if (!part || !is_learner() || from.number != to_tail_.number()) return malformed(from, at);
   const bool begins = part->what == checkpoint_part::stage::begin;
   if (begins == !is_whole_) return malformed(from, at);
+  if (begins && !save_unshared(part->base, at)) return;
   ++parts_taken_;
   if (begins) {
     const std::uint64_t parts = parts_taken_;
     forget_all(at);
+    follow_tail(at);
     parts_taken_ = parts;
     is_whole_ = false;
     objects_received_ = 0;
     checkpoint_base_ = part->base;
     keep(kept_checkpoint{checkpoint_base_}, at);
     if (disk_.has_engine()) keep(kept_elsewhere{}, at);
+    keep_branches(at);
   }
   if (disk_.on_disk()) keep(kept_part{part->sessions, disk_.has_engine() ? std::vector<object>{} : part->objects}, at);
   for (session_row& row : part->sessions) sessions_.restore(std::move(row));
@@ -403,6 +442,7 @@ void core::handle_checkpoint(const connection& from, const bytes& frame, const s
   if (part->what != checkpoint_part::stage::end) return;
   log_.restart(checkpoint_base_);
   commit_ = checkpoint_base_.seq;
+  static_cast<void>(disk_.notes_commit(commit_));  // the checkpoint says so
   is_whole_ = true;
   keep(kept_whole{}, at);
   disk_.holds(commit_);
@@ -414,7 +454,10 @@ void core::handle_committed(const connection& from, const bytes& frame, const st
   if (!watermark || !may_be_told || from.number != to_tail_.number() || *watermark > log_.last_seq()) {
     return malformed(from, at);
   }
-  if (is_learner()) return advance_commit(*watermark, at);
+  if (is_learner()) {
+    follow_tail(at);
+    return advance_commit(*watermark, at);
+  }
   // At the head, the record stays until the acknowledgement arrives from the successor: the log limits what the other
   // replicas hold. Callers in this process wait for that, too. They would read at once, and the object is still dirty.
   for (std::uint64_t seq = commit_ + 1; seq <= *watermark; ++seq) {

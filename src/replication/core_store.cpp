@@ -31,7 +31,10 @@ void core::apply(record& next, bool commits, const step_context& at) {
   const bool is_copy = wants_feed() || passive_;
   for (object_effect& effect : next.effects) {
     // A checkpoint may have brought the object with the effect of a later record.
-    if (is_copy && at.objects.fetch(effect.key.text()).version.seq >= next.seq) continue;
+    if (is_copy && at.objects.fetch(effect.key.text()).version.seq >= next.seq) {
+      if (passive_) found_committed_ = next.version();  // copies and engines hold only committed versions
+      continue;
+    }
     // A new write of the head is in no log yet, so the store may refuse it, but only before any of it has happened.
     const bool may_refuse = is_head() && at.for_new_writes != nullptr && &effect == next.effects.begin();
     store& objects = may_refuse ? *at.for_new_writes : at.objects;

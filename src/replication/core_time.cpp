@@ -22,6 +22,9 @@ void core::expire(const step_context& at) {
   tend_expiry(at);
   tend_watches(at);
   note_progress(at);
+  // R15: after a restart, the replica must be able to tell that its last record was committed.
+  if (const auto due = disk_.commit_note_at(commit_); due && *due <= at.now && disk_.notes_commit(commit_))
+    keep(kept_committed{commit_}, at);
   static_cast<void>(disk_copy_.is_early(at.now));  // the deadline has passed; `flush` continues the copy
   for (const waiting_read& late : queries_.expire(at.now)) at.out.answer(late.who.request, errc::timed_out, {});
   for (const waiting_read& late : held_back_.expire(at.now)) at.out.answer(late.who.request, errc::timed_out, {});
@@ -62,6 +65,10 @@ void core::flush(const step_context& at, bool keeps_writes) {
   note_progress(at);
 }
 
+time_point core::predecessor_silent_at() const noexcept {
+  return predecessor_heard_ + 2 * config_.silence_max;
+}
+
 std::optional<time_point> core::stops_at() const {
   std::optional<time_point> since = predecessor_gone_since_;
   const auto consider = [&since](time_point other) { since = since ? std::min(*since, other) : other; };
@@ -96,6 +103,7 @@ std::optional<time_point> core::next_deadline() const {
   if (!untaken_.frames.empty()) consider(untaken_.again_at);
   consider(next_view_deadline());
   consider(disk_copy_.waits_until());
+  consider(disk_.commit_note_at(commit_));
   if (has_successor()) consider(successor_.next_deadline(true));
   if (has_tail_link()) consider(to_tail_.next_deadline(true));
   for (const learner_feed& feed : feeds_) {

@@ -4,6 +4,7 @@
 
 #include "base/assert.hpp"
 #include "replication/core.hpp"
+#include "replication/epoch_layout.hpp"
 #include "replication/mutant.hpp"
 #include "replication/next_view.hpp"
 
@@ -17,6 +18,11 @@ void core::adopt(const view& chosen, duration lease, time_point asked_at, const 
   if (mutant(mutation::lease_from_answer)) asked_at = at.now;
   put_in_force({.view = chosen, .chosen_in = {}}, at);
   if (position_ != nowhere) lease_.hold(asked_at, lease);
+}
+
+void core::move(const endpoint& listens_at) noexcept {
+  if (!listens_at_.is_none()) listens_at_ = listens_at;  // a retired node stays retired
+  has_moved_ = true;
 }
 
 void core::move_alone(const endpoint& to, const step_context& at) {
@@ -65,7 +71,10 @@ void core::forget_view(const step_context& at) {
   close_member_links(at);
   while (accepted_.size() != 0) drop(connection::stream(accepted_.begin()->key), at);
   view_ = {};
+  begins_empty_ = false;
   chosen_in_ = {};
+  election_ = {};
+  withholds_ = false;
   proposal_.reset();
   rival_at_.reset();
   heard_epoch_ = 0;
@@ -91,8 +100,7 @@ void core::put_in_force(const chosen_view& chosen, const step_context& at) {
   const view before = std::exchange(view_, chosen.view);
   chosen_in_ = chosen.chosen_in;
   ++counters_.views;
-  keep(kept_epoch{view_.epoch}, at);
-  disk_.epoch_begins();
+  begins_empty_ = begins_empty_chain(view_);
   last_at_adoption_ = log_.last_seq();
   told_durable_ = 0;
   behind_.disks = disks_in_chain::unknown;
@@ -108,6 +116,12 @@ void core::put_in_force(const chosen_view& chosen, const step_context& at) {
   const bool has_nothing = own != view_.replicas.end() && has_lost;
   const bool takes_part = own != view_.replicas.end() && !passive_ && !has_nothing;
   position_ = takes_part ? static_cast<std::size_t>(own - view_.replicas.begin()) : nowhere;
+  note_branch(before.epoch, was_replica, at);
+  keep(kept_epoch{view_.epoch}, at);
+  disk_.epoch_begins();
+  offered_.reset();
+  election_ = {};
+  later_epochs_ = {};
   proposal_.reset();
   promoting_.reset();
   if (!mutant(mutation::early_before_adoption)) asking_quiet_.reset();
@@ -341,6 +355,7 @@ void core::handle_answer(const authority_view& told, const step_context& at) {
   if (newest.epoch > view_.epoch) {
     put_in_force(told.newest, at);
   } else if (newest.epoch == view_.epoch) {
+    later_epochs_.none_chosen(told.id);
     settle_proposal(told, at);
   }
   const bool is_behind = heard_epoch_ > view_.epoch;
@@ -502,15 +517,13 @@ void core::hash_views(detail::state_hash& into, time_point now) const {
         .add(feed.is_reached);
     if (!feed.is_reached) feed.path.hash(into, now);
   }
-  disk_.hash(into);
+  disk_.hash(into, now);
   disk_copy_.hash(into, now);
-  if (disk_.on_disk() || waits_for_disks())
-    into.add(last_at_adoption_)
-        .add(told_durable_)
-        .add(passive_)
-        .add(restarted_.size())
-        .add(alone_epoch_)
-        .add(alone_at_, now);
+  if (disk_.on_disk() || waits_for_disks()) {
+    into.add(last_at_adoption_).add(told_durable_).add(passive_).add(alone_epoch_).add(withholds_);
+    election_.hash(into, now);
+    branches_.hash(into);
+  }
   into.add(is_whole_).add(checkpoint_base_.epoch).add(checkpoint_base_.seq);
   into.add(reported_.last.epoch).add(reported_.last.seq).add(reported_.parts).add(parts_taken_);
 }

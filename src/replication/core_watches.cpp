@@ -48,15 +48,15 @@ void core::note_committed(const record& next, const step_context& at) {
 /// Returns why this replica cannot report the changes after `position`. It is known that there is none up to `seq`.
 std::error_code core::objection_to_watch(const version& position, std::uint64_t seq) const {
   const bool has_epoch = position.epoch != 0;
+  const bool is_of_other_history = position.epoch < branches_.history_begins() || position.epoch > epoch();
+  if (has_epoch && is_of_other_history && !mutant(mutation::takes_foreign_position)) return errc::compacted;
   if (position.seq > log_.last_seq())
     return has_epoch && position.epoch < epoch() ? errc::compacted : errc::future_version;
-  // The position is that of a record that was lost, or of an earlier life of the chain.
-  const bool is_foreign =
-      has_epoch && position.seq != 0 &&
-      (log_.was_assigned_by(position.seq, position.epoch) != true || (!follows_views() && position.epoch > epoch()));
+  // The position is that of a record that was lost.
+  const bool is_lost = has_epoch && position.seq != 0 && log_.was_assigned_by(position.seq, position.epoch) != true;
   const bool is_kept =
       config_.history_bytes_max != 0 && (seq >= history_.start() || mutant(mutation::watch_ignores_gap));
-  return is_foreign || !is_kept ? make_error_code(errc::compacted) : std::error_code{};
+  return is_lost || !is_kept ? make_error_code(errc::compacted) : std::error_code{};
 }
 
 void core::begin_watch(waiting_read read, const step_context& at) {
@@ -78,6 +78,10 @@ void core::serve_watch(open_watch watch, bool may_wait, const step_context& at) 
     if (!is_head()) return refuse_read(read.who, reply_status::not_head, at);
     const bool is_in_force = view_.leases != lease_mode::timed || at.now < lease_.until();
     if (!is_in_force) return refuse_read(read.who, reply_status::not_serving, at);
+    if (follows_views() && position.epoch > epoch() && !later_epochs_.is_foreign(position.epoch)) {
+      if (later_epochs_.note(position.epoch, next_question_)) heard_of(position.epoch, at);
+      return refuse_read(read.who, reply_status::not_serving, at);
+    }
     if (result.refusal == errc::compacted) ++counters_.watches_compacted;
     result.found.as_of = {epoch(), config_.history_bytes_max == 0 ? commit_ : history_.start()};
     return answer_query(read.who, std::move(result), at);

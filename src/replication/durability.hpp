@@ -1,13 +1,16 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "artillery/clock.hpp"
 #include "base/state_hash.hpp"
 #include "replication/backlog.hpp"
 #include "replication/checkpoint.hpp"
@@ -15,7 +18,7 @@
 #include "replication/sessions.hpp"
 
 // What a replica with a disk keeps there, and how much of it is known to be on disk. These are the durable parts of R2,
-// R5, R8, R9 and R14 of docs/replication.md.
+// R5, R8, R9, R14 and R15 of docs/replication.md.
 
 namespace artillery::replication {
 
@@ -146,6 +149,13 @@ public:
   }
   /// Returns whether it is news for the disk that the records up to `seq` are committed.
   [[nodiscard]] bool notes_commit(std::uint64_t seq) noexcept { return std::exchange(noted_commit_, seq) < seq; }
+  void took_record(time_point now) noexcept { record_at_ = now; }
+  /// Returns when to note `commit` on disk, if no record brings the note along before. An engine needs no such notes.
+  [[nodiscard]] std::optional<time_point> commit_note_at(std::uint64_t commit) const noexcept {
+    constexpr duration idle_after = std::chrono::milliseconds{100};
+    if (!on_disk_ || has_engine_ || commit <= noted_commit_) return std::nullopt;
+    return record_at_ + idle_after;
+  }
   void epoch_begins() noexcept {
     epoch_item_ = items_;
     above_ = 0;
@@ -187,7 +197,7 @@ public:
   [[nodiscard]] std::uint64_t items() const noexcept { return items_; }
   [[nodiscard]] bool has(std::uint64_t items) const noexcept { return synced_items_ >= items; }
 
-  void hash(detail::state_hash& into) const {
+  void hash(detail::state_hash& into, time_point now) const {
     into.add(above_);
     if (!on_disk_) return;
     into.add(items_)
@@ -196,6 +206,7 @@ public:
         .add(synced_)
         .add(pending_.size())
         .add(noted_commit_)
+        .add(record_at_, now)
         .add(hangs_);
   }
 
@@ -214,6 +225,7 @@ private:
   std::uint64_t synced_ = 0;
   std::uint64_t above_ = 0;
   std::uint64_t noted_commit_ = 0;
+  time_point record_at_{};  // when the newest record was handed out
   bool hangs_ = false;
   std::deque<pending> pending_;  // ascending in both
   std::uint64_t mark_ = 0;       // an item: once it is on disk, so is `before_mark_`

@@ -42,12 +42,13 @@ enum class frame_kind : std::uint8_t {
   settings = 20,    // both ways, to peers that speak version 2: see peer_settings.hpp
   query = 21,       // from clients, to replicas that speak version 5: see model/query.hpp
   query_reply = 22,
+  branches = 23,  // to a learner that speaks version 6, before its data: see branch_history.hpp
 };
-inline constexpr std::uint8_t frame_kind_max = 22;
+inline constexpr std::uint8_t frame_kind_max = 23;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
-inline constexpr std::uint8_t stream_version = 5;
+inline constexpr std::uint8_t stream_version = 6;
 /// The oldest version with frames of kind `settings`.
 inline constexpr std::uint8_t stream_version_with_settings = 2;
 /// The oldest version in which replicas pass writes on towards the head, and may answer them with `unsettled`.
@@ -56,6 +57,8 @@ inline constexpr std::uint8_t stream_version_with_forwarding = 3;
 inline constexpr std::uint8_t stream_version_with_told_head = 4;
 /// The oldest version with queries, plans, their outcomes, remarks of effects, and acknowledgement by the head.
 inline constexpr std::uint8_t stream_version_with_plans = 5;
+/// The oldest version with frames of kind `branches`, and in which a replica tells a restarted one what its log holds.
+inline constexpr std::uint8_t stream_version_with_branches = 6;
 
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
 enum class reply_status : std::uint8_t {
@@ -68,7 +71,9 @@ enum class reply_status : std::uint8_t {
   too_large = 6,
   invalid = 7,
   token_void = 8,
-  unsettled = 9,  // of a write, since version 3: it may have been accepted; to be repeated under the same number
+  // Of a write, since version 3: it may have been accepted; to be repeated under the same number.
+  // Of a welcome, since version 6: the sender is passive (R14).
+  unsettled = 9,
 };
 inline constexpr std::uint8_t reply_status_max = 9;
 
@@ -105,7 +110,7 @@ enum class link_role : std::uint8_t {
   predecessor = 1,
   reader = 2,
   learner = 3,
-  restarted = 4,  // R14: it asks to be dropped, and is never accepted
+  restarted = 4,  // R14: it asks to be dropped, or to compare logs, and is never accepted
 };
 
 struct hello {

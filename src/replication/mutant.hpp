@@ -90,6 +90,9 @@ enum class mutation : std::uint8_t {
   believes_own_links,           ///< a replica drops the others at once when none answers it
   serves_before_checkpoint,     ///< a new tail answers before it has committed what its checkpoint brought
   restarts_any_view,            ///< a restart that was requested for the replicas of one view replaces a later view
+  shorter_log_restarts,         ///< R14: the first replica of the view restarts the chain without comparing logs
+  erases_unshared_data,         ///< R15: a learner erases committed records that the chain lacks
+  takes_foreign_position,       ///< a watch accepts a position of another history
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
   one_condition_suffices,       ///< a transaction succeeds if its first condition holds
   command_survives_exception,   ///< the changes of a command that threw are applied
@@ -123,6 +126,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::believes_own_links:
     case mutation::counts_any_disk:
     case mutation::early_before_adoption:
+    case mutation::erases_unshared_data:
     case mutation::forced_knows_all_readers:
     case mutation::grace_outlasts_lock:  // this and the next: tests/replication/lock_holder_test.cpp
     case mutation::holder_misses_loss:
@@ -133,6 +137,8 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::restarts_any_view:
     case mutation::right_kept_while_frozen:
     case mutation::serves_before_checkpoint:
+    case mutation::shorter_log_restarts:
+    case mutation::takes_foreign_position:
     case mutation::trusts_what_it_read: return false;
     default: return true;
   }

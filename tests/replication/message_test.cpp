@@ -9,6 +9,7 @@
 #include "base/cursor.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
+#include "replication/branch_history.hpp"
 #include "replication/checkpoint.hpp"
 #include "replication/peer_settings.hpp"
 
@@ -113,6 +114,8 @@ void add_samples_of_learners(std::vector<sample>& all) {
   add("position", f, [](const bytes& b) { return decode_position(b).has_value(); });
   encode_committed(f, 2, 9);
   add("committed", f, [](const bytes& b) { return decode_committed(b).has_value(); });
+  encode(f, 2, branch_history{{{1, {}, true}, {2, {1, 9}, false}}});
+  add("branches", f, [](const bytes& b) { return decode_branches(b).has_value(); });
   encode_durable(f, 2, 9);
   add("durable", f, [](const bytes& b) { return decode_durable(b).has_value(); });
   encode(f, 2,
@@ -166,10 +169,10 @@ std::vector<sample> samples() {
 TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[replication][wire]") {
   const std::vector<std::pair<std::string, std::string>> golden{
       {"hello",
-       "a701610000010203040105010100000000000000020000000000000003000000000000000400000000000000"
+       "a701610000010203040106010100000000000000020000000000000003000000000000000400000000000000"
        "0500000000000000"},
       {"welcome",
-       "a701620000010203040105000100000000000000020000000000000003000000000000000400000000000000"
+       "a701620000010203040106000100000000000000020000000000000003000000000000000400000000000000"
        "0500000000000000020000000000000009000000000000000800000000000000"},
       {"append",
        "03000000020000000000000009000000000000000200000000010007ac02010100036b65796303e0e1057661"
@@ -187,7 +190,7 @@ TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[
        "000300000000000000040a000001581b040000000000000005000000000000000600000000000000040a0000"
        "02581b000000000000000000000000f40100000000"},
       {"hello of a learner",
-       "a701610000010203040105030100000000000000020000000000000003000000000000000400000000000000"
+       "a701610000010203040106030100000000000000020000000000000003000000000000000400000000000000"
        "0600000000000000040a000003581b0500000000000000"},
       {"checkpoint begins", "0f0000000200000000000000000209"},
       {"checkpoint's sessions", "0f0000000200000000000000010107000000000000000903010409010209"},
@@ -197,6 +200,7 @@ TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[
        "10000000020000000000000002000000000000000900000000000000040000000000000008000000000000"
        "00"},
       {"committed", "1100000002000000000000000900000000000000"},
+      {"branches", "170000000200000000000000020100000102010900"},
       {"durable", "1300000002000000000000000900000000000000"},
       {"settings",
        "1400000002000000000000000601038080400213ac020300000000000000040000000000000005030280080401"

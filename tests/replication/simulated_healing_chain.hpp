@@ -30,6 +30,7 @@ struct healing_chain_setup {
   /// Changes the configuration of this node.
   std::function<void(std::size_t, artillery::replication::replica_config&, artillery::sim::replica_driving&)> adapt =
       {};
+  artillery::sim::replica_disk::engines engines = artillery::sim::replica_disk::engines::by_seed;
 };
 
 /// A chain in virtual time whose view changes, with one client, for scenarios. Crashed replicas stay down until
@@ -62,8 +63,8 @@ public:
     config_.replicas_wanted = with.wanted.value_or(length);
     config_.replicas_min = with.replicas_min;
     for (std::size_t i = 0; with.sync_takes_max && i < length + spares; ++i) {
-      disks_.push_back(
-          std::make_shared<artillery::sim::replica_disk>(1, with.disks_seed * 100 + i + 1, *with.sync_takes_max));
+      disks_.push_back(std::make_shared<artillery::sim::replica_disk>(1, with.disks_seed * 100 + i + 1,
+                                                                      *with.sync_takes_max, with.engines));
     }
     for (std::size_t i = 0; i < length + spares; ++i) {
       replicas_.push_back(i);  // hosts are numbered in the order in which they are added
@@ -141,6 +142,18 @@ public:
     });
     REQUIRE(world.run_until([&] { return ended_reads_.contains(request); }, patience));
     return ended_reads_.at(request);
+  }
+  /// Asks for the changes after a position. Returns the first answer's refusal, or the client's error.
+  [[nodiscard]] std::error_code watch_after(const artillery::replication::version& position,
+                                            artillery::duration within = std::chrono::seconds{5}) {
+    const auto request = ++requests_;
+    call<artillery::sim::client_program>(client_, [=, this](auto& p, artillery::time_point now, auto& out) {
+      p.on_query = [this](auto asked, const auto& result) { ended_reads_[asked] = {result.refusal, {}}; };
+      p.query(request, {.what = artillery::replication::query::kind::changes, .after = position},
+              artillery::replication::strong, {}, now + within, now, out);
+    });
+    REQUIRE(world.run_until([&] { return ended_reads_.contains(request); }, patience));
+    return ended_reads_.at(request).error;
   }
   /// Waits until the chain consists of these nodes and its tail is open.
   [[nodiscard]] bool becomes(const std::vector<std::size_t>& nodes) {
@@ -251,6 +264,9 @@ public:
     const artillery::replication::member voter{{node(i), 99}, at(i)};
     authority_.force(artillery::replication::forced_view(here.in_force(), here.self(), voter, 1).value());
   }
+
+  /// The voters are lost for good, and new ones begin with this view.
+  void found(const artillery::replication::view& first) { authority_.force(first); }
 
   artillery::sim::world world{4711};
   /// Called for each message between a node and the authority.

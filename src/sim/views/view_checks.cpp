@@ -40,7 +40,12 @@ replica_life& view_observer::look_at(host at, const replica_program& replica) {
   life.running = &here;
   life.objects = replica.share_objects();
   life.answers_without_lease = replica.answers_without_lease();
-  life.has_lost_copy = here.status().role == role::none;
+  const replica_status status = here.status();
+  life.has_lost_copy = status.role == role::none;
+  // No disk is damaged here, and a forced chain begins with a replica that has everything.
+  const replica_disk* const disk = disk_of_(here.self());
+  if (!status.alarms.empty() || (disk != nullptr && !disk->asides().empty()))
+    blame("R15: " + life_text(here.self()) + " found committed data that the chain lacks");
   if (replica.copies_erased() > 0) blame("R2: " + life_text(here.self()) + " erased its copy and got no other");
   life.lease_until = replica.published().lease_until;
   const std::uint64_t epoch_before = life.epoch == 0 && epoch != 0 ? life.epoch_before : life.epoch;
