@@ -20,7 +20,7 @@ namespace artillery::replication {
 inline constexpr unsigned epoch_step_bits = 24;
 inline constexpr unsigned epoch_drawn_bits = 20;
 inline constexpr std::uint64_t epoch_generation_max = 511;
-inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 53U) - 1;
+inline constexpr std::uint64_t epoch_max = 0x1f'ffff'ffff'ffff;  ///< 2^53 - 1
 
 // --- first epochs by generation ---
 
@@ -69,9 +69,10 @@ inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 53U) - 1;
 
 // --- timed first epochs; `time` is a time of day in microseconds since 1970 ---
 
-inline constexpr std::uint64_t epoch_drawn_mask = (std::uint64_t{1} << epoch_drawn_bits) - 1;
+inline constexpr std::uint64_t epoch_drawn_mask = 0xf'ffff;
+static_assert(epoch_drawn_mask >> (epoch_drawn_bits - 1) == 1);
 /// An earlier time counts as the beginning of 2020.
-inline constexpr std::uint64_t epoch_time_min = std::uint64_t{1'577'836'800} * 1'000'000;
+inline constexpr std::uint64_t epoch_time_min = 1'577'836'800'000'000;
 /// A later time counts as this one, in 2254. It leaves room for more chains.
 inline constexpr std::uint64_t epoch_time_max = first_epoch_of(epoch_generation_max, 0) - 1;
 /// Least distance of a first epoch from the epochs that it must exceed. The former chain may take so many more steps.
