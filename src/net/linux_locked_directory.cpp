@@ -74,6 +74,21 @@ std::error_code locked_directory::open(const std::string& path) {
   return {};
 }
 
+std::error_code locked_directory::open_to_read(const std::string& path) {
+  locked_directory opened;
+  opened.handle_ = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (opened.handle_ < 0) return last_file_error();
+  opened.owner_ = ::getpid();
+  // A copy may lack the locked file, or be on a file system without locks. No process writes to such a directory.
+  if (::flock(opened.handle_, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) return lock_error();
+  opened.lock_ = ::openat(opened.handle_, lock_name, O_RDONLY | O_CLOEXEC);
+  if (opened.lock_ >= 0 && set_lock(opened.lock_, F_RDLCK) != 0 && lock_error() == std::errc::device_or_resource_busy)
+    return lock_error();
+  opened.path_ = path;
+  *this = std::move(opened);
+  return {};
+}
+
 std::error_code locked_directory::read(const std::string& name, std::size_t size_max,
                                        std::vector<std::byte>& into) const {
   return read_file(handle_, name, size_max, into);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <utility>
 
 #include "artillery/fail_point.hpp"
@@ -45,6 +46,10 @@ public:
   std::error_code remove(const std::string& name) override;
   std::error_code set_aside(std::span<const std::string> names, const std::string& prefix,
                             std::string& folder) override;
+  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder) override;
+  std::error_code create_beside(const std::string& name, std::span<const bytes> contents) override {
+    return directory_.replace(name, contents);
+  }
 
 private:
   void close() noexcept {
@@ -57,6 +62,8 @@ private:
     written_ = 0;
   }
   void prepare();
+  [[nodiscard]] std::error_code copy(const std::string& name, int folder);
+  [[nodiscard]] std::error_code fill_folder(std::span<const std::string> names, const std::string& folder);
 
   locked_directory directory_;
   int file_ = -1;
@@ -207,6 +214,52 @@ std::error_code linux_log_files::set_aside(std::span<const std::string> names, c
   return sync_file(path);  // the folder, and the directory that it is in
 }
 
+/// The file is in memory as a whole, as it is when a log is read.
+std::error_code linux_log_files::copy(const std::string& name, int folder) {
+  struct stat about{};
+  if (::fstatat(directory_.handle(), name.c_str(), &about, 0) != 0) return last_file_error();
+  const auto size = static_cast<std::size_t>(about.st_size);
+  bytes_buffer content{size};
+  std::size_t count = 0;
+  if (const auto error = read(name, 0, {content.data(), size}, count)) return error;
+  const std::array slices{std::move(content).freeze(count)};
+  return replace_file(folder, name, slices);
+}
+
+/// The last file is copied, since later writes would also change a link to it. That syncs the folder, too.
+std::error_code linux_log_files::fill_folder(std::span<const std::string> names, const std::string& folder) {
+  ARTILLERY_FAIL_POINT("aside.create", return last_file_error());
+  if (::mkdirat(directory_.handle(), folder.c_str(), folder_mode) != 0) return last_file_error();
+  const open_file into{::openat(directory_.handle(), folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (into.handle() < 0) return last_file_error();
+  for (const std::string& name : names) {
+    ARTILLERY_FAIL_POINT("aside.add", return last_file_error());
+    const bool is_linked =
+        &name != &names.back() && ::linkat(directory_.handle(), name.c_str(), into.handle(), name.c_str(), 0) == 0;
+    if (const auto error = is_linked ? std::error_code{} : copy(name, into.handle())) return error;
+  }
+  return {};
+}
+
+std::error_code linux_log_files::save_in_folder(std::span<const std::string> names, const std::string& folder) {
+  const std::string path = directory_.path() + "/" + folder;
+  if (::faccessat(directory_.handle(), folder.c_str(), F_OK, 0) == 0) return sync_file(path);
+  const std::string fresh = folder + ".new";
+  std::error_code ignored;
+  ARTILLERY_FAIL_POINT("aside.clear");
+  std::filesystem::remove_all(path + ".new", ignored);  // of an attempt that was interrupted
+  std::error_code error = fill_folder(names, fresh);
+  ARTILLERY_FAIL_POINT("aside.rename");
+  if (!error && ::renameat(directory_.handle(), fresh.c_str(), directory_.handle(), folder.c_str()) != 0)
+    error = last_file_error();
+  if (error) {
+    std::filesystem::remove_all(path + ".new", ignored);  // it may fill the disk
+    return error;
+  }
+  ARTILLERY_FAIL_POINT("aside.sync", return last_file_error());
+  return sync_file(path);
+}
+
 }  // namespace
 
 std::error_code open_log_files(const std::string& path, std::unique_ptr<log_files>& into) {
@@ -216,6 +269,13 @@ std::error_code open_log_files(const std::string& path, std::unique_ptr<log_file
   // Otherwise the replica would serve until its first write.
   if (const auto error = opened->check_rights()) return error;
   into = std::move(opened);
+  return {};
+}
+
+std::error_code open_log_files_to_read(const std::string& path, std::unique_ptr<log_files>& into) {
+  locked_directory directory;
+  if (const auto error = directory.open_to_read(path)) return error;
+  into = std::make_unique<linux_log_files>(std::move(directory));
   return {};
 }
 

@@ -37,6 +37,9 @@ public:
   /// `std::errc::device_or_resource_busy` if another process, or another object in this process, has locked it. This
   /// includes processes on other machines that have mounted the directory.
   [[nodiscard]] std::error_code open(const std::string& path);
+  /// Opens an existing directory, which may be read-only, and changes nothing in it. Fails as `open` does if the
+  /// directory is locked. Until this object ends, `open` fails for others, but `open_to_read` does not.
+  [[nodiscard]] std::error_code open_to_read(const std::string& path);
   [[nodiscard]] bool is_open() const noexcept { return handle_ >= 0; }
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   /// Returns the descriptor of the directory, for files that are not replaced as a whole.

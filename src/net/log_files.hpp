@@ -48,6 +48,13 @@ public:
   /// Moves files into a new folder of the directory, durably. Sets `folder` to its name, which begins with `prefix`.
   [[nodiscard]] virtual std::error_code set_aside(std::span<const std::string> names, const std::string& prefix,
                                                   std::string& folder) = 0;
+  /// Makes a folder of the directory with these files, durably: after a power failure, it exists as a whole or not at
+  /// all. The files stay where they are. Only the last of them may be written afterwards. A folder that already exists
+  /// is only synced. After an error, the call can be repeated.
+  [[nodiscard]] virtual std::error_code save_in_folder(std::span<const std::string> names,
+                                                       const std::string& folder) = 0;
+  /// Creates a file as `create` does, but `write`, `cut` and `sync` refer to the same file as before.
+  [[nodiscard]] virtual std::error_code create_beside(const std::string& name, std::span<const bytes> contents) = 0;
 
 protected:
   log_files() = default;
@@ -58,5 +65,8 @@ protected:
 /// Locks the directory at `path`, and creates it if it does not exist. Fails as `locked_directory::open` does.
 /// Implemented in linux_log_files.cpp; another system needs its own file.
 [[nodiscard]] std::error_code open_log_files(const std::string& path, std::unique_ptr<log_files>& into);
+/// Opens a directory only for `list` and `read`, and changes nothing in it. Fails as `locked_directory::open_to_read`
+/// does.
+[[nodiscard]] std::error_code open_log_files_to_read(const std::string& path, std::unique_ptr<log_files>& into);
 
 }  // namespace artillery::net

@@ -18,6 +18,7 @@ artillery_library(replication
     storage/backup_reader_binding.cpp storage/backup_restore_binding.cpp
     storage/chain_disk_binding.cpp storage/disk_problem.cpp storage/interrupted_copy_binding.cpp
     storage/kept_codec.cpp storage/log_queue_binding.cpp
+    storage/saved_data.cpp storage/saved_data_binding.cpp storage/stored_log_binding.cpp
     storage/log_reader_binding.cpp storage/log_writer_binding.cpp storage/replay.cpp storage/segment.cpp
     watermark_queries.cpp client_message.cpp core_plans.cpp core_queries.cpp core_time.cpp core_watches.cpp
     client/client_queries.cpp client/client_routing.cpp replica_reads_binding.cpp sorted_records.cpp

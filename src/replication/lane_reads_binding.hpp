@@ -1,15 +1,13 @@
 #pragma once
 
-#include <atomic>
-#include <chrono>
 #include <cstdint>
 
 #include "artillery/replication/store.hpp"
 #include "net/lane.hpp"
 #include "replication/local_read.hpp"
 #include "replication/message.hpp"
-#include "replication/pause_watch.hpp"
 #include "replication/reader_stripe_binding.hpp"
+#include "replication/shared_lead_binding.hpp"
 
 namespace artillery::replication {
 
@@ -21,7 +19,7 @@ public:
   struct sources {
     const store& objects;
     const published& state;
-    const std::atomic<duration::rep>& wall_lead;  ///< see `pause_watch::lead`
+    const shared_lead& wall_lead;
     striped_counter& strong_reads;
     striped_counter& stale_reads;
   };
@@ -30,9 +28,8 @@ public:
 
   /// If the machine may have been paused, the core gets all reads until it has noticed that, too.
   void frames_begin() override {
-    const duration wall = std::chrono::system_clock::now().time_since_epoch();
-    const duration lead = wall - clock::now().time_since_epoch();
-    trusts_clock_ = lead - pause_watch::tolerance <= duration{from_.wall_lead.load(std::memory_order_acquire)};
+    const duration known = from_.wall_lead.load();
+    trusts_clock_ = shared_lead::trusts_clock(known, clock::now());
   }
 
   bool answer(const bytes& asked, net::stream& to) override {

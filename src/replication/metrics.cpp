@@ -111,6 +111,7 @@ void visit_state(const replica_status& now, std::size_t objects, const metric_si
   visit(gauge("replication.client_sessions", now.client_sessions,
               "Sessions with which objects can end, uploads and large values"));
   visit(gauge("replication.stopped", now.stopped ? 1 : 0, "1 if the chain cannot commit writes at present, else 0"));
+  visit(gauge("replication.alarms", now.alarms.size(), "Alarms about committed data that the chain does not have"));
 }
 
 }  // namespace artillery::replication

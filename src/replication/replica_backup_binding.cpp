@@ -1,5 +1,6 @@
 // A backup of a running replica: the core passes the items, and the user's function takes them piece by piece.
 #include <asio/post.hpp>
+#include <atomic>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -37,6 +38,7 @@ struct replica_binding::backup_run {
   bool is_taking = false;   // the user's function has a piece
   bool is_complete = false;
   std::error_code failure;
+  std::atomic<bool> has_ended{false};  // also read on the user's executor
 };
 
 void replica_binding::back_up(backup_sink to, detail::completion<backup_signature> done) {
@@ -92,13 +94,14 @@ void replica_binding::lose_backup(std::error_code why) noexcept {
 /// Passes on what is ready, and requests more from the core.
 void replica_binding::tend_backup() {
   if (backup_ == nullptr) return;
-  backup_run& now = *backup_;
+  const std::shared_ptr<backup_run> kept = backup_;  // a step that fails ends the backup
+  backup_run& now = *kept;
   if (!now.failure && now.out.waiting() > config_.backlog_bytes_max + 2 * backup_ahead)
     now.failure = errc::would_overflow;
   if (now.failure) return end_backup(now.failure);
   if (!now.is_complete && !now.is_awaited && now.out.waiting() < backup_ahead) {
     now.is_awaited = true;
-    step([](core& c, const step_context&) { c.continue_backup(); });
+    if (!step([](core& c, const step_context&) { c.continue_backup(); })) return;
   }
   if (now.is_taking) return;
   auto piece = now.out.take();
@@ -114,7 +117,9 @@ void replica_binding::tend_backup() {
       alive->tend_backup();
     });
   };
-  asio::post(user_executor(), [run = backup_, piece = *std::move(piece), taken] { run->sink(piece, taken); });
+  asio::post(user_executor(), [run = backup_, piece = *std::move(piece), taken] {
+    if (!run->has_ended) run->sink(piece, taken);
+  });
 }
 
 void replica_binding::finish_backup() {
@@ -133,6 +138,7 @@ void replica_binding::finish_backup() {
 void replica_binding::end_backup(std::error_code why) {
   const auto ended = std::exchange(backup_, nullptr);
   if (ended == nullptr) return;
+  ended->has_ended = true;
   if (!ended->is_complete) with_core(clock::now(), [why](core& c, const step_context& at) { c.end_backup(why, at); });
   backup_info info;
   info.cluster = ended->header.cluster;

@@ -76,12 +76,16 @@ replica_binding::replica_binding(asio::any_io_executor executor, replica_config 
 
 void replica_binding::let_go() noexcept {
   stop_lanes();
+  std::shared_ptr<chain_disk> disk;
   {
     const std::lock_guard guard{mutex_};
+    disk = disk_;
     user_objects_ = nullptr;
     decides_ = nullptr;
     published_.publish({});
   }
+  // The executor may never run again. No thread of this object may post to it, or keep the directory locked.
+  if (disk != nullptr) disk->close();
   copier_.stop();
   engine_writer_.stop();
   {
@@ -184,6 +188,7 @@ void replica_binding::core_expire(time_point now) {
   gathering_.expire(now);
   settle_store(now);
   tend_disk(now);
+  check_alarms(now);
   with_core(now, [](core& c, const step_context& at) { c.expire(at); });
 }
 
@@ -196,7 +201,7 @@ void replica_binding::check_clock(const step_context& at) {
     core_.doubt_lease(at);
     published_.publish(core_.serving());
   }
-  if (!options_.clients_on.empty()) wall_lead_.store(pauses_.lead().count(), std::memory_order_release);
+  wall_lead_.publish(pauses_.lead());
   if (!doubts) return;
   asio::post(executor(), [weak = weak_from_this()] {  // not under the mutex
     if (const auto self = std::static_pointer_cast<replica_binding>(weak.lock()))
@@ -243,11 +248,7 @@ void replica_binding::on_stop(std::error_code why) {
     published_.publish({});
     release_store();  // otherwise when the last copy or write has ended
   }
-  if (disk_ != nullptr && !disk_->close()) {
-    log(log_level::warning, "the disk hangs: this replica has ended without waiting for it. Its directory " +
-                                options_.directory + " is in use until the disk works again, or the process ends");
-  }
-  disk_.reset();
+  close_disk();
   events_.close(why);
   reads_.complete_all(why, read_result{});
   queries_.complete_all(why, query_result{});
@@ -382,11 +383,20 @@ void replica_binding::stay() {
   });
 }
 
+void replica_binding::forget_view() {
+  submit(std::static_pointer_cast<replica_binding>(shared_from_this()), [](replica_binding& self) {
+    self.step([&self](core& c, const step_context& at) {
+      c.forget_view(at);
+      self.published_.publish(c.serving());
+    });
+  });
+}
+
 void replica_binding::change_address(const endpoint& to) {
   submit(std::static_pointer_cast<replica_binding>(shared_from_this()), [to](replica_binding& self) {
     const bool is_known = self.advertised_ == to;
     self.advertised_ = to;
-    if (is_known || !self.running()) return;
+    if (is_known || !self.running() || !self.is_listening_) return;  // `listen` uses the address
     if (!self.has_authority_) {
       self.step([&self](core& c, const step_context& at) { c.move_alone(self.reached_at(), at); });
       self.view_ = self.core_.in_force();
@@ -437,6 +447,7 @@ replica_status replica_binding::status() const {
   if (own_objects_ != nullptr) now.memory_bytes = own_objects_->bytes_held();
   now.disk_remark = disk_remark_;
   now.disk_failed = has_disk_failed_;
+  for (std::string& each : alarms_.texts()) now.alarms.push_back(std::move(each));
   if (const std::uint32_t percent = percent_read_.load(std::memory_order_relaxed); percent < 100)
     now.disk_remark = "reading the data from disk: " + std::to_string(percent) + " %";
   if (is_over_) {
@@ -465,7 +476,7 @@ void replica_binding::visit_metrics(const metric_sink& visit) const {
   std::size_t objects = 0;
   {
     const std::lock_guard guard{mutex_};
-    objects = objects_.size();
+    if (!is_reading_) objects = objects_.size();
   }
   visit_counters(counters(), visit);
   visit_state(status(), objects, visit);

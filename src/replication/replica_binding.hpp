@@ -33,7 +33,9 @@
 #include "replication/pause_watch.hpp"
 #include "replication/pending_binding.hpp"
 #include "replication/reader_stripe_binding.hpp"
+#include "replication/shared_lead_binding.hpp"
 #include "replication/storage/chain_disk_binding.hpp"
+#include "replication/storage/saved_data.hpp"
 #include "replication/store_claim_binding.hpp"
 #include "replication/write_gathering.hpp"
 
@@ -62,6 +64,8 @@ public:
   void back_up(std::string path, detail::completion<backup_signature> done);
   void retire();
   void stay();
+  /// See `core::forget_view`.
+  void forget_view();
   void change_address(const endpoint& at);
   void hint(const node_id& about, peer_hint what);
   [[nodiscard]] local_read try_read(std::string_view key) const;
@@ -72,7 +76,7 @@ public:
   [[nodiscard]] std::optional<view> view_from(std::uint64_t epoch) const;
   [[nodiscard]] replica_counters counters() const;
   void visit_metrics(const metric_sink& visit) const;
-  /// Detaches the handle: the store and the authority are not used after this.
+  /// Detaches the handle: the store, the authority and the directory are not used after this.
   void let_go() noexcept;
   [[nodiscard]] static const std::shared_ptr<replica_binding>& of(const replica& one) noexcept { return one.binding_; }
 
@@ -162,8 +166,16 @@ private:
 
   // replica_disk_binding.cpp
   [[nodiscard]] bool has_disk() const noexcept { return !options_.directory.empty(); }
+  template <class Function>
+  static void post_while_in_use(const std::weak_ptr<driver_base>& to, Function function);
+  [[nodiscard]] bool is_in_use() const;
+  [[nodiscard]] chain_disk::events disk_events();
   void read_disk();
+  [[nodiscard]] disk_problem open_disk(chain_disk& disk, store& objects);
   void disk_read(const disk_problem& problem);
+  void close_disk();
+  void raise_alarm(const std::string& folder);
+  void check_alarms(time_point now);
   void restore_records(std::vector<record> all, std::size_t next);
   void has_data();
   void set_damaged_aside(const disk_problem& problem);
@@ -196,7 +208,7 @@ private:
 
   // replica_engine_binding.cpp
   [[nodiscard]] storage kept_in() const noexcept;
-  [[nodiscard]] disk_problem join_engine(chain_disk::contents& found, const memory_store& objects);
+  [[nodiscard]] disk_problem join_engine(chain_disk& disk, const memory_store& objects);
   void keep(const kept_item& what);
   void keep_on_disk(const kept_item& what);
   void begin_engine();
@@ -218,8 +230,8 @@ private:
   std::atomic<std::uint64_t> store_failures_{0};
   std::atomic<duration::rep> failures_told_at_{0};  // when a failure was last logged
   mutable striped_counter local_reads_;
-  striped_counter stale_reads_;                                    // on lanes
-  std::atomic<duration::rep> wall_lead_{duration::max().count()};  // of `pauses_`, once the lease is known to hold
+  striped_counter stale_reads_;  // on lanes
+  shared_lead wall_lead_;        // of `pauses_`, once the lease is known to hold
   std::atomic<request_id> next_request_{1};
   inbox<read_call> inbox_;
   transport_figures transport_figures_;
@@ -240,12 +252,14 @@ private:
   bool is_over_ = false;
   std::string disk_remark_;
   bool has_disk_failed_ = false;
+  std::shared_ptr<chain_disk> disk_;  // shared with the thread that reads it at the start
+  bool is_reading_ = false;           // that thread may use the store
+  aside_alarms alarms_;
 
   std::atomic<std::uint32_t> percent_read_{100};  // of the data on disk
 
   // used only on the strand
-  std::shared_ptr<chain_disk> disk_;  // shared with the thread that reads it at the start
-  std::uint64_t kept_before_ = 0;     // items that this object kept itself, before the core
+  std::uint64_t kept_before_ = 0;  // items that this object kept itself, before the core
   disk_watch disk_watch_;
   time_point reports_limit_at_{};  // the earliest time to log that `clients_max` is reached
   write_gathering gathering_;

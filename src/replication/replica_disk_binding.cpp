@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "base/entropy.hpp"
+#include "net/detached_calls.hpp"
 #include "net/durable_file.hpp"
 #include "replication/replica_binding.hpp"
+#include "replication/storage/saved_data_binding.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -31,46 +33,93 @@ std::string seconds_of(duration time) {
 
 }  // namespace
 
-/// Reads on another thread, since a large directory takes long. The replica listens when it has its data.
-void replica_binding::read_disk() {
-  const auto post = [weak = weak_from_this()](auto function) {
-    const auto alive = weak.lock();
-    if (alive == nullptr) return;
-    asio::post(alive->executor(), [alive, function = std::move(function)] {
-      auto& self = static_cast<replica_binding&>(*alive);
-      if (self.running()) function(self);
-    });
-  };
-  const auto trouble = [post](event::kind what) {
-    return [post, what](const disk_problem& problem) {
-      post([what, text = problem.explanation](replica_binding& self) { self.disk_troubled(what, text); });
-    };
-  };
+/// Posts `function(replica_binding&)` to the strand, from any thread. It is not called if the replica ends before.
+template <class Function>
+void replica_binding::post_while_in_use(const std::weak_ptr<driver_base>& to, Function function) {
+  const auto alive = std::static_pointer_cast<replica_binding>(to.lock());
+  if (alive == nullptr) return;
+  asio::post(alive->executor(), [alive, function = std::move(function)]() mutable {
+    if (alive->is_in_use()) function(*alive);
+  });
+}
+
+/// The driver still runs for a moment after its handle was destroyed.
+bool replica_binding::is_in_use() const {
+  const std::lock_guard guard{mutex_};
+  return running() && user_objects_ != nullptr;
+}
+
+chain_disk::events replica_binding::disk_events() {
+  const auto post = [weak = weak_from_this()](auto function) { post_while_in_use(weak, std::move(function)); };
   chain_disk::events on;
   on.synced = [post](std::uint64_t items) { post([items](replica_binding& self) { self.disk_synced(items); }); };
   on.failed = [post](const disk_problem& problem) {
     post([problem](replica_binding& self) { self.disk_failed(problem); });
   };
-  on.full = trouble(event::kind::disk_full);
+  on.full = [post](const disk_problem& problem) {
+    post([problem](replica_binding& self) { self.disk_troubled(event::kind::disk_full, problem.explanation); });
+  };
   on.free_again = [post] { post([](replica_binding& self) { self.disk_troubled(event::kind::disk_free, {}); }); };
-  disk_ = std::make_shared<chain_disk>(std::move(on), options_.disk_on);
+  on.saved_log = [post](const std::string& name) {
+    post([name](replica_binding& self) { self.raise_alarm(full_path(self.options_.directory, name)); });
+  };
+  on.saved_records = [post](const std::string& name) {
+    post([name](replica_binding& self) {
+      self.log(log_level::warning, unconfirmed_warning(full_path(self.options_.directory, name)));
+    });
+  };
+  return on;
+}
+
+/// Reads on another thread, since a large directory takes long. The replica listens when it has its data.
+void replica_binding::read_disk() {
+  const std::lock_guard guard{mutex_};  // `let_go` either finds the disk and the thread, or prevents them
+  if (user_objects_ == nullptr || is_over_) return;
+  disk_ = std::make_shared<chain_disk>(disk_events(), options_.disk_on);
+  is_reading_ = true;
   percent_read_ = 0;
-  // If this object stops meanwhile, the directory is unlocked when it was read.
-  copier_.run([this, post, objects = user_objects_, disk = disk_]() mutable {
-    const auto report = [this, post, logged_at = clock::now()](std::uint64_t bytes_read,
-                                                               std::uint64_t bytes_in_all) mutable {
-      if (bytes_in_all != 0) percent_read_ = static_cast<std::uint32_t>(bytes_read * percent_of_files / bytes_in_all);
-      if (clock::now() < logged_at + logged_every) return;
-      logged_at = clock::now();
-      post([](replica_binding& self) { self.log(log_level::info, self.status().disk_remark); });
-    };
-    memory_store of_engine;
-    store& into = engine_ == nullptr ? *objects : of_engine;
-    disk_problem problem = disk->open(options_.directory, {config_.chain, config_.self.node}, into, report);
-    if (!problem) problem = join_engine(disk->found(), of_engine);
-    disk.reset();
-    post([problem](replica_binding& self) { self.disk_read(problem); });
+  copier_.run([this, objects = user_objects_, disk = disk_] {
+    const disk_problem problem = open_disk(*disk, *objects);
+    asio::post(executor(), [self = std::static_pointer_cast<replica_binding>(shared_from_this()), problem] {
+      {
+        const std::lock_guard ended{self->mutex_};
+        self->is_reading_ = false;
+        self->release_store();
+      }
+      if (self->is_in_use()) self->disk_read(problem);
+    });
   });
+}
+
+/// Runs on the thread that reads.
+disk_problem replica_binding::open_disk(chain_disk& disk, store& objects) {
+  const auto report = [this, logged_at = clock::now()](std::uint64_t bytes_read, std::uint64_t bytes_in_all) mutable {
+    if (bytes_in_all != 0) percent_read_ = static_cast<std::uint32_t>(bytes_read * percent_of_files / bytes_in_all);
+    if (clock::now() < logged_at + logged_every) return;
+    logged_at = clock::now();
+    post_while_in_use(weak_from_this(),
+                      [](replica_binding& self) { self.log(log_level::info, self.status().disk_remark); });
+  };
+  for (const std::string& folder : saved_logs_in(options_.directory))
+    post_while_in_use(weak_from_this(), [folder](replica_binding& self) { self.raise_alarm(folder); });
+  memory_store of_engine;
+  return disk.open(options_.directory, {config_.chain, config_.self.node}, engine_ == nullptr ? objects : of_engine,
+                   report, [&] { return join_engine(disk, of_engine); });
+}
+
+/// Ends the reading, or writes what waits. Afterwards the directory is unlocked, and the store is not filled any more.
+void replica_binding::close_disk() {
+  if (disk_ == nullptr) return;
+  const bool has_closed = disk_->close();
+  {
+    const std::lock_guard guard{mutex_};
+    disk_.reset();
+    if (has_closed) is_reading_ = false;
+    release_store();
+  }
+  if (has_closed) return;
+  log(log_level::warning, "the disk hangs: this replica has ended without waiting for it. Its directory " +
+                              options_.directory + " is in use until the disk works again, or the process ends");
 }
 
 void replica_binding::disk_read(const disk_problem& problem) {
@@ -85,6 +134,7 @@ void replica_binding::disk_read(const disk_problem& problem) {
                                 " is in memory, not on a disk: a restart of the machine removes the data in it. Use a "
                                 "directory on a disk");
   }
+  if (!is_in_use()) return;  // the log's sink may have ended this replica
   if (engine_ != nullptr) begin_engine();
   chain_disk::contents& found = disk_->found();
   if (found.was_used && found.incarnation != 0) {
@@ -95,11 +145,12 @@ void replica_binding::disk_read(const disk_problem& problem) {
       core_ = core{config, detail::random{detail::entropy()}, kept_in()};
     }
     std::vector<record> records = std::exchange(found.data.records, {});
-    step([&](core& c, const step_context& at) {
+    const bool goes_on = step([&](core& c, const step_context& at) {
       objects_.list_keys();
       c.restore(std::move(found.data), at);
     });
-    return restore_records(std::move(records), 0);
+    if (goes_on) restore_records(std::move(records), 0);
+    return;
   }
   disk_->keep(kept_name{config_.self.incarnation});
   kept_before_ = 1;
@@ -113,28 +164,25 @@ void replica_binding::restore_records(std::vector<record> all, std::size_t next)
     return std::make_move_iterator(all.begin() + static_cast<std::ptrdiff_t>(i));
   };
   std::vector<record> part(at_index(next), at_index(end));
-  step([&](core& c, const step_context& at) { c.restore_records(std::move(part), at); });
+  if (!step([&](core& c, const step_context& at) { c.restore_records(std::move(part), at); })) return;
   if (end == all.size()) {
     step([](core& c, const step_context& at) { c.end_restore(at); });
     return has_data();
   }
   percent_read_ = percent_of_files + static_cast<std::uint32_t>(end * (percent_max - percent_of_files) / all.size());
-  asio::post(executor(), [weak = weak_from_this(), all = std::move(all), end]() mutable {
-    const auto alive = weak.lock();
-    if (alive == nullptr) return;
-    auto& self = static_cast<replica_binding&>(*alive);
-    if (self.running()) self.restore_records(std::move(all), end);
+  post_while_in_use(weak_from_this(), [all = std::move(all), end](replica_binding& self) mutable {
+    self.restore_records(std::move(all), end);
   });
 }
 
 void replica_binding::has_data() {
   percent_read_ = percent_max;
+  if (!is_in_use()) return;
   if (const auto error = listen()) stop(error);
 }
 
 /// Begins with an empty log. The replica gets a copy of the data when another one serves.
 void replica_binding::set_damaged_aside(const disk_problem& problem) {
-  disk_.reset();
   was_set_aside_ = true;
   std::string where;
   if (const disk_problem failed = chain_disk::set_aside(options_.directory, where)) {
@@ -165,6 +213,30 @@ void replica_binding::disk_synced(std::uint64_t items) {
     if (disk_->bytes_since_copy() > copy + copy / 4 + log_bytes_min) static_cast<void>(c.copy_to_disk(at));
   });
   if (flushes_here) flush();
+}
+
+void replica_binding::raise_alarm(const std::string& folder) {
+  bool is_new = false;
+  step([&](core& /*c*/, const step_context& at) { is_new = alarms_.raise(folder, at.now); });
+  if (is_new) log(log_level::error, aside_alarm(folder));
+}
+
+/// Looks for the folders on another thread, since the disk may hang.
+void replica_binding::check_alarms(time_point now) {
+  const std::lock_guard guard{mutex_};
+  const auto folders = std::make_shared<std::vector<std::string>>(alarms_.begin_check(now));
+  if (folders->empty()) return;
+  const auto gone = std::make_shared<std::vector<std::string>>();
+  const auto end_check = [gone](replica_binding& self) {
+    std::vector<std::string> ended;
+    self.step([&](core& /*c*/, const step_context& at) { ended = self.alarms_.end_check(*gone, at.now); });
+    for (const std::string& each : ended)
+      self.log(log_level::info, "the alarm about " + each + " has ended: it is gone");
+  };
+  const auto error = net::detached_calls::run(
+      executor(), [folders, gone] { *gone = missing_paths(*folders); },
+      [weak = weak_from_this(), end_check] { post_while_in_use(weak, end_check); });
+  if (error) static_cast<void>(alarms_.end_check({}, now));
 }
 
 /// A disk that hangs keeps all writes of the chain waiting, and reports no error.

@@ -40,7 +40,8 @@ storage replica_binding::kept_in() const noexcept {
 
 /// Checks at the start whether the objects and the log in the directory belong together. `objects`: what the log itself
 /// had, if it was written without the engine. They go into the engine.
-disk_problem replica_binding::join_engine(chain_disk::contents& found, const memory_store& objects) {
+disk_problem replica_binding::join_engine(chain_disk& disk, const memory_store& objects) {
+  const chain_disk::contents& found = disk.found();
   const std::string where = options_.directory;
   if (engine_ == nullptr) {
     if (!found.data.in_engine) return {};
@@ -63,14 +64,14 @@ disk_problem replica_binding::join_engine(chain_disk::contents& found, const mem
                                       std::to_string(has.seq) + ", and the log begins after " + "record " +
                                       std::to_string(found.data.base.seq)};
     }
-    for (std::size_t part = 0; part < objects.parts(); ++part) {
+    for (std::size_t part = 0; part < objects.parts() && !disk.is_closing(); ++part) {
       for (const object& each : objects.copy_part(part, static_cast<std::uint64_t>(-1))) {
         engine_->apply(each.key.text(), each.newest);
         engine_->commit(each.key.text(), each.newest.version.seq);
       }
     }
-  } catch (const std::exception& error) {
-    return {errc::store_failed, std::string{"the storage engine failed at the start: "} + error.what()};
+  } catch (...) {
+    return {errc::store_failed, "the storage engine failed at the start: " + text_of(std::current_exception())};
   }
   return {};
 }
@@ -78,7 +79,7 @@ disk_problem replica_binding::join_engine(chain_disk::contents& found, const mem
 /// Called when the data on disk were read.
 void replica_binding::begin_engine() {
   const std::lock_guard guard{mutex_};
-  engine_queue_.emplace(*engine_, [this](const kept_item& what) { keep_on_disk(what); });
+  if (user_objects_ != nullptr) engine_queue_.emplace(*engine_, [this](const kept_item& what) { keep_on_disk(what); });
 }
 
 void replica_binding::keep(const kept_item& what) {
@@ -123,6 +124,7 @@ void replica_binding::engine_written(const std::exception_ptr& failure) {
   const std::string text = failure ? text_of(failure) : std::string{};
   {
     const std::lock_guard guard{mutex_};
+    if (user_objects_ == nullptr) return;  // the engine may no longer exist
     if (is_full) engine_queue_->disk_is_full(clock::now());
     if (!failure) engine_queue_->written();
     release_store();

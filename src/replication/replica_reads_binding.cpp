@@ -26,8 +26,11 @@ local_read replica_binding::try_read(std::string_view key) const {
   } catch (...) {  // `async_read` reports the reason
     return {};
   }
+  const duration lead = wall_lead_.load();
   const serving_state serving = published_.load();
-  local_read result = answer_of(serving, noted, found, clock::now());
+  const time_point now = clock::now();
+  if (!shared_lead::trusts_clock(lead, now)) return {};
+  local_read result = answer_of(serving, noted, found, now);
   if (result.what != local_read::outcome::ask) local_reads_.add(1);
   return result;
 }
@@ -45,10 +48,12 @@ void replica_binding::try_read(std::span<const std::string_view> keys, std::span
       for (std::size_t i = start; i < start + count; ++i) into[i] = try_read(keys[i]);
       continue;
     }
+    const duration lead = wall_lead_.load();
     const serving_state serving = published_.load();
     const time_point now = clock::now();  // after all of these fetches
+    const bool trusts_clock = shared_lead::trusts_clock(lead, now);
     for (std::size_t i = 0; i < count; ++i) {
-      into[start + i] = answer_of(serving, noted, found[i], now);
+      into[start + i] = trusts_clock ? answer_of(serving, noted, found[i], now) : local_read{};
       if (into[start + i].what != local_read::outcome::ask) ++answered;
     }
   }

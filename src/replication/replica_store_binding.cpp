@@ -74,8 +74,8 @@ std::optional<time_point> replica_binding::core_deadline() const {
   if (user_objects_ == nullptr) return std::nullopt;
   std::optional<time_point> next = core_.next_deadline();
   const auto of_engine = engine_queue_ ? engine_queue_->next_deadline() : std::nullopt;
-  for (const std::optional<time_point>& other :
-       {objects_.next_settling(), of_engine, disk_watch_.next_deadline(), gathering_.next_deadline()}) {
+  for (const std::optional<time_point>& other : {objects_.next_settling(), of_engine, disk_watch_.next_deadline(),
+                                                 gathering_.next_deadline(), alarms_.next_deadline()}) {
     if (other) next = next ? std::min(*next, *other) : other;
   }
   return next;
@@ -138,7 +138,7 @@ void replica_binding::copied(copy_id which, std::optional<copied_range> result) 
 /// Lets another replica use the store, if this one has ended and nothing is read or written any more. Call this under
 /// the mutex.
 void replica_binding::release_store() noexcept {
-  const bool is_busy = objects_.is_copying() || (engine_queue_ && engine_queue_->is_writing());
+  const bool is_busy = is_reading_ || objects_.is_copying() || (engine_queue_ && engine_queue_->is_writing());
   if (is_over_ && !is_busy) claim_.release();
 }
 

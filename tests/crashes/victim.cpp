@@ -17,10 +17,14 @@
 #include "artillery/replication.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "artillery/replication/quorum_authority.hpp"
+#include "base/entropy.hpp"
 #include "membership/member_snapshot_binding.hpp"
 #include "node/node_directory.hpp"
 #include "replication/register/voter_directory_binding.hpp"
 #include "replication/storage/chain_disk_binding.hpp"
+#include "replication/storage/saved_data.hpp"
+#include "replication/storage/saved_data_binding.hpp"
+#include "replication/storage/stored_log_binding.hpp"
 
 using namespace artillery;
 
@@ -113,6 +117,36 @@ void set_aside(const std::string& folder) {
   }
 }
 
+/// Writes records to a log, saves it, and erases it. Each record counts, whether its log was saved yet or not.
+void save_logs(const std::string& folder) {
+  using namespace replication;
+  for (int i = 0; i <= rounds; ++i) {
+    std::uint64_t count = 0;
+    for (const std::string& each : saved_logs_in(folder)) {
+      stored_log saved;
+      const disk_problem problem = saved.read(each, {});
+      require(!problem, problem.explanation);
+      count += saved.committed().seq;
+    }
+    memory_store objects{1};
+    chain_disk log{{}};
+    const disk_problem problem = log.open(folder, {1, self}, objects);
+    require(!problem, problem.explanation);
+    const version held = log.found().data.base;
+    const bool is_saved = std::filesystem::exists(folder + "/" + aside_name(held, 1));
+    print(i == 0 ? "found saved" : "saved", count + (is_saved ? 0 : held.seq));
+    if (held.seq != 0) log.keep(kept_aside{held});
+    log.keep(kept_nothing{});
+    record next;
+    next.epoch = detail::entropy() >> 32U;
+    next.seq = 1;
+    next.result = {true, next.version()};
+    log.keep(kept_record{next});
+    log.keep(kept_committed{1});
+    log.keep(kept_copy{next.version(), {}});  // begins a second segment
+  }
+}
+
 /// Serves a chain of one replica.
 void serve(const std::string& folder, std::uint16_t port) {
   asio::io_context context;
@@ -150,6 +184,7 @@ int main(int count, char** words) {
   keep_members(folder + "/home/a/members");
   vote(folder + "/vote");
   set_aside(folder + "/spare");
+  save_logs(folder + "/saved");
   serve(folder + "/chain", static_cast<std::uint16_t>(std::atoi(words[2])));
   for (const std::string_view name : fail_points::names()) print("hits " + std::string{name}, fail_points::hits(name));
 }

@@ -54,7 +54,11 @@ std::vector<input> lists_of_items() {
       kept_copied{},
       kept_mark{},
       kept_committed{300},
-      kept_elsewhere{}};
+      kept_elsewhere{},
+      kept_branches{},
+      kept_branches{{{4, {3, 9}, false}, {1U << 30U, {4, 12}, true}}},
+      kept_aside{{3, 9}},
+      kept_unconfirmed{{1, 5}, {put(6, "key", "value")}}};
   std::vector<input> inputs;
   for (const kept_item& each : all) {
     const input group = group_of({each});

@@ -5,3 +5,5 @@ artillery_test(replication_binding_tests
     threads_test.cpp trouble_test.cpp views_test.cpp
   LINKS replication net base
   LABELS tsan WAITS)
+# It replaces the system's clocks.
+artillery_test(paused_machine_tests SOURCES paused_machine_test.cpp LINKS replication net base WAITS)

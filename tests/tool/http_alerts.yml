@@ -70,6 +70,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'artillery_chain_disk_troubled{cluster="shop", node="a"}', values: 1x30}
+      - {series: 'artillery_replication_alarms{cluster="shop", node="a"}', values: 1x30}
       - {series: 'artillery_agent_warnings{cluster="shop", node="a"}', values: 1x30}
       - {series: 'artillery_chain_troubled{cluster="shop", node="a"}', values: 0x30}
       - {series: 'artillery_chain_conflict{cluster="shop", node="a"}', values: 0x30}
@@ -84,6 +85,7 @@ tests:
         eval_time: 25m
         exp_samples:
           - {labels: '{alertname="ArtilleryDiskTrouble"}', value: 1}
+          - {labels: '{alertname="ArtilleryDataSetAside"}', value: 1}
           - {labels: '{alertname="ArtilleryNeedsAttention"}', value: 1}
           - {labels: '{alertname="ArtilleryChainUnstable"}', value: 1}
           - {labels: '{alertname="ArtilleryOperationsFail"}', value: 1}

@@ -46,7 +46,7 @@ Exit codes:
   5  outcome unknown: a write or message may or may not have taken effect
   6  get: there is no such object
   7  cas: the condition did not hold; nothing changed. txn: likewise, but its --else list was applied
-  8  a chain command without --yes: nothing was done
+  8  a command that needs --yes, without it: nothing was done
   9  changes: the next changes are no longer kept
   10  lock: the lock was lost
 

@@ -9,18 +9,29 @@ namespace {
 void add_backup(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<backup_options>();
   options->common.timeout = std::chrono::minutes{1};
-  CLI::App* backup = app.add_subcommand("backup", "Write all objects of the running chain to a file");
+  CLI::App* backup =
+      app.add_subcommand("backup", "Write all objects of the running chain, or of a directory, to a file");
   backup->footer(
       R"(The backup contains every write that was acknowledged before the command. Reads and writes continue. Run it at any
 agent that has a replica. FILE appears only when it is complete and on the disk; an existing one is then replaced.
 
+With --dir no agent is needed. The backup has what one replica had in its directory, which may be less than the chain
+has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and ends with 8.
+
 Examples:
   artillery backup shop.backup
   artillery backup - | zstd > shop.backup.zst
+  artillery backup shop.backup --dir /var/lib/artillery --yes
   artillery restore shop.backup --check          check the file, and show what is in it)");
   backup->add_option("FILE", options->file, "File to write; - writes to standard output")
       ->type_name("FILE")
       ->required();
+  CLI::Option* directory = backup
+                               ->add_option_function<std::string>(
+                                   "--dir", [options](const std::string& path) { options->directory = path; },
+                                   "Directory of an agent that does not run, or a folder aside-* that an alarm names")
+                               ->type_name("DIR");
+  backup->add_flag("--yes", options->confirmed, "Confirm --dir, after reading what may be missing")->needs(directory);
   add_timeout_option(*backup, options->common);
   add_common_options(*backup, options->common);
   backup->callback([options, &chosen] { chosen = *options; });

@@ -15,7 +15,7 @@ enum class exit_code : int {
   outcome_unknown = 5,    ///< a write or message may or may not have taken effect
   absent = 6,             ///< `get`: there is no such object
   condition_not_met = 7,  ///< `cas`, `txn`: a condition did not hold
-  not_confirmed = 8,      ///< `chain restart` or `repair --force` without --yes: nothing was done
+  not_confirmed = 8,      ///< a command that needs --yes, without it: nothing was done
   compacted = 9,          ///< `changes`: the next changes are no longer kept
   lock_lost = 10,         ///< `lock`: the lock was lost while it was held
 };

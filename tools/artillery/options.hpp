@@ -309,7 +309,9 @@ struct key_options {
 /// Writes a backup of the chain.
 struct backup_options {
   common_options common;
-  std::string file;  ///< `-`: standard output
+  std::string file;                      ///< `-`: standard output
+  std::optional<std::string> directory;  ///< is read in place of an agent's data
+  bool confirmed = false;                ///< --yes was given
 };
 
 /// Prepares a directory with a backup, or checks the backup. Needs no agent.

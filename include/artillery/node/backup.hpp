@@ -1,14 +1,16 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "artillery/detail/async.hpp"
 #include "artillery/node.hpp"
 #include "artillery/replication/backup.hpp"
 
-/// Backups of a running node, and new chains that begin with one. docs/node.md explains both.
+/// Backups of a running node or of a directory, and new chains that begin with one. docs/node.md explains them.
 namespace artillery {
 
 namespace detail {
@@ -45,6 +47,35 @@ auto async_back_up(const node& from, std::string path, Token&& token) {
         detail::start_backup(impl, std::move(path), std::move(done));
       });
 }
+
+/// Result of `back_up_directory`.
+struct directory_backup {
+  std::error_code error;
+  std::string explanation;  ///< what is wrong and what to do; empty if there is no error
+  /// Describes the backup. `cluster` is empty, since a log does not contain it. The backup lacks the writes that the
+  /// chain acknowledged after `last`.
+  replication::backup_info info;
+  /// Newest record that the log shows to be committed. The later ones, up to `info.last`, are in the backup, too. They
+  /// may never have been acknowledged.
+  replication::version committed;
+  std::string log;  ///< the folder whose log was read
+};
+
+/// Writes a backup of the data in `directory` to the `replication::backup_file` at `path`, without a running cluster.
+/// `directory` is that of a node or of a replica that does not run, or a folder `aside-…` that an alarm names
+/// (`replication::replica_status::alarms`). It may be read-only, and nothing in it changes. No node can start in it
+/// meanwhile. The call blocks, and needs as much memory as a replica with this data.
+/// Errors: `errc::directory_in_use`; `std::errc::no_such_file_or_directory` (there is no log, or it has no complete
+/// data); `errc::damaged_data`; `errc::newer_format`; `errc::foreign_data` (the objects are in an engine, or the files
+/// are of different logs); `errc::invalid_argument` (the directory has two logs, or contains `path`); those of
+/// `replication::backup_file`; or a system error.
+[[nodiscard]] directory_backup back_up_directory(const std::string& directory, const std::string& path,
+                                                 const replication::backup_progress& on_progress = {});
+/// Overload that passes the content of the file to `to`, piece by piece, on the calling thread. An error of `to` ends
+/// the call. To learn only what a backup would contain, discard the pieces.
+[[nodiscard]] directory_backup back_up_directory(const std::string& directory,
+                                                 const std::function<std::error_code(const bytes& piece)>& to,
+                                                 const replication::backup_progress& on_progress = {});
 
 /// Prepares the directory of a node that will found a new chain with the data of a backup. The call blocks. Then start
 /// the node with `node_config::directory` set to `directory`, and the other nodes of the new chain with empty

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
+#include <atomic>
 #include <condition_variable>
 #include <exception>
 #include <filesystem>
@@ -46,16 +47,23 @@ public:
   log(events on, asio::any_io_executor disk, duration retry_after, duration patience)
       : queue{std::move(on)}, disk_{std::move(disk)}, retry_after_{retry_after}, patience_{patience} {}
 
-  void start() {
-    if (disk_) return;
+  /// Calls `read`, which opens the queue, and starts to write. `end` waits for it as for a step.
+  template <class Read>
+  disk_problem open(const std::string& path, Read read) {
+    std::unique_lock guard{mutex_};
+    if (is_ending_) return cancelled_reading(path);
     is_running_ = true;
-    try {
-      thread_ = std::thread{[self = shared_from_this()] { self->serve(); }};
-    } catch (const std::system_error&) {
-      is_running_ = false;
-      throw;
-    }
+    guard.unlock();
+    disk_problem problem = read();
+    guard.lock();
+    if (!problem) problem = is_ending_ ? cancelled_reading(path) : start();
+    if (problem) queue.close();
+    is_running_ = thread_.joinable();
+    woken_.notify_all();
+    return problem;
   }
+
+  [[nodiscard]] const std::atomic<bool>& is_ending() const noexcept { return is_ending_; }
 
   /// Call it when something was flushed.
   void wake() {
@@ -71,6 +79,7 @@ public:
   /// Writes what waits, and closes the files. Returns false if the disk hangs: that then happens later, on the disk's
   /// own thread.
   bool end() {
+    const std::lock_guard one_caller{end_mutex_};
     if (std::exchange(has_been_ended_, true)) return !is_left_alone_;
     queue.flush();
     bool has_ended = false;
@@ -93,13 +102,23 @@ public:
   contents found;
 
 private:
+  /// The mutex is locked.
+  disk_problem start() {
+    try {
+      if (!disk_) thread_ = std::thread{[self = shared_from_this()] { self->serve(); }};
+    } catch (const std::system_error& error) {
+      return {error.code(), "no thread can be started that writes the replica's log: " + error.code().message()};
+    }
+    return {};
+  }
+
   /// The thread's function.
   void serve() {
     for (std::unique_lock guard{mutex_}; !is_ending_;) {
       guard.unlock();
       const log_queue::next next = queue.step();
       guard.lock();
-      if (next == log_queue::next::retry) woken_.wait_for(guard, retry_after_, [this] { return is_ending_; });
+      if (next == log_queue::next::retry) woken_.wait_for(guard, retry_after_, [this] { return is_ending_.load(); });
       if (next == log_queue::next::wait) woken_.wait(guard, [this] { return is_ending_ || queue.has_work(); });
     }
     finish();
@@ -152,10 +171,11 @@ private:
   asio::any_io_executor disk_;
   duration retry_after_;
   duration patience_;
+  std::mutex end_mutex_;  // a second caller of `end` waits for the first
   std::mutex mutex_;
   std::condition_variable woken_;
-  bool is_ending_ = false;
-  bool is_running_ = false;  // the thread, or a step on the user's executor
+  std::atomic<bool> is_ending_{false};  // changed under the mutex
+  bool is_running_ = false;             // `open`, the thread, or a step on the user's executor
   bool has_been_ended_ = false;
   bool is_left_alone_ = false;  // the disk hung at the end
   bool is_scheduled_ = false;   // there, or its timer runs
@@ -174,15 +194,28 @@ bool chain_disk::close() {
   return log_->end();
 }
 
-disk_problem chain_disk::open(const std::string& path, const meaning& meant, store& into, const progress& on_progress) {
-  std::unique_ptr<net::log_files> files;
-  if (const auto error = net::open_log_files(path, files)) return cannot_open(path, error);
-  return open(std::move(files), path, meant, into, on_progress);
+bool chain_disk::is_closing() const noexcept {
+  return log_->is_ending();
+}
+
+disk_problem chain_disk::open(const std::string& path, const meaning& meant, store& into, const progress& on_progress,
+                              const acceptance& accept) {
+  return log_->open(path, [&] {
+    std::unique_ptr<net::log_files> files;
+    if (const auto error = net::open_log_files(path, files)) return cannot_open(path, error);
+    return read(std::move(files), path, meant, into, on_progress, accept);
+  });
 }
 
 disk_problem chain_disk::open(std::unique_ptr<net::log_files> files, const std::string& path, const meaning& meant,
                               store& into, const progress& on_progress) {
+  return log_->open(path, [&] { return read(std::move(files), path, meant, into, on_progress, {}); });
+}
+
+disk_problem chain_disk::read(std::unique_ptr<net::log_files> files, const std::string& path, const meaning& meant,
+                              store& into, const progress& on_progress, const acceptance& accept) {
   log_reader reader{*files, path, meant.chain, meant.node};
+  reader.cancel_on(log_->is_ending());
   contents& found = log_->found;
   try {
     replay reads{into};
@@ -195,15 +228,13 @@ disk_problem chain_disk::open(std::unique_ptr<net::log_files> files, const std::
             "the replica's data in " + path + " needs more memory than this process can get; nothing was changed"};
   } catch (const std::exception& error) {
     return {errc::store_failed, "the replica's log in " + path + " was read, but the store failed: " + error.what()};
+  } catch (...) {
+    return {errc::store_failed, "the replica's log in " + path + " was read, but the store threw an unknown exception"};
   }
+  if (disk_problem problem = accept ? accept() : disk_problem{}) return problem;
+  if (is_closing()) return cancelled_reading(path);
   remove_interrupted_copies(*files, reader.end().needed);
   log_->queue.open(std::move(files), path, meant, std::move(reader.end()));
-  try {
-    log_->start();
-  } catch (const std::system_error& error) {
-    log_->queue.close();
-    return {error.code(), "no thread can be started that writes the replica's log: " + error.code().message()};
-  }
   return {};
 }
 

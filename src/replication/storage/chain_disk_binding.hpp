@@ -20,7 +20,8 @@ namespace artillery::replication {
 /// Create the object, `open` the directory once, then pass every item that the core keeps. The items that were passed
 /// while the disk was busy are written and synced together.
 ///
-/// Thread safety: one call at a time, except for `bytes_since_copy`, `copy_bytes` and `bytes_waiting`.
+/// Thread safety: one call at a time, except for `close`, `is_closing`, `bytes_since_copy`, `copy_bytes` and
+/// `bytes_waiting`.
 class chain_disk {
 public:
   /// Called from `open` on the calling thread.
@@ -39,6 +40,10 @@ public:
     std::function<void(const disk_problem&)> full;
     /// There is space again after `full`.
     std::function<void()> free_again;
+    /// The log was saved for a `kept_aside`, in the folder with this name.
+    std::function<void(const std::string& name)> saved_log = {};
+    /// The records of a `kept_unconfirmed` were saved in the file with this name.
+    std::function<void(const std::string& name)> saved_records = {};
   };
 
   struct meaning {
@@ -52,6 +57,8 @@ public:
     restored data;                  ///< for `core::restore`, which may take it from here
     std::uint64_t torn_bytes = 0;   ///< at the end: of a write that was interrupted. They are ignored.
   };
+  /// Called from `open` on the calling thread, when `found()` is complete. A problem makes `open` fail.
+  using acceptance = std::function<disk_problem()>;
 
   /// `disk`: executor on which files are written. If it is empty, this object starts a thread. `retry_after`: how long
   /// to wait before another attempt while the disk is full. `patience`: how long `close` waits for a disk that hangs.
@@ -63,7 +70,10 @@ public:
 
   /// Writes and syncs what was passed to `keep`, unless the disk is full or has failed. Then unlocks the directory.
   /// Returns false if the disk hangs. It then does all this later. The destructor calls this function, too.
+  /// If another thread is in `open`, ends that call early and waits for it, as for a write. A later `open` fails.
   bool close();
+  /// Whether `close` was called.
+  [[nodiscard]] bool is_closing() const noexcept;
 
   /// Locks the directory at `path`, and creates it if it does not exist; its parent must exist. Clears `into`, and
   /// reads the log: the objects of its last copy go into `into`, all else into `found()`. If this fails, it has changed
@@ -73,8 +83,9 @@ public:
   /// - `errc::foreign_data`: it belongs to another node or chain
   /// - `errc::newer_format`: a newer version of the program wrote it
   /// - `errc::store_failed`: `into` threw an exception
+  /// - `std::errc::operation_canceled`: `close` was called
   [[nodiscard]] disk_problem open(const std::string& path, const meaning& meant, store& into,
-                                  const progress& on_progress = {});
+                                  const progress& on_progress = {}, const acceptance& accept = {});
   /// The same with other files. `path` is for explanations.
   [[nodiscard]] disk_problem open(std::unique_ptr<net::log_files> files, const std::string& path, const meaning& meant,
                                   store& into, const progress& on_progress = {});
@@ -103,6 +114,9 @@ public:
 
 private:
   class log;
+
+  [[nodiscard]] disk_problem read(std::unique_ptr<net::log_files> files, const std::string& path, const meaning& meant,
+                                  store& into, const progress& on_progress, const acceptance& accept);
 
   std::shared_ptr<log> log_;
 };

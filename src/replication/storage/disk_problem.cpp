@@ -37,4 +37,9 @@ disk_problem describe(log_fault fault, std::string_view place) {
   return {errc::damaged_data, file};
 }
 
+disk_problem cancelled_reading(const std::string& path) {
+  return {std::make_error_code(std::errc::operation_canceled),
+          "reading the replica's log in " + path + " was cancelled"};
+}
+
 }  // namespace artillery::replication

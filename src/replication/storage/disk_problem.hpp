@@ -22,5 +22,7 @@ enum class log_fault : std::uint8_t { not_a_log, damaged, missing, newer_format,
 
 /// `place`: the file, and where in it if that is known.
 [[nodiscard]] disk_problem describe(log_fault fault, std::string_view place);
+/// The log in the directory at `path` was not read to its end, since nobody waits for it any more.
+[[nodiscard]] disk_problem cancelled_reading(const std::string& path);
 
 }  // namespace artillery::replication

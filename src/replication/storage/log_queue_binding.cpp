@@ -17,9 +17,11 @@ void log_queue::open(std::unique_ptr<net::log_files> files, std::string path, co
 void log_queue::keep(const kept_item& what) {
   const std::lock_guard guard{mutex_};
   if (has_failed_) return;
-  if (waiting_.empty() || begins_segment(what) || waiting_.back().items.size() > group_size_max)
-    waiting_.push_back({new_group(), {}});
+  const bool is_order = std::holds_alternative<kept_aside>(what) || std::holds_alternative<kept_unconfirmed>(what);
+  if (waiting_.empty() || is_order || begins_segment(what) || waiting_.back().items.size() > group_size_max)
+    waiting_.push_back({new_group(), {}, {}});
   waiting_group& last = waiting_.back();
+  if (is_order) last.order = what;
   const std::size_t before = last.items.size();
   last.items.add(what);
   const std::size_t size = last.items.size() - before;
@@ -81,13 +83,26 @@ log_queue::next log_queue::step() noexcept {
   }
 }
 
+/// Carries out the order with which the current group begins, if there is one.
+log_writer::result log_queue::save() {
+  if (!current_->order) return {};
+  std::string name;
+  const log_writer::result saved = writer_->save(*current_->order, name);
+  if (saved.error) return saved;
+  const auto& report = std::holds_alternative<kept_aside>(*current_->order) ? on_.saved_log : on_.saved_records;
+  current_->order.reset();
+  if (report && !name.empty()) report(name);
+  return {};
+}
+
 log_queue::next log_queue::write_next() {
   if (!writer_) return next::wait;
   if (!current_ && !take_group()) {
     writer_->prove();
     return writer_->remove_unneeded() ? next::step : next::wait;
   }
-  const log_writer::result written = writer_->write(current_->items, current_->summary);
+  log_writer::result written = save();
+  if (!written.error) written = writer_->write(current_->items, current_->summary);
   if (written.error && written.can_repeat) {
     if (!is_full_ && on_.full) on_.full(describe(written.error, "waits; writes go on when there is room again"));
     is_full_ = true;

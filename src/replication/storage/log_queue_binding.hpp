@@ -55,10 +55,12 @@ private:
   struct waiting_group {
     log_group items;
     group_summary summary;
+    std::optional<kept_item> order;  // to save something before the group is written
   };
 
   [[nodiscard]] next write_next();
   [[nodiscard]] bool take_group();
+  [[nodiscard]] log_writer::result save();
   [[nodiscard]] log_group new_group();
   void drop_group();
   void measure() noexcept;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
+#include <utility>
 
 #include "replication/register/voter_directory_binding.hpp"
 
@@ -39,6 +40,10 @@ disk_problem log_reader::read_header(segment& of) {
     case segment_fault::not_a_segment: return describe(log_fault::not_a_log, place(of.number));
     case segment_fault::damaged: return describe(log_fault::damaged, place(of.number));
     case segment_fault::newer_format: return describe(log_fault::newer_format, place(of.number));
+  }
+  if (std::exchange(accepts_any_, false)) {
+    chain_ = of.header.chain;
+    node_ = of.header.node;
   }
   if (of.header.chain != chain_) return describe(log_fault::other_chain, place(of.number));
   if (of.header.node != node_) return describe(log_fault::other_node, place(of.number));
@@ -79,6 +84,7 @@ disk_problem log_reader::load(const segment& from) {
   constexpr std::size_t piece_size = std::size_t{1} << 20U;
   content_.resize(static_cast<std::size_t>(from.size));
   for (std::size_t done = 0; done < content_.size();) {
+    if (is_cancelled()) return cancelled_reading(path_);
     const std::span<std::byte> piece{content_.data() + done, std::min(piece_size, content_.size() - done)};
     std::size_t count = 0;
     if (const auto error = files_.read(segment_name(from.number), done, piece, count))
@@ -94,6 +100,7 @@ bool log_reader::replay_group(const found_group& group, replay& into) {
   group_summary summary;
   std::size_t before = items.left();
   while (auto item = items.next()) {
+    if (is_cancelled()) return false;
     summary.add(*item, before - items.left());
     into.add(*std::move(item));
     before = items.left();
@@ -101,7 +108,7 @@ bool log_reader::replay_group(const found_group& group, replay& into) {
   if (!items.complete()) return false;
   end_.needed.add(summary);
   if (summary.incarnation != 0) end_.incarnation = summary.incarnation;
-  end_.epoch = std::max(end_.epoch, summary.epoch);
+  end_.epoch = summary.epoch.value_or(end_.epoch);
   return into.is_sound();
 }
 
@@ -118,7 +125,8 @@ disk_problem log_reader::replay_segment(const segment& from, std::uint64_t ends_
     const bool is_next = group && group->position == end_.position;
     if (!is_next || group->items.empty()) break;
     if (at / heap_step != group->end / heap_step) extend_heap();
-    if (!replay_group(*group, into)) return describe(log_fault::damaged, place(from.number, at));
+    if (!replay_group(*group, into))
+      return is_cancelled() ? cancelled_reading(path_) : describe(log_fault::damaged, place(from.number, at));
     end_.last_at = at;
     at = group->end;
     ++end_.position;

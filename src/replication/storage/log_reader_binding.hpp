@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -34,6 +35,11 @@ public:
   /// `path` is for explanations.
   log_reader(net::log_files& files, std::string path, std::uint64_t chain, const node_id& node)
       : files_{files}, path_{std::move(path)}, chain_{chain}, node_{node} {}
+  /// Reads the log of any chain and node.
+  log_reader(net::log_files& files, std::string path) : files_{files}, path_{std::move(path)}, accepts_any_{true} {}
+
+  /// Lets `read` end early, with `std::errc::operation_canceled`, once any thread sets `flag`.
+  void cancel_on(const std::atomic<bool>& flag) noexcept { cancelled_ = &flag; }
 
   [[nodiscard]] disk_problem read(replay& into, const progress& on_progress);
   [[nodiscard]] log_end& end() noexcept { return end_; }
@@ -58,11 +64,16 @@ private:
     return place(number) + ", byte " + std::to_string(at) + ",";
   }
   [[nodiscard]] disk_problem unreadable(std::uint64_t number, std::error_code error) const;
+  [[nodiscard]] bool is_cancelled() const noexcept {
+    return cancelled_ != nullptr && cancelled_->load(std::memory_order_relaxed);
+  }
 
   net::log_files& files_;
   std::string path_;
-  std::uint64_t chain_;
+  std::uint64_t chain_ = 0;
   node_id node_;
+  bool accepts_any_ = false;  // until the first header was read
+  const std::atomic<bool>* cancelled_ = nullptr;
 
   std::vector<segment> segments_;   // that are needed, ascending
   std::vector<std::byte> content_;  // of the segment that is read

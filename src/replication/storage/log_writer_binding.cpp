@@ -1,12 +1,12 @@
 #include "replication/storage/log_writer_binding.hpp"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "artillery/fail_point.hpp"
 #include "base/entropy.hpp"
 #include "net/durable_file.hpp"
+#include "replication/storage/saved_data_binding.hpp"
 
 namespace artillery::replication {
 
@@ -107,8 +107,16 @@ log_writer::result log_writer::write(log_group& next, const group_summary& summa
   end_.needed.resize(end_.size);
   end_.needed.add(summary);
   if (summary.incarnation != 0) end_.incarnation = summary.incarnation;
-  end_.epoch = std::max(end_.epoch, summary.epoch);
+  end_.epoch = summary.epoch.value_or(end_.epoch);
   return {};
+}
+
+log_writer::result log_writer::save(const kept_item& order, std::string& name) {
+  const auto* aside = std::get_if<kept_aside>(&order);
+  const std::error_code error =
+      aside != nullptr ? save_log(files_, end_.needed.oldest(), end_.newest.number, aside->committed, name)
+                       : save_unconfirmed(files_, end_.newest.chain, std::get<kept_unconfirmed>(order), name);
+  return {error, is_used_up(error)};
 }
 
 /// The next group overwrites this one. An error is ignored: the next group meets it again.

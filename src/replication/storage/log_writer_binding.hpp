@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <system_error>
 
 #include "net/log_files.hpp"
@@ -22,6 +23,9 @@ public:
     bool can_repeat = false;  // something is used up, such as disk space; the log is as it was before
   };
   [[nodiscard]] result write(log_group& next, const group_summary& summary);
+  /// Carries out a `kept_aside` or `kept_unconfirmed`. Sets `name` to the folder or file that has the data; it stays
+  /// empty if there is nothing to save.
+  [[nodiscard]] result save(const kept_item& order, std::string& name);
 
   /// Call it when no group waits. Writes that the last group was synced, for a reader that finds it damaged.
   void prove();

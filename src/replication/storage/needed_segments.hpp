@@ -26,7 +26,7 @@ struct group_summary {
   bool ends = false;                           // the copy or checkpoint in progress is complete
   std::uint64_t part_bytes = 0;                // of the copy or checkpoint
   std::uint64_t incarnation = 0;               // 0: unchanged
-  std::uint64_t epoch = 0;                     // 0: unchanged
+  std::optional<std::uint64_t> epoch;          // the last one; nothing: unchanged
 
   /// `size`: of the encoded item.
   void add(const kept_item& what, std::size_t size) noexcept {
@@ -37,7 +37,7 @@ struct group_summary {
     if (std::holds_alternative<kept_part>(what)) part_bytes += size;
     if (std::holds_alternative<kept_whole>(what) || std::holds_alternative<kept_copied>(what)) ends = true;
     if (const auto* name = std::get_if<kept_name>(&what)) incarnation = name->incarnation;
-    if (const auto* in_force = std::get_if<kept_epoch>(&what)) epoch = std::max(epoch, in_force->epoch);
+    if (const auto* in_force = std::get_if<kept_epoch>(&what)) epoch = in_force->epoch;
   }
 };
 

@@ -91,6 +91,7 @@ public:
   std::error_code read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
                        std::size_t& count) override {
     if (disk_.read_error) return disk_.read_error;
+    if (!disk_.files.contains(name)) return std::make_error_code(std::errc::no_such_file_or_directory);
     const auto& seen = disk_.files.at(name).seen;
     const std::size_t at = std::min(static_cast<std::size_t>(offset), seen.size());
     count = std::min(into.size(), seen.size() - at);
@@ -145,6 +146,23 @@ public:
   std::error_code set_aside(std::span<const std::string> /*names*/, const std::string& /*prefix*/,
                             std::string& /*folder*/) override {
     return std::make_error_code(std::errc::not_supported);
+  }
+  /// The files of a folder have its name and a slash before their own names.
+  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder) override {
+    const auto found = disk_.files.lower_bound(folder + "/");
+    if (found != disk_.files.end() && found->first.starts_with(folder + "/")) return {};
+    if (const auto error = error_of_write(disk_.files.at(names.back()).seen.size())) return error;
+    for (const std::string& name : names) {
+      const std::vector<std::byte>& seen = disk_.files.at(name).seen;
+      disk_.files[folder + "/" + name] = {seen, seen, {}};
+    }
+    return {};
+  }
+  std::error_code create_beside(const std::string& name, std::span<const artillery::bytes> contents) override {
+    simulated_disk::file* const before = used_;
+    const std::error_code error = create(name, contents);
+    used_ = before;
+    return error;
   }
 
 private:

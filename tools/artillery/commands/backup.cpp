@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdio>
 #include <optional>
 
 #include "artillery/node/backup.hpp"
@@ -26,7 +27,8 @@ using nlohmann::json;
 /// Prints what is in a backup, and then `advice`.
 void print_backup(output_format format, const json& backup, const std::string& advice) {
   output::listing lines;
-  lines.add("cluster", output::field_text(backup, "cluster"));
+  if (const std::string cluster = output::field_text(backup, "cluster"); !cluster.empty())
+    lines.add("cluster", cluster);
   lines.add("begun at", backup.value("begun_at", ""));
   lines.add("newest record", backup.value("last", ""));
   lines.add("objects", std::to_string(backup.value("objects", std::uint64_t{0})));
@@ -42,12 +44,57 @@ void print_backup(output_format format, const json& backup, const std::string& a
   throw failure{exit_code::failed, "cannot write " + file + remedy};
 }
 
+void show_reading(progress_line& progress, std::uint64_t bytes_read, std::uint64_t bytes_in_all) {
+  const std::string share =
+      bytes_in_all == 0 ? "" : " (" + std::to_string(100 * bytes_read / std::max(bytes_in_all, bytes_read)) + " %)";
+  progress.show("read " + to_size_text(bytes_read) + share);
+}
+
+std::string what_may_be_missing(const artillery::directory_backup& found) {
+  const artillery::replication::version& last = found.info.last;
+  std::string text = "The log in " + found.log + " ends with record " + std::to_string(last.seq) + " of epoch " +
+                     std::to_string(last.epoch) +
+                     ".\nThe backup lacks all writes that the chain acknowledged after that record. If other replicas "
+                     "have left\ndirectories, use the one with the highest epoch, and then the highest record.\n";
+  const std::uint64_t doubtful = last.seq - found.committed.seq;
+  if (doubtful == 0) return text;
+  return text + "The backup includes the last " + (doubtful == 1 ? "record" : std::to_string(doubtful) + " records") +
+         " of the log, which may never have been acknowledged.\n";
+}
+
+exit_code back_up_without_agent(const backup_options& options, const std::string& directory) {
+  std::optional<progress_line> progress{std::in_place};
+  const auto show = [&progress](std::uint64_t done, std::uint64_t all) { show_reading(*progress, done, all); };
+  const auto pass_on = [&options](const artillery::bytes& piece) {
+    if (options.confirmed) output::write(piece.text());
+    return std::error_code{};
+  };
+  const bool writes_file = options.confirmed && options.file != "-";
+  const artillery::directory_backup made = writes_file ? artillery::back_up_directory(directory, options.file, show)
+                                                       : artillery::back_up_directory(directory, pass_on, show);
+  progress.reset();
+  if (made.error) throw failure{exit_code::failed, made.explanation};
+  std::fputs(what_may_be_missing(made).c_str(), stderr);
+  if (!options.confirmed) {
+    std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
+    return exit_code::not_confirmed;
+  }
+  if (!writes_file) return exit_code::done;
+  json backup = to_json(made.info);
+  backup["file"] = options.file;
+  backup["log"] = made.log;
+  backup["unconfirmed_records"] = made.info.last.seq - made.committed.seq;
+  print_backup(options.common.format, backup, {});
+  return exit_code::done;
+}
+
 }  // namespace
 
 exit_code run(const backup_options& options) {
   const bool is_output = options.file == "-";
   if (is_output && ::isatty(STDOUT_FILENO) == 1)
     throw failure{exit_code::wrong_use, "a backup is not text: redirect standard output to a file or another program"};
+  if (options.directory) return back_up_without_agent(options, *options.directory);
   // An interrupted command removes its file.
   const control::file_descriptor interrupts = catch_signals({SIGINT, SIGTERM});
   control::client client{options.common.socket_path()};
@@ -76,11 +123,7 @@ exit_code run(const backup_options& options) {
 exit_code run(const restore_options& options) {
   const std::string file = options.file == "-" ? "/dev/stdin" : options.file;
   std::optional<progress_line> progress{std::in_place};
-  const auto show = [&progress](std::uint64_t bytes_read, std::uint64_t bytes_in_all) {
-    const std::string share =
-        bytes_in_all == 0 ? "" : " (" + std::to_string(100 * bytes_read / std::max(bytes_in_all, bytes_read)) + " %)";
-    progress->show("read " + to_size_text(bytes_read) + share);
-  };
+  const auto show = [&progress](std::uint64_t done, std::uint64_t all) { show_reading(*progress, done, all); };
   const backup_result result = options.checks ? artillery::replication::check_backup(file, show)
                                               : artillery::restore_backup(file, options.directory, show);
   progress.reset();

@@ -50,6 +50,12 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} is full, hangs or has failed. `artillery status` says what to do."
 
+      - alert: ArtilleryDataSetAside
+        expr: max by (cluster, node) (artillery_replication_alarms) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} held committed writes that the chain does not have. `artillery status` there says where they are."
+
       - alert: ArtilleryNeedsAttention
         expr: max by (cluster, node) (artillery_agent_warnings + artillery_chain_troubled + artillery_chain_conflict) > 0
         for: 15m

@@ -1,0 +1,97 @@
+// Backups of a directory whose node does not run.
+#include <algorithm>
+#include <filesystem>
+#include <string>
+#include <utility>
+
+#include "artillery/node/backup.hpp"
+#include "net/locked_directory.hpp"
+#include "replication/storage/stored_log_binding.hpp"
+
+namespace artillery {
+namespace {
+
+/// Sets `log` to the folder that has the log: `directory` itself, unless it is the directory of a node.
+replication::disk_problem find_log(const std::string& directory, std::string& log) {
+  const auto in = [&directory](const char* name) { return (std::filesystem::path{directory} / name).string(); };
+  const auto has = [&in](const char* name) {
+    std::error_code ignored;
+    return std::filesystem::exists(in(name), ignored);
+  };
+  if (has("chain") && has("alone")) {
+    return {errc::invalid_argument, "the directory " + directory + " has two logs; nothing was changed. Name " +
+                                        in("chain") + " for the data of the chain with other nodes, or " + in("alone") +
+                                        " for the data that this node had alone (--expect 1)"};
+  }
+  for (const char* each : {"chain", "alone", "restored"}) {
+    if (!has(each)) continue;
+    log = in(each);
+    return {};
+  }
+  log = directory;
+  if (!has("node") && !has("register")) return {};
+  return {std::make_error_code(std::errc::no_such_file_or_directory),
+          "the directory " + directory +
+              " has parts of a node, but no folder `chain` or `alone` with its data: the node kept no objects on its "
+              "disk, or that folder was lost; nothing was changed. Use the directory of another replica, or an earlier "
+              "backup"};
+}
+
+bool is_inside(const std::string& path, const std::string& directory) {
+  std::error_code error;
+  const std::filesystem::path outer = std::filesystem::canonical(directory, error);
+  if (error) return false;
+  const auto inner = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+  return std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
+}
+
+std::string cannot_write_backup(const std::string& path, std::error_code error) {
+  const std::string why = error == std::errc::operation_not_supported ? "it is not a regular file"
+                          : error == errc::already_running            ? "another backup writes the same file"
+                                                                      : error.message();
+  return "cannot write " + path + ": " + why + ". Name another file";
+}
+
+}  // namespace
+
+directory_backup back_up_directory(const std::string& directory,
+                                   const std::function<std::error_code(const bytes& piece)>& to,
+                                   const replication::backup_progress& on_progress) {
+  directory_backup result;
+  replication::stored_log log;
+  net::locked_directory lock;
+  replication::disk_problem problem;
+  if (const auto error = lock.open_to_read(directory)) problem = replication::cannot_back_up(directory, error);
+  if (!problem) problem = find_log(directory, result.log);
+  if (!problem) problem = log.read(result.log, on_progress);
+  if (problem) {
+    result.error = problem.code;
+    result.explanation = std::move(problem.explanation);
+    return result;
+  }
+  result.committed = log.committed();
+  result.error = log.back_up(to, result.info);
+  if (result.error) result.explanation = "the backup cannot be written: " + result.error.message();
+  return result;
+}
+
+directory_backup back_up_directory(const std::string& directory, const std::string& path,
+                                   const replication::backup_progress& on_progress) {
+  directory_backup result;
+  if (is_inside(path, directory)) {
+    result.error = errc::invalid_argument;
+    result.explanation =
+        "the file " + path + " would be in the directory " + directory + "; nothing was changed. Name a file elsewhere";
+    return result;
+  }
+  replication::backup_file file{path};
+  std::error_code of_file;
+  result = back_up_directory(directory, [&](const bytes& piece) { return of_file = file.write(piece); }, on_progress);
+  if (!result.error) of_file = file.finish();
+  if (!of_file) return result;
+  result.error = of_file;
+  result.explanation = cannot_write_backup(path, of_file);
+  return result;
+}
+
+}  // namespace artillery
