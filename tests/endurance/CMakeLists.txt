@@ -49,6 +49,7 @@ if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
   target_link_libraries(preloaded_disk PRIVATE artillery_warnings ${CMAKE_DL_LIBS})
   artillery_program(artillery_chaos
     SOURCES
+      chaos/advice.cpp chaos/caretaker.cpp
       chaos/chaos.cpp chaos/disk.cpp chaos/mishaps.cpp chaos/ordeal.cpp chaos/synced_copy.cpp chaos/synced_folder.cpp chaos/summary.cpp
       failover/agent_reader.cpp failover/chain_watch.cpp failover/freshness.cpp failover/late_clients.cpp
       failover/network.cpp failover/read_record.cpp failover/stage.cpp failover/traffic.cpp failover/verdict.cpp
@@ -62,7 +63,7 @@ if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
 
   artillery_test(chaos_tests
     SOURCES
-      chaos/chaos_test.cpp chaos/disk.cpp chaos/mishaps.cpp chaos/summary.cpp chaos/synced_copy.cpp chaos/synced_folder.cpp failover/freshness.cpp
+      chaos/advice.cpp chaos/chaos_test.cpp chaos/disk.cpp chaos/mishaps.cpp chaos/summary.cpp chaos/synced_copy.cpp chaos/synced_folder.cpp failover/freshness.cpp
       failover/verdict.cpp "${demo}/child.cpp" "${demo}/scratch.cpp"
     LINKS artillery_command artillery_histories base)
   target_include_directories(chaos_tests PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/failover" "${demo}")

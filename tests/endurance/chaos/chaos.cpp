@@ -1,6 +1,6 @@
-// Runs three agents under load, each in its own network namespace and with its own disk. At random, one or several are
-// killed, stopped, cut off, lose messages or their power, have no space on their disks, or fail in the middle of a
-// write. No acknowledged write may be lost, and no read may be stale. docs/simulating.md describes it.
+// Runs agents under load, each in its own network namespace and with its own disk. At random, one or several are
+// killed, stopped, restarted, cut off, lose messages or their power, have full or damaged disks, or fail in the middle
+// of a write. No acknowledged write may be lost, and no read may be stale. docs/simulating.md describes it.
 //   ./dev chaos [--minutes M] [--seed S] …
 #include <poll.h>
 #include <sched.h>
@@ -38,6 +38,8 @@ constexpr int skipped = 77;
 struct arguments {
   double minutes = 5;
   std::optional<std::uint64_t> seed;
+  std::size_t agents = 3;
+  std::size_t expect = 3;
   bool is_durable = true;
   bool is_kept = false;
   std::vector<std::string> mishaps;  // empty: all
@@ -64,7 +66,7 @@ std::vector<std::string> fail_points_of(const std::string& program) {
 void keep(demo::scratch_directory& scratch, demo::agents& crowd,
           const std::vector<std::unique_ptr<chaos::disk>>& disks) {
   scratch.keep();
-  const auto names = stage::names();
+  const auto names = stage::names(disks.size());
   for (std::size_t i = 0; i < disks.size(); ++i) disks[i]->save(scratch.path() + "/disk-" + names[i]);
   for (const auto& one : crowd.all()) {
     std::ofstream events{scratch.path() + '/' + one->name + ".events"};
@@ -75,11 +77,11 @@ void keep(demo::scratch_directory& scratch, demo::agents& crowd,
 }
 
 chaos::possibilities possibilities_of(const arguments& given) {
-  chaos::possibilities possible{{}, given.is_durable, fail_points_of(given.program)};
+  chaos::possibilities possible{{}, given.is_durable, fail_points_of(given.program), given.agents};
   for (const auto& [name, each] : chaos::mishaps()) {
     const bool is_wanted =
         given.mishaps.empty() || std::find(given.mishaps.begin(), given.mishaps.end(), name) != given.mishaps.end();
-    if (!is_wanted) continue;
+    if (!is_wanted || (chaos::needs_disks(each) && !given.is_durable)) continue;
     if (each != chaos::mishap::fail_point || !possible.fail_points.empty()) {
       possible.mishaps.push_back(each);
     } else {
@@ -105,6 +107,7 @@ bool go_through_all(chaos::ordeal& ordeal, const chaos::possibilities& possible,
 }
 
 int run(const arguments& given) {
+  if (given.agents < given.expect) throw failure{exit_code::wrong_use, "--agents must be at least --expect"};
   if (const std::string missing = network::missing(); !missing.empty()) {
     std::printf("skipped: this machine lacks what network namespaces need: %s\n", missing.c_str());
     return skipped;
@@ -117,11 +120,11 @@ int run(const arguments& given) {
   const auto interrupt = demo::interrupts();
   enter_mount_namespace();
   demo::scratch_directory scratch;
-  const network net{stage::names(), scratch.path() + "/commands.log"};
+  const network net{stage::names(given.agents), scratch.path() + "/commands.log"};
   net.enter_as_client();
   std::vector<std::unique_ptr<chaos::disk>> disks;
   std::map<std::string, std::vector<std::string>> environments;
-  for (const std::string& name : stage::names()) {
+  for (const std::string& name : stage::names(given.agents)) {
     const std::string folder = scratch.path() + '/' + name;  // the directory of the agent
     disks.push_back(std::make_unique<chaos::disk>(folder, folder + ".synced"));
     environments[name] = disks.back()->environment();
@@ -130,18 +133,20 @@ int run(const arguments& given) {
   }
   demo::agents crowd{given.program, scratch.path(), interrupt.number()};
   try {
+    const auto prefix_of = [&](const auto& name) { return environments[name]; };
     stage where{
-        net, crowd, interrupt.number(), {given.preset, seed, [&](const auto& name) { return environments[name]; }}};
-    chaos::ordeal ordeal{where, net, crowd, disks, random.fork("disks")};
+        net, crowd, interrupt.number(), {given.preset, seed, prefix_of, given.agents, given.expect, !given.is_durable}};
+    chaos::ordeal ordeal{where, net, crowd, disks, given.program, random.fork("disks")};
     const std::size_t views = where.chain().views();
     const bool has_recovered = go_through_all(ordeal, possible, given.minutes, random.fork("mishaps"));
     where.pause({});  // throws after an interrupt
-    const failover::verdict found = judge(where.load().finish(), scratch.path() + "/history.jsonl");
+    const failover::verdict found = judge(where.finish(), scratch.path() + "/history.jsonl");
     print(found);
     const bool is_right = has_recovered && found.is_sound();
     if (!is_right) std::printf("%s", crowd.remarks().c_str());
     if (!is_right || given.is_kept) keep(scratch, crowd, disks);
-    const chaos::tally counted{ordeal.power_cuts(), where.chain().views() - views, ordeal.longest_gap()};
+    chaos::tally counted = ordeal.counted();
+    counted.view_changes = where.chain().views() - views;
     std::printf("%s\n", summary(found, counted).c_str());
     return is_right ? 0 : 1;
   } catch (const std::exception&) {
@@ -158,12 +163,16 @@ int run(const arguments& given) {
 
 int main(int count, char** words) {
   arguments given;
-  CLI::App app{"Runs three agents under load, lets mishaps happen to them at random, and checks all reads and writes.",
+  CLI::App app{"Runs agents under load, lets mishaps happen to them at random, and checks all reads and writes.",
                "chaos"};
   app.add_option("--minutes", given.minutes, "Begin no more mishaps after this time")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   app.add_option("--seed", given.seed, "Seed for the mishaps; by default a new one");
+  app.add_option("--agents", given.agents, "Number of agents; those beyond --expect are spares")
+      ->check(CLI::Range(3, 7))
+      ->capture_default_str();
+  app.add_option("--expect", given.expect, "Length of the chain")->check(CLI::Range(3, 7))->capture_default_str();
   app.add_option("--mishaps", given.mishaps, "Only these, separated by commas")
       ->delimiter(',')
       ->check(CLI::IsMember(chaos::mishaps()));

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <set>
 
+#include "advice.hpp"
 #include "catch.hpp"
 #include "child.hpp"
 #include "disk.hpp"
@@ -45,7 +46,8 @@ TEST_CASE("a run without errors is sound") {
   const auto found = judged({put(1, 2, "a", 1), put(3, 4, "b", 2)}, {read(5, 6, "b", 2)});
   CHECK(found.is_sound());
   CHECK(chaos::summary(found, {.power_cuts = 3, .view_changes = 4, .longest_gap = std::chrono::milliseconds{5}}) ==
-        "chaos: operations=3 acked=2 lost=0 stale=0 power_cuts=3 view_changes=4 longest_write_gap_ms=5");
+        "chaos: operations=3 acked=2 lost=0 stale=0 power_cuts=3 view_changes=4 longest_write_gap_ms=5 "
+        "rolling_restarts=0 damaged_directories=0 replaced_voters=0 alarms=0");
 }
 
 TEST_CASE("a run fails if an acknowledged write is missing at the end") {
@@ -90,6 +92,30 @@ TEST_CASE("durable agents fail all at once, and in different ways") {
   }
   CHECK(sizes == std::set<std::size_t>{1, 2, 3});
   CHECK(is_mixed);
+}
+
+TEST_CASE("one directory is damaged at a time, and in a blackout its agent starts last") {
+  using chaos::mishap;
+  dice random{1};
+  const chaos::possibilities possible{
+      {mishap::kill, mishap::blackout, mishap::short_log, mishap::lost_directory}, true, {}, 5};
+  std::set<std::size_t> sizes;
+  for (int i = 0; i < 200; ++i) {
+    const std::vector<chaos::blow> blows = draw_round(possible, random).blows;
+    CHECK(std::none_of(blows.begin(), blows.end() - 1, [](const auto& one) { return is_damage(one.what); }));
+    if (is_damage(blows.back().what)) sizes.insert(blows.size());
+  }
+  CHECK(sizes == std::set<std::size_t>{1, 5});
+}
+
+TEST_CASE("the operator finds the commands in a status") {
+  const chaos::advice found = chaos::advice_in(
+      R"({"stop_remark":"artillery chain replace NAME NAME","warnings":["artillery chain replace 0123abcd 4567cdef",)"
+      R"("run `artillery backup FILE --dir /d/a/aside-1`, or artillery backup FILE --dir /d/a/aside-1."]})");
+  REQUIRE(found.replace);
+  CHECK(found.replace->gone + ' ' + found.replace->by == "0123abcd 4567cdef");
+  CHECK(found.set_aside == std::vector<std::string>{"/d/a/aside-1"});
+  CHECK_FALSE(chaos::advice_in("artillery chain replace").replace);
 }
 
 TEST_CASE("a power cut leaves a file as it was synced, as it was written, or a mixture by sector") {

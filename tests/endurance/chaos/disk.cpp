@@ -3,7 +3,10 @@
 #include <fcntl.h>
 #include <sys/mount.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <fstream>
+#include <iterator>
 #include <utility>
 
 #include "control/file_descriptor.hpp"
@@ -20,6 +23,32 @@ std::string mounted(const std::string& folder) {
   if (::mount("none", folder.c_str(), "tmpfs", 0, size_option) != 0)
     demo::throw_system_error("cannot mount a file system at " + folder);
   return folder;
+}
+
+/// Returns the files of the log in this folder, oldest first.
+std::vector<std::filesystem::path> log_in(const std::string& folder) {
+  std::vector<std::filesystem::path> files;
+  std::error_code no_folder;
+  for (const auto& entry : std::filesystem::directory_iterator{folder, no_folder}) {
+    if (entry.path().filename().string().starts_with("log-") && !entry.path().has_extension()) files.push_back(entry);
+  }
+  std::sort(files.begin(), files.end());
+  return files;
+}
+
+/// Replaces the log in the folder `to`.
+void copy_log(const std::string& from, const std::string& to) {
+  std::filesystem::create_directories(to);
+  for (const auto& file : log_in(to)) std::filesystem::remove(file);
+  for (const auto& file : log_in(from)) std::filesystem::copy(file, to);
+}
+
+/// The file ends with zeros, which reserve space. The cut lies before them.
+void cut_short(const std::filesystem::path& file, artillery::detail::random& random) {
+  std::ifstream in{file, std::ios::binary};
+  const std::string contents{std::istreambuf_iterator<char>{in}, {}};
+  const std::size_t last = contents.find_last_not_of('\0');
+  if (last != std::string::npos) std::filesystem::resize_file(file, random.below(last + 1));
 }
 
 }  // namespace
@@ -47,6 +76,29 @@ void disk::fill() const {
 
 void disk::empty() const {
   std::filesystem::remove(contents_.path() + '/' + synced_folder::filler);
+}
+
+void disk::damage(mishap what, artillery::detail::random& random) const {
+  const std::string chain = path() + "/chain";
+  const auto log = log_in(chain);
+  if (what == mishap::short_log && !log.empty()) cut_short(log.back(), random);
+  if (what == mishap::missing_file && !log.empty()) std::filesystem::remove(log.back());
+  if (what == mishap::older_log) {
+    const std::string present = path() + ".present";
+    copy_log(chain, present);
+    copy_log(older_log(), chain);
+    std::filesystem::remove_all(older_log());
+    std::filesystem::rename(present, older_log());
+  }
+  if (what == mishap::lost_directory) {
+    for (const auto& entry : std::filesystem::directory_iterator{path()}) std::filesystem::remove_all(entry);
+    std::filesystem::remove_all(older_log());  // it is that of another node now
+  }
+  contents_.copy_all();
+}
+
+void disk::keep_log() const {
+  copy_log(path() + "/chain", older_log());
 }
 
 void disk::save(const std::string& folder) const {

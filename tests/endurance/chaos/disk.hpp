@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "mishaps.hpp"
 #include "synced_folder.hpp"
 
 namespace chaos {
@@ -26,10 +27,19 @@ public:
   void empty() const;
   /// Discards what the process, which has ended, had not synced.
   void lose_unsynced(artillery::detail::random& random) const { contents_.lose_unsynced(random); }
+  /// Damages the directory of an agent that has ended. `mishap::older_log` puts back the log as it was at the last call
+  /// of `keep_log`, and keeps the present one for the next time.
+  void damage(mishap what, artillery::detail::random& random) const;
+  void keep_log() const;
+  /// Removes a file or folder for good, while the agent may run.
+  void remove(const std::string& path) const { contents_.remove(path); }
+  [[nodiscard]] const std::string& path() const noexcept { return contents_.path(); }
   /// Copies everything to a folder, since the disk disappears with this object.
   void save(const std::string& folder) const;
 
 private:
+  [[nodiscard]] std::string older_log() const { return path() + ".older"; }
+
   synced_folder contents_;
 };
 

@@ -1,40 +1,93 @@
 #include "ordeal.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <utility>
 
+#include "exit_code.hpp"
 #include "notation.hpp"
 
 namespace chaos {
+
+ordeal::ordeal(failover::stage& where, const failover::network& net, demo::agents& crowd,
+               std::vector<std::unique_ptr<disk>>& disks, const std::string& program, artillery::detail::random random)
+    : stage_{where},
+      net_{net},
+      crowd_{crowd},
+      disks_{disks},
+      random_{random},
+      caretaker_{where, crowd, disks, program} {
+  for (const auto& each : disks_) each->keep_log();
+}
+
+tally ordeal::counted() const noexcept {
+  tally all = counted_;
+  all.replaced_voters = caretaker_.replaced_voters();
+  all.alarms = caretaker_.alarms();
+  return all;
+}
 
 void ordeal::go_through(const round& what) {
   const artillery::duration calm = stage_.lease() / 2;
   stage_.pause(calm);
   stage_.require_whole();
+  std::vector<demo::agent*> victims;
   for (const blow& one : what.blows) {
-    const std::string detail = one.fail_point.empty() ? "" : " " + one.fail_point;
+    std::string detail = one.fail_point.empty() ? "" : " " + one.fail_point;
+    if (one.delay.count() != 0) detail += " +" + tool::to_milliseconds(one.delay);
     std::printf("%s: %s%s; ", victim_of(one).name.c_str(), std::string{to_string(one.what)}.c_str(), detail.c_str());
+    victims.push_back(&victim_of(one));
   }
   std::fflush(stdout);
   const artillery::time_point began = artillery::clock::now();
   stage_.load().fault_begins(what.blows.front().victim);
-  for (const blow& one : what.blows) begin(one);
-  stage_.pause(what.length);
-  std::vector<demo::agent*> victims;
-  for (const blow& one : what.blows) {
-    end(one);
-    victims.push_back(&victim_of(one));
-  }
+  what.blows.front().what == mishap::rolling ? restart_in_turn(what) : strike_together(what);
   stage_.load().fault_ends();
   const artillery::time_point ended = artillery::clock::now();
   stage_.recover(victims, ended);
   const artillery::time_point whole = artillery::clock::now();
+  const bool is_damaged = is_damage(what.blows.back().what);
+  caretaker_.put_in_order(std::exchange(was_damaged_, is_damaged) || is_damaged);
   const artillery::duration gap = stage_.load().longest_gap(began, whole);
-  longest_gap_ = std::max(longest_gap_, gap);
-  std::printf("for %s; whole after %s, longest gap %s\n", tool::to_milliseconds(what.length).c_str(),
+  counted_.longest_gap = std::max(counted_.longest_gap, gap);
+  std::printf("for %s; whole after %s, longest gap %s\n", tool::to_milliseconds(ended - began).c_str(),
               tool::to_milliseconds(whole - ended).c_str(), tool::to_milliseconds(gap).c_str());
   std::fflush(stdout);
+}
+
+void ordeal::strike_together(const round& what) {
+  // Otherwise the last victims could drop the first ones from the chain, and a damaged log could be the only copy.
+  if (is_damage(what.blows.back().what)) {
+    for (const blow& one : what.blows) victim_of(one).process->signal(SIGSTOP);
+  }
+  for (const blow& one : what.blows) begin(one);
+  stage_.pause(what.length);
+  // All disks are ready before the first agent starts, so that starts without a delay are close together.
+  for (const blow& one : what.blows) {
+    if (one.what != mishap::power && !is_damage(one.what)) continue;
+    disks_[one.victim]->lose_unsynced(random_);
+    ++counted_.power_cuts;
+    if (!is_damage(one.what)) continue;
+    disks_[one.victim]->damage(one.what, random_);
+    ++counted_.damaged_directories;
+  }
+  for (const blow& one : what.blows) {
+    stage_.pause(one.delay);
+    end(one);
+  }
+}
+
+void ordeal::restart_in_turn(const round& what) {
+  for (const blow& one : what.blows) {
+    caretaker_.put_in_order(was_damaged_);
+    begin(one);
+    stage_.pause(one.delay);
+    end(one);
+    stage_.recover({&victim_of(one)}, artillery::clock::now());
+  }
+  ++counted_.rolling_restarts;
 }
 
 void ordeal::begin(const blow& one) {
@@ -42,7 +95,13 @@ void ordeal::begin(const blow& one) {
   demo::agent& victim = victim_of(one);
   switch (one.what) {
     case mishap::kill:
-    case mishap::power: return kill(victim);
+    case mishap::power:
+    case mishap::blackout:
+    case mishap::short_log:
+    case mishap::missing_file:
+    case mishap::older_log:
+    case mishap::lost_directory: return kill(victim);
+    case mishap::rolling: return stop_in_order(victim);
     case mishap::stop: return victim.process->signal(SIGSTOP);
     case mishap::cut: return net_.cut(victim.name, failover::fault_kind::cut);
     case mishap::cut_in: return net_.cut(victim.name, failover::fault_kind::cut_in);
@@ -59,11 +118,18 @@ void ordeal::begin(const blow& one) {
 void ordeal::end(const blow& one) {
   demo::agent& victim = victim_of(one);
   switch (one.what) {
+    case mishap::kill:
     case mishap::power:
-      disks_[one.victim]->lose_unsynced(random_);
-      ++power_cuts_;
-      return restart(victim, "");
-    case mishap::kill: return restart(victim, "");
+    case mishap::rolling:
+    case mishap::blackout:
+    case mishap::short_log:
+    case mishap::missing_file:
+    case mishap::older_log: return restart(victim, "");
+    case mishap::lost_directory: {
+      const artillery::time_point now = artillery::clock::now();
+      restart(victim, "");
+      return stage_.learn_id(victim, now);
+    }
     case mishap::stop: return victim.process->signal(SIGCONT);
     case mishap::cut:
     case mishap::cut_in:
@@ -78,6 +144,15 @@ void ordeal::kill(demo::agent& victim) const {
   victim.expected_to_end = true;
   victim.process->signal(SIGKILL);
   (void)victim.process->wait();
+}
+
+void ordeal::stop_in_order(demo::agent& victim) const {
+  victim.expected_to_end = true;
+  victim.process->signal(SIGTERM);
+  crowd_.wait_until([&] { return !victim.process->running(); }, std::chrono::seconds{60}, "the end of " + victim.name);
+  if (const int code = victim.process->wait(); code != 0)
+    throw tool::failure{tool::exit_code::failed,
+                        victim.name + " ended with " + std::to_string(code) + " after SIGTERM"};
 }
 
 void ordeal::restart(demo::agent& victim, const std::string& fail_point) const {

@@ -5,9 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "caretaker.hpp"
 #include "disk.hpp"
 #include "failover/stage.hpp"
 #include "mishaps.hpp"
+#include "summary.hpp"
 
 namespace chaos {
 
@@ -16,20 +18,22 @@ class ordeal {
 public:
   /// `disks` belong to the agents, in the order of their numbers.
   ordeal(failover::stage& where, const failover::network& net, demo::agents& crowd,
-         std::vector<std::unique_ptr<disk>>& disks, artillery::detail::random random)
-      : stage_{where}, net_{net}, crowd_{crowd}, disks_{disks}, random_{random} {}
+         std::vector<std::unique_ptr<disk>>& disks, const std::string& program, artillery::detail::random random);
 
-  /// Returns when the chain is whole again, and reads and writes are answered. Throws tool::failure if that takes too
-  /// long.
+  /// Returns when the chain is whole again, reads and writes are answered, and the operator has nothing left to do.
+  /// Throws tool::failure if that takes too long.
   void go_through(const round& what);
 
-  [[nodiscard]] std::size_t power_cuts() const noexcept { return power_cuts_; }
-  [[nodiscard]] artillery::duration longest_gap() const noexcept { return longest_gap_; }
+  /// Without the changes of views.
+  [[nodiscard]] tally counted() const noexcept;
 
 private:
+  void strike_together(const round& what);
+  void restart_in_turn(const round& what);
   void begin(const blow& one);
   void end(const blow& one);
   void kill(demo::agent& victim) const;
+  void stop_in_order(demo::agent& victim) const;
   void restart(demo::agent& victim, const std::string& fail_point) const;
   [[nodiscard]] demo::agent& victim_of(const blow& one) const { return *crowd_.all()[one.victim]; }
 
@@ -38,8 +42,9 @@ private:
   demo::agents& crowd_;
   std::vector<std::unique_ptr<disk>>& disks_;
   artillery::detail::random random_;
-  std::size_t power_cuts_ = 0;
-  artillery::duration longest_gap_{};
+  caretaker caretaker_;
+  tally counted_;
+  bool was_damaged_ = false;  ///< in the round before; an alarm may come late
 };
 
 /// Assignment of the environment variable that sets fail points.

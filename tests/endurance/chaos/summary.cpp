@@ -11,6 +11,9 @@ std::string summary(const failover::verdict& found, const tally& counted) {
          " lost=" + to_string(found.lost) + " stale=" + to_string(found.stale) +
          " power_cuts=" + to_string(counted.power_cuts) + " view_changes=" + to_string(counted.view_changes) +
          " longest_write_gap_ms=" + to_string(gap.count()) +
+         " rolling_restarts=" + to_string(counted.rolling_restarts) +
+         " damaged_directories=" + to_string(counted.damaged_directories) +
+         " replaced_voters=" + to_string(counted.replaced_voters) + " alarms=" + to_string(counted.alarms) +
          (found.unanswered == 0 ? "" : " unanswered=" + to_string(found.unanswered));
 }
 

@@ -12,6 +12,10 @@ struct tally {
   std::size_t power_cuts = 0;
   std::size_t view_changes = 0;
   artillery::duration longest_gap{};
+  std::size_t rolling_restarts = 0;
+  std::size_t damaged_directories = 0;
+  std::size_t replaced_voters = 0;
+  std::size_t alarms = 0;
 };
 
 /// The last line of a run. Names unanswered final reads only if there are any: nothing shows what they would return.

@@ -129,6 +129,11 @@ void synced_folder::lose_unsynced(artillery::detail::random& random) const {
   copy_all();
 }
 
+void synced_folder::remove(const std::string& path) const {
+  fs::remove_all(path);
+  copy_folder(opened(fs::path{path}.parent_path()).number(), copies_);
+}
+
 void synced_folder::copy_all() const {
   for (const auto& entry : fs::directory_iterator{copies_}) fs::remove(entry);
   copy_folders(folder_, copies_);

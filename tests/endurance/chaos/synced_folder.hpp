@@ -26,11 +26,12 @@ public:
   [[nodiscard]] std::vector<std::string> environment() const;
   /// Discards what the process, which has ended, had not synced.
   void lose_unsynced(artillery::detail::random& random) const;
+  /// Treats everything in the folder as synced. The process must have ended.
+  void copy_all() const;
+  /// Removes a file or folder in this one for good, so that no power cut brings it back. The process may run.
+  void remove(const std::string& path) const;
 
 private:
-  /// Treats everything in the folder as synced.
-  void copy_all() const;
-
   std::string folder_;
   std::string copies_;
 };

@@ -43,8 +43,14 @@ artillery::duration lease_with(const std::string& preset) {
 
 }  // namespace
 
+std::vector<std::string> stage::names(std::size_t agents) {
+  std::vector<std::string> all;
+  for (std::size_t i = 0; i < agents; ++i) all.emplace_back(1, static_cast<char>('a' + i));
+  return all;
+}
+
 stage::stage(const network& net, demo::agents& crowd, int interrupt, const options& how)
-    : net_{net}, crowd_{crowd}, interrupt_{interrupt}, lease_{lease_with(how.preset)}, chain_{crowd, replicas} {
+    : net_{net}, crowd_{crowd}, interrupt_{interrupt}, lease_{lease_with(how.preset)}, chain_{crowd, how.expect} {
   const std::string cluster = "failover-" + std::to_string(::getpid());
   start_agents(cluster, how);
   artillery::replication::view view;
@@ -64,26 +70,51 @@ void stage::start_agents(const std::string& cluster, const options& how) {
   const auto at = [&](const std::string& name, std::uint16_t port) {
     return net_.address_of(name) + ":" + std::to_string(port);
   };
-  for (const std::string& name : names()) {
+  const auto is_ready = [&] {
+    for (const auto& one : crowd_.all()) {
+      const demo::heard* ready = one->find("ready");
+      if (ready == nullptr) return false;
+      one->id = field_text(ready->event, "id");
+    }
+    return chain_.is_whole();
+  };
+  for (const std::string& name : names(how.agents)) {
     std::vector<std::string> prefix = net_.prefix_of(name);
     if (how.prefix_of) {
       const auto more = how.prefix_of(name);
       prefix.insert(prefix.end(), more.begin(), more.end());
     }
-    crowd_.start(
-        name,
-        {"--cluster", cluster, "--bind", at(name, membership_port), "--replication-port",
-         std::to_string(replication_port), "--insecure", "--expect", std::to_string(replicas), "--preset", how.preset},
-        prefix);
+    std::vector<std::string> words{"--cluster",
+                                   cluster,
+                                   "--bind",
+                                   at(name, membership_port),
+                                   "--replication-port",
+                                   std::to_string(replication_port),
+                                   "--insecure",
+                                   "--expect",
+                                   std::to_string(how.expect),
+                                   "--preset",
+                                   how.preset};
+    if (how.is_in_memory) words.emplace_back("--in-memory");
+    crowd_.start(name, words, prefix);
+    // Spares start when the chain exists, as docs/node.md advises.
+    if (crowd_.all().size() >= how.expect) crowd_.wait_until(is_ready, start_limit, "a whole chain");
   }
-  crowd_.wait_until(
-      [&] {
-        for (const auto& one : crowd_.all()) {
-          if (const demo::heard* ready = one->find("ready")) one->id = field_text(ready->event, "id");
-        }
-        return chain_.is_whole();
-      },
-      start_limit, "a chain of all agents");
+}
+
+void stage::learn_id(demo::agent& one, artillery::time_point since) {
+  const auto is_new = [&](const nlohmann::json& event) { return field_text(event, "id") != one.id; };
+  const demo::heard* ready = nullptr;
+  crowd_.wait_until([&] { return (ready = one.find("ready", is_new, since)) != nullptr; }, start_limit,
+                    "the start of " + one.name);
+  one.id = field_text(ready->event, "id");
+  traffic_->set_id(number_of(one), place_of(one).replica.id.node);
+}
+
+outcome stage::finish() {
+  std::vector<std::size_t> numbers;
+  for (const demo::agent* one : chain_.replicas()) numbers.push_back(number_of(*one));
+  return traffic_->finish(std::move(numbers));
 }
 
 std::size_t stage::number_of(const demo::agent& one) const {

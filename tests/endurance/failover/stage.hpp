@@ -14,17 +14,21 @@
 
 namespace failover {
 
-/// Three agents in a network of their own, under load. All functions throw tool::failure if something takes too long.
+/// Agents in a network of their own, under load. All functions throw tool::failure if something takes too long.
 class stage {
 public:
   static constexpr std::size_t replicas = 3;
-  [[nodiscard]] static std::vector<std::string> names() { return {"a", "b", "c"}; }
+  /// Returns "a", "b" and so on.
+  [[nodiscard]] static std::vector<std::string> names(std::size_t agents = replicas);
 
   struct options {
     std::string preset;      ///< of the agents' timings
     std::uint64_t seed = 1;  ///< of the load
     /// Returns the first words of a replica's command line, after those that enter its namespace.
     std::function<std::vector<std::string>(const std::string& replica)> prefix_of;
+    std::size_t agents = replicas;
+    std::size_t expect = replicas;  ///< the length of the chain; further agents are spares
+    bool is_in_memory = false;
   };
 
   /// Starts the agents, waits for their chain, and begins the traffic.
@@ -46,6 +50,10 @@ public:
   void recover(const std::vector<demo::agent*>& victims, artillery::time_point since);
   /// Removes a replica from the chain, as an operator does. `recover` adds it again.
   void remove(demo::agent& victim);
+  /// Waits for the new id of an agent that was started after `since` with an empty directory.
+  void learn_id(demo::agent& one, artillery::time_point since);
+  /// Ends the traffic with reads of every object at every replica. Call this once.
+  [[nodiscard]] outcome finish();
 
 private:
   void start_agents(const std::string& cluster, const options& how);

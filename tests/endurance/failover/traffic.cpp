@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <numeric>
 
 #include "longest_gap.hpp"
 #include "values.hpp"
@@ -102,6 +103,10 @@ void traffic::fault_ends() {
   ask([this] { late_.stop(); });
 }
 
+void traffic::set_id(std::size_t agent, const artillery::node_id& id) {
+  ask([&] { agents_[agent].replica.id.node = id; });
+}
+
 artillery::duration traffic::longest_gap(artillery::time_point from, artillery::time_point to) {
   return ask([&] { return demo::longest_gap(load_.acknowledged(), from, to); });
 }
@@ -120,14 +125,18 @@ std::size_t traffic::answers_after(std::size_t agent, artillery::time_point from
   return ask([&] { return reads_.answers_after(agent, from, to); });
 }
 
-outcome traffic::finish() {
+outcome traffic::finish(std::vector<std::size_t> replicas) {
+  if (replicas.empty()) {
+    replicas.resize(agents_.size());
+    std::iota(replicas.begin(), replicas.end(), 0U);
+  }
   const auto all_read = std::make_shared<std::promise<void>>();
-  ask([this, all_read] {
+  ask([this, all_read, &replicas] {
     is_stopping_ = true;
-    load_.stop([this, all_read] {
+    load_.stop([this, all_read, replicas] {
       last_client_ = std::make_unique<replication::client>(context_.get_executor(), config_);
       last_client_->async_run([](std::error_code) {});
-      read_all(0, all_read);
+      read_all(replicas, all_read);
     });
   });
   all_read->get_future().wait();
@@ -144,8 +153,10 @@ outcome traffic::finish() {
   return result;
 }
 
-void traffic::read_all(std::size_t agent, std::shared_ptr<std::promise<void>> done) {
-  if (agent == agents_.size()) return done->set_value();
+void traffic::read_all(std::vector<std::size_t> replicas, std::shared_ptr<std::promise<void>> done) {
+  if (replicas.empty()) return done->set_value();
+  const std::size_t agent = replicas.back();
+  replicas.pop_back();
   const auto left = std::make_shared<std::size_t>(objects);
   for (std::size_t i = 0; i < objects; ++i) {
     std::string key = endurance::key_of(i);
@@ -153,13 +164,13 @@ void traffic::read_all(std::size_t agent, std::shared_ptr<std::promise<void>> do
     const auto& node = agents_[agent].replica.id.node;
     last_client_->async_read(std::move(key), replication::strong,
                              replication::read_options{30s}.where(replication::routing::to(node)),
-                             [this, at, agent, left, done](std::error_code error, const auto& result) {
+                             [this, at, replicas, left, done](std::error_code error, const auto& result) {
                                if (error) {
                                  final_reads_.failed(at);
                                } else {
                                  final_reads_.answered(at, result);
                                }
-                               if (--*left == 0) read_all(agent + 1, done);
+                               if (--*left == 0) read_all(replicas, done);
                              });
   }
 }

@@ -41,6 +41,8 @@ public:
   /// A fault begins at the agent with that number. From now on clients start that know only this agent.
   void fault_begins(std::size_t agent);
   void fault_ends();
+  /// The agent with that number has lost its directory, and has this id now.
+  void set_id(std::size_t agent, const artillery::node_id& id);
 
   /// The longest time without an acknowledged write between the last one before `from` and the first one after `to`.
   [[nodiscard]] artillery::duration longest_gap(artillery::time_point from, artillery::time_point to);
@@ -49,12 +51,13 @@ public:
   /// Number of reads that were sent to that agent in this time and answered afterwards.
   [[nodiscard]] std::size_t answers_after(std::size_t agent, artillery::time_point from, artillery::time_point to);
 
-  /// Stops the traffic, waits for pending operations, and reads every object at every replica. Call this once.
-  [[nodiscard]] outcome finish();
+  /// Stops the traffic, waits for pending operations, and reads every object at these agents, which must be
+  /// replicas; by default at all. Call this once.
+  [[nodiscard]] outcome finish(std::vector<std::size_t> replicas = {});
 
 private:
   void tick();
-  void read_all(std::size_t agent, std::shared_ptr<std::promise<void>> done);
+  void read_all(std::vector<std::size_t> replicas, std::shared_ptr<std::promise<void>> done);
   template <class Question>
   [[nodiscard]] auto ask(Question question);
 
