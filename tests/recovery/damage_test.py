@@ -1,0 +1,90 @@
+"""Agents start with directories that are damaged, incomplete, or of others."""
+
+import os
+import re
+
+from agents import PATIENCE, check, wait_until
+
+OBJECTS = 200
+NEXT_STEP = r"(?i)\b(start|give|stop|remove|run|keep)\b"
+
+
+def cut_short(node):
+    os.truncate(node.logs()[-1], 8192)
+
+
+def test_two_intact_logs_win_over_the_short_log_of_the_head(cluster):
+    a, b, c = cluster.found()
+    a.fill(OBJECTS)
+    head = cluster.wait_for_chain(a)[0]
+    cluster.cut_power()
+    cut_short(head)
+    cluster.start(a, b, c)
+    head.check_objects(OBJECTS)
+
+
+def test_two_intact_logs_win_if_the_head_lacks_its_newest_file(cluster):
+    a, b, c = cluster.found()
+    a.fill(OBJECTS)
+    head = cluster.wait_for_chain(a)[0]
+    cluster.cut_power()
+    head.logs()[-1].unlink()
+    cluster.start(a, b, c)
+    head.check_objects(OBJECTS)
+
+
+def test_two_intact_logs_win_over_an_older_copy_of_the_log_of_the_head(cluster):
+    # Such a log ends without any sign of damage, like a long one that has lost the last of its files.
+    a, b, c = cluster.found()
+    a.fill(10)
+    head = cluster.wait_for_chain(a)[0]
+    file = head.logs()[-1]
+    older = file.read_bytes()
+    a.fill(OBJECTS)
+    cluster.cut_power()
+    file.write_bytes(older)
+    cluster.start(a, b, c)
+    head.check_objects(OBJECTS)
+
+
+def test_an_agent_with_a_damaged_vote_refuses_each_start(cluster):
+    a, _, _ = cluster.found()
+    for number in range(5):  # the replica still reads these on another thread when the node stops
+        a.put(f"large/{number}", bytes(1_000_000))
+    cluster.cut_power()
+    with open(a.directory / "register/voter", "r+b") as vote:
+        vote.seek(200)
+        vote.write(b"damage")
+    for _ in range(20):
+        a.launch()
+        code = a.process.wait(timeout=PATIENCE)
+        check(code == 1, f"the agent ended with {code}, and not with 1")
+
+
+def complaint(node, cause):
+    """Waits until the status of an agent names `cause`, or the agent has ended with it. Returns that line."""
+    def line():
+        text = node.command("status", codes=range(11)) if node.is_running() else node.log.read_text()
+        return re.search(f".*({cause}).*", text)
+    return wait_until(f"{node.name} names the cause", line)[0]
+
+
+def test_two_different_backups_found_no_chain(cluster):
+    a, b, c = cluster.found()
+    for node in (a, b):
+        a.put(node.name)
+        a.command("backup", str(cluster.folder / f"{node.name}.backup"))
+    cluster.cut_power()
+    for node in (a, b, c):
+        node.lose_directory()
+    for node in (a, b):
+        cluster.run("restore", cluster.folder / f"{node.name}.backup", "--dir", node.directory)
+    cluster.start(a, b, c)
+    for node in (a, b):
+        said = complaint(node, "different backups")
+        check(re.search(NEXT_STEP, said), f"this names no next step: {said}")
+    cluster.cut_power()
+    check(a.keeps() and b.keeps(), "a restored backup was erased")
+    a.lose_directory()
+    cluster.start(a, b, c)
+    a.check_objects(2)

@@ -1,0 +1,38 @@
+"""`artillery lock` while agents end. cut-off-holder.sh has a further case."""
+
+from agents import PATIENCE, check, wait_until
+
+LOCK_LOST = 10
+
+
+def hold_lock_at_client(cluster, *program):
+    """Starts a chain, and d without a replica. Returns the command that holds the lock `job` at d."""
+    a, _, _ = cluster.found()
+    d = cluster.nodes[3]
+    cluster.start(d, expect=0)
+    d.put("other")
+    holder = cluster.spawn("lock", "job", "--ttl", "5m", "--socket", d.socket, "--", *program)
+    wait_until("the lock is held", lambda: a.ask("get", key="job").get("found"))
+    return holder
+
+
+def test_a_holder_notices_the_loss_of_its_lock_after_all_replicas_have_restarted(cluster):
+    holder = hold_lock_at_client(cluster, "tail", "-f", "/dev/null")
+    a, b, c, d = cluster.nodes[:4]
+    a.put("other")
+    cluster.cut_power(a, b, c)
+    cluster.start(a, b, c)
+    d.put("other")
+    wait_until("the holder's watch has failed",
+               lambda: any(node.metric("replication.watches_compacted") for node in (a, b, c)))
+    check(holder.poll() is None, "the lock did not outlast the restart")
+    a.command("del", "job")
+    check(holder.wait(timeout=PATIENCE) == LOCK_LOST, "the command did not report the loss")
+
+
+def test_an_agent_that_stops_keeps_the_lock_of_a_program_that_still_runs(cluster):
+    holder = hold_lock_at_client(cluster, "tail", "-f", "/dev/null")
+    a, _, _, d = cluster.nodes[:4]
+    d.stop()
+    check(a.ask("get", key="job").get("found"), "the lock was released before its program had ended")
+    check(holder.wait(timeout=PATIENCE) == LOCK_LOST, "the command did not report the loss")

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""Runs the tests of this folder whose names contain the argument. $ARTILLERY is the command to test."""
+
+import importlib
+import os
+import pathlib
+import signal
+import sys
+import tempfile
+import time
+import traceback
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+
+def passes(test, program):
+    began = time.monotonic()
+    with tempfile.TemporaryDirectory(prefix="artillery-recovery.") as folder:
+        cluster = importlib.import_module("cluster").Cluster(program, pathlib.Path(folder))
+        try:
+            test(cluster)
+        except Exception as error:
+            traceback.print_exc(file=sys.stdout)
+            cluster.print_logs()
+            print(f"WRONG: {test.__name__}: {error}")
+            return False
+        finally:
+            cluster.close()
+    print(f"right: {test.__name__} ({time.monotonic() - began:.1f} s)")
+    return True
+
+
+def main():
+    sys.dont_write_bytecode = True
+    sys.path.append(str(HERE.parent / "released"))  # for agents.py
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    word = sys.argv[1] if len(sys.argv) > 1 else ""
+    modules = [importlib.import_module(file.stem) for file in sorted(HERE.glob("*_test.py"))]
+    tests = [test for module in modules for name, test in vars(module).items()
+             if name.startswith("test_") and word in name]
+    if not tests or "ARTILLERY" not in os.environ:
+        sys.exit(__doc__)
+    results = [passes(test, os.path.abspath(os.environ["ARTILLERY"])) for test in tests]
+    sys.exit(0 if all(results) else 1)
+
+
+if __name__ == "__main__":
+    main()
