@@ -320,6 +320,9 @@ public:
   /// Cancellation: none.
   template <class Token>
   auto async_force_chain(Token&& token);
+  /// With `how.older_copy()`, the call also accepts a copy that it would refuse with `not_serving` or `stale_epoch`.
+  template <class Token>
+  auto async_force_chain(const force_options& how, Token&& token);
 
   /// Asks all nodes of the chain whether any one node can be stopped or killed now, without losing data or stopping the
   /// chain. During a rolling restart, call this function before you stop each node.
@@ -539,10 +542,16 @@ auto node::async_replace_node(const node_id& gone, const node_id& by, call_optio
 
 template <class Token>
 auto node::async_force_chain(Token&& token) {
-  return detail::initiate<detail::force_signature>(std::forward<Token>(token), detail::executor_of(*impl_),
-                                                   [impl = impl_](detail::completion<detail::force_signature> done) {
-                                                     detail::start_force_chain(impl, std::move(done));
-                                                   });
+  return async_force_chain(force_options{}, std::forward<Token>(token));
+}
+
+template <class Token>
+auto node::async_force_chain(const force_options& how, Token&& token) {
+  return detail::initiate<detail::force_signature>(
+      std::forward<Token>(token), detail::executor_of(*impl_),
+      [impl = impl_, how](detail::completion<detail::force_signature> done) {
+        detail::start_force_chain(impl, how, std::move(done));
+      });
 }
 
 template <class Token>

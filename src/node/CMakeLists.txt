@@ -1,6 +1,16 @@
-artillery_library(node
-  SOURCES calls.cpp chain_answers.cpp chain_bootstrap.cpp chain_bootstrap_conflicts.cpp chain_keys.cpp chain_lives.cpp chain_tags.cpp copy_answers.cpp departure.cpp feed_hints.cpp key_changes.cpp keys_tag.cpp
-    node.cpp node_can_stop.cpp node_chain.cpp node_conflicts.cpp node_directory.cpp node_events.cpp node_force.cpp node_impl.cpp node_keys.cpp
-    node_leave.cpp node_names.cpp node_replace.cpp node_return.cpp node_talk.cpp node_votes.cpp node_waiting.cpp node_warnings.cpp part_configs.cpp seeds.cpp start_check.cpp types.cpp write_remark.cpp node_backup.cpp restored_data.cpp
-    offline_backup.cpp
-  LINKS base net discovery membership replication)
+# The core and its parts, without input and output. The simulation of whole nodes uses them, too.
+set(core_sources backup_mark.cpp chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_configs.cpp node_names.cpp
+  node_step.cpp types.cpp
+  diagnosis/advice.cpp diagnosis/chain_health.cpp diagnosis/chain_keys.cpp diagnosis/diagnosis.cpp
+  diagnosis/status_report.cpp diagnosis/write_remark.cpp
+  procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_bootstrap_conflicts.cpp
+  procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp
+  procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
+  procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp)
+set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/key_calls.cpp io/node.cpp io/node_directory.cpp
+  io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/restored_data.cpp
+  io/seeds.cpp io/start_check.cpp)
+artillery_library(node SOURCES ${core_sources} ${io_sources} LINKS base net discovery membership replication)
+set_source_files_properties(${core_sources} PROPERTIES UNITY_GROUP core)
+set_source_files_properties(${io_sources} PROPERTIES UNITY_GROUP io)
+set_target_properties(artillery_node PROPERTIES UNITY_BUILD_MODE GROUP)

@@ -106,31 +106,15 @@ struct lost_copies {
   friend bool operator==(const lost_copies&, const lost_copies&) = default;
 };
 
+/// Returns the nodes that the chain needs to continue. A chain without voters never changes, and needs its replicas.
+[[nodiscard]] const std::vector<replication::member>& needed_nodes(const replication::view& chain) noexcept;
+[[nodiscard]] bool lists_node(const std::vector<replication::member>& members, const node_id& who) noexcept;
+
 /// Returns whether a majority of the chain's voters are members. Of a chain without voters, the replicas count.
 [[nodiscard]] bool has_majority(const replication::view& chain, const chain_lives& lives);
 
 /// Returns no value while a replica of the chain is present, or while no majority of the voters is: a node that is cut
 /// off from them cannot know what became of the replicas.
 [[nodiscard]] std::optional<lost_copies> find_lost_copies(const replication::view& chain, const chain_lives& lives);
-
-/// Names the present voters whose votes are lost when they stop, and says what to do. Empty if there are none.
-[[nodiscard]] std::string explain_votes_without_directory(const replication::view& chain, const chain_lives& lives);
-/// Condition in advice to force a new chain, if the cluster uses keys.
-inline constexpr std::string_view but_not_keys =
-    ", and do not merely lack the cluster's key (see `artillery key show FILE` at their machines)";
-
-/// Names the voters that are away, and says what to do.
-[[nodiscard]] std::string describe_lost_votes(const replication::view& chain, const chain_lives& lives);
-/// Returns the message for a chain that lost the majority of its voters, or for a node that is cut off from its chain.
-/// Empty if the majority is present, as far as is known.
-[[nodiscard]] std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives);
-
-/// Returns the message for a node that is a chain of its own while other nodes of its cluster hold data, too. Empty if
-/// there are none.
-[[nodiscard]] std::string explain_separate_data(const chain_lives& lives);
-
-/// Returns why no node of the chain should be stopped now. Empty if any one of them can be stopped without losing data
-/// or service. `wanted` is the number of replicas that the chain should have.
-[[nodiscard]] std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, const chain_lives& lives);
 
 }  // namespace artillery::detail

@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t digits = 16;
 constexpr std::size_t mark_digits = 8;
 constexpr std::string_view genesis_mark = "genesis ";
+constexpr std::string_view waits_text = "waits";
 /// Length of "[0000:0000:0000:0000:0000:0000:0000:0000%4294967295]:65535".
 constexpr std::size_t endpoint_size_max = 58;
 
@@ -60,6 +61,7 @@ std::string to_string(const replica_tag& tag) {
 }
 
 std::string to_string(const chain_tag& tag) {
+  if (tag.waits) return std::string{waits_text};
   if (tag.genesis != 0) return std::string{genesis_mark} + hex(tag.genesis);
   std::string text;
   for (const std::uint64_t incarnation : tag.list) {
@@ -85,6 +87,8 @@ std::optional<replica_tag> parse_replica_tag(std::string_view text) {
 
 std::optional<chain_tag> parse_chain_tag(std::string_view text) {
   chain_tag tag;
+  tag.waits = text == waits_text;
+  if (tag.waits) return tag;
   if (text.starts_with(genesis_mark)) {
     const auto genesis = parse_incarnation(text.substr(genesis_mark.size()));
     if (!genesis) return std::nullopt;

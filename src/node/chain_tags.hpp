@@ -36,10 +36,12 @@ using chain_list = std::vector<std::uint64_t>;
 
 /// The value of `node_config::chain_tag`. Before the chain is founded, it is the list that the node confirmed:
 /// "0123456789abcdef,fedcba9876543210". For a voter or replica of a chain, it is the genesis of the chain: "genesis
-/// 0123456789abcdef".
+/// 0123456789abcdef". A restarted node that waits for the chain of its directory writes "waits". Older releases cannot
+/// read that, and so found no chain with the node.
 struct chain_tag {
   chain_list list;
-  std::uint64_t genesis = 0;  ///< 0: none yet; then `list` is not empty
+  std::uint64_t genesis = 0;  ///< 0: none yet; then `list` is not empty, or `waits` is set
+  bool waits = false;
 
   friend bool operator==(const chain_tag&, const chain_tag&) = default;
 };

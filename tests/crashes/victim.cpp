@@ -19,7 +19,7 @@
 #include "artillery/replication/quorum_authority.hpp"
 #include "base/entropy.hpp"
 #include "membership/member_snapshot_binding.hpp"
-#include "node/node_directory.hpp"
+#include "node/io/node_directory.hpp"
 #include "replication/register/voter_directory_binding.hpp"
 #include "replication/storage/chain_disk_binding.hpp"
 #include "replication/storage/saved_data.hpp"

@@ -23,7 +23,7 @@ set(sources
   text.cpp
   # Two decoders of the module node, whose library takes long to compile.
   "${PROJECT_SOURCE_DIR}/src/node/chain_tags.cpp"
-  "${PROJECT_SOURCE_DIR}/src/node/node_directory.cpp"
+  "${PROJECT_SOURCE_DIR}/src/node/io/node_directory.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 
 # In the preset fuzz, libFuzzer makes the inputs (./dev fuzz). In all others, a test repeats the stored ones.

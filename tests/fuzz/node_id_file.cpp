@@ -2,7 +2,7 @@
 #include <fstream>
 
 #include "fuzz/targets.hpp"
-#include "node/node_directory.hpp"
+#include "node/io/node_directory.hpp"
 
 namespace fuzz {
 namespace {

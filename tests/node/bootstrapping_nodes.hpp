@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "artillery/membership/types.hpp"
-#include "node/chain_bootstrap.hpp"
+#include "node/procedures/chain_bootstrap.hpp"
 
 namespace tests {
 
@@ -31,8 +31,9 @@ public:
   /// Likewise, with the data of a backup.
   std::size_t start_restored(std::uint64_t id, std::uint32_t mark) { return start(id, expect_, mark); }
   /// Likewise. Its voter has taken part in a chain, whose voters are missing now.
-  std::size_t start_with_vote(std::uint64_t id) { return start(id, expect_, 0, true); }
-  std::size_t start(std::uint64_t id, std::size_t expect, std::uint32_t restored = 0, bool has_chain = false) {
+  std::size_t start_with_vote(std::uint64_t id) { return start(id, expect_, 0, artillery::detail::earlier_chain{}); }
+  std::size_t start(std::uint64_t id, std::size_t expect, std::uint32_t restored = 0,
+                    std::optional<artillery::detail::earlier_chain> earlier = {}) {
     const std::uint64_t incarnation = 1000 + lives_.size();
     const auto port = static_cast<std::uint16_t>(7000 + lives_.size());
     lives_.push_back({node_id{0, id},
@@ -43,7 +44,7 @@ public:
                                        true,
                                        {},
                                        restored,
-                                       has_chain}},
+                                       earlier}},
                       {},
                       incarnation});
     return lives_.size() - 1;

@@ -1,4 +1,4 @@
-#include "node/chain_answers.hpp"
+#include "node/procedures/chain_answers.hpp"
 
 #include <string>
 #include <vector>

@@ -2,8 +2,8 @@
 #include <string>
 
 #include "catch.hpp"
+#include "node/backup_mark.hpp"
 #include "node/bootstrapping_nodes.hpp"
-#include "node/restored_data.hpp"
 #include "replication/epoch_layout.hpp"
 
 using namespace tests;

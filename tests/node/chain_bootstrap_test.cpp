@@ -1,4 +1,4 @@
-#include "node/chain_bootstrap.hpp"
+#include "node/procedures/chain_bootstrap.hpp"
 
 #include <algorithm>
 #include <string>
@@ -65,7 +65,7 @@ TEST_CASE("a node that still has a vote for an earlier chain waits for that chai
   const auto c = all.start(30);
   all.meet({a, b, c});
   CHECK(all[a].waits_for_own_chain());
-  CHECK(all[a].tags().count("chain") == 0);
+  CHECK(all[a].tags().at("chain") == "waits");
   for (const auto each : {a, b, c}) CHECK_FALSE(all[each].chain());
 
   all[a].replace(77, all.now);  // an operator forces a new chain there

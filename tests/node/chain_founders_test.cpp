@@ -4,7 +4,7 @@
 
 #include "artillery/membership/types.hpp"
 #include "catch.hpp"
-#include "node/chain_bootstrap.hpp"
+#include "node/procedures/chain_bootstrap.hpp"
 
 using namespace artillery;
 using namespace artillery::detail;

@@ -1,13 +1,14 @@
-#include "node/chain_keys.hpp"
+#include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/chain_health.hpp"
 
 #include <string>
 #include <vector>
 
 #include "catch.hpp"
-#include "node/chain_answers.hpp"
 #include "node/chain_tags.hpp"
+#include "node/diagnosis/write_remark.hpp"
 #include "node/keys_tag.hpp"
-#include "node/write_remark.hpp"
+#include "node/procedures/chain_answers.hpp"
 
 using namespace artillery;
 using namespace artillery::detail;

@@ -1,4 +1,5 @@
 #include "node/chain_lives.hpp"
+#include "node/diagnosis/chain_health.hpp"
 
 #include <string>
 #include <vector>

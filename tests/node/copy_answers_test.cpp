@@ -1,4 +1,4 @@
-#include "node/copy_answers.hpp"
+#include "node/procedures/copy_answers.hpp"
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "node/departure.hpp"
+#include "node/procedures/departure.hpp"
 
 #include "catch.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
-#include "node/key_changes.hpp"
+#include "node/procedures/key_changes.hpp"
 
 using namespace artillery;
 using namespace artillery::detail;

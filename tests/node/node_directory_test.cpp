@@ -1,5 +1,5 @@
 // Tests how a node finds its id again, also after a power failure.
-#include "node/node_directory.hpp"
+#include "node/io/node_directory.hpp"
 
 #include <filesystem>
 #include <fstream>

@@ -145,7 +145,7 @@ TEST_CASE("a running spare node joins the forced chain and becomes a replica", "
   CHECK(town.read(spare, "k") == "on");
 }
 
-TEST_CASE("a second surviving replica reports a conflict and acts as a client of the forced chain", "[node][force]") {
+TEST_CASE("a second surviving replica reports a conflict and does not write to the forced chain", "[node][force]") {
   lossy_town town;
   const auto five = town.start_chain({"a", "b", "c", "d", "e"});
   REQUIRE_FALSE(town.put(*five[0], "k", "v"));
@@ -167,9 +167,8 @@ TEST_CASE("a second surviving replica reports a conflict and acts as a client of
   // The other replica holds no lease any more, and no replica can grant it one.
   CHECK(other.node->try_read("k").what == replication::local_read::outcome::ask);
   CHECK(town.read(left, "k") == "on");
-  // It sends its users' writes as a client does. They reach the chain with the higher epoch.
-  CHECK_FALSE(town.put(other, "k", "over"));
-  CHECK(town.read(left, "k") == "over");
+  CHECK(town.put(other, "k", "over") == errc::timed_out);  // its own chain has no majority
+  CHECK(town.read(left, "k") == "on");
   CHECK(lossy_town::replicas(left) == std::set{own_id(left)});
 
   lossy_town::kill(other);
@@ -179,7 +178,7 @@ TEST_CASE("a second surviving replica reports a conflict and acts as a client of
   CHECK(says(town.remarks, "the conflict two_chains is over"));
   watched& again = town.start("d", 5);
   REQUIRE(town.all.until([&] { return is_replica(again); }));
-  CHECK(town.read(again, "k") == "over");
+  CHECK(town.read(again, "k") == "on");
 }
 
 TEST_CASE("forcing a chain is refused while a majority of the voters answers", "[node][force]") {
@@ -245,11 +244,10 @@ TEST_CASE("nodes that return from the lost chain do not disturb the forced chain
   REQUIRE_FALSE(town.force(left).first);
   CHECK_FALSE(town.put(left, "k", "on"));
 
-  town.remarks.clear();
   watched& one = town.start("a");
-  REQUIRE(town.all.until([&] { return one.last<chain_formed>() != nullptr; }));
-  CHECK(town.read(one, "k") == "on");  // reads as a client
-  REQUIRE(town.all.until([&] { return says(town.remarks, "was founded with other voters than are configured here"); }));
+  REQUIRE(town.all.until([&] { return one.last<chain_conflict>() != nullptr; }));
+  CHECK(says({one.node->status().chain_remark}, "belongs to another chain"));
+  CHECK(town.put(one, "k", "refused") == errc::not_serving);
   CHECK_FALSE(is_replica(one));
   // The two returned nodes are a majority of the lost chain's voters. All they can do is report the conflict.
   watched& other = town.start("b");

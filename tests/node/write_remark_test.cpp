@@ -1,4 +1,4 @@
-#include "node/write_remark.hpp"
+#include "node/diagnosis/write_remark.hpp"
 
 #include <string>
 #include <vector>

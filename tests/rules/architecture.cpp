@@ -119,7 +119,7 @@ bool may_include(std::string_view from, std::string_view room) {
   if (from == "discovery_dht") return room == "net" || room == "discovery";
   if (from == "rocksdb_store") return room == "replication";
   if (from == "node") return room != "sim";
-  if (from == "sim") return room != "net" && room != "node";
+  if (from == "sim") return room != "net";
   return room == "net";  // the protocol modules; the rule "pure" keeps net out of pure files
 }
 
@@ -154,7 +154,7 @@ bool is_class_header(std::string_view path) {
 
 bool may_include_asio(std::string_view path) {
   return starts_with_any(
-             path, {"src/net/", "src/node/", "src/sim_driver/", "src/c/node_host.", "include/artillery/detail/"}) ||
+             path, {"src/net/", "src/node/io/", "src/sim_driver/", "src/c/node_host.", "include/artillery/detail/"}) ||
          is_class_header(path) || is_binding(path);
 }
 
@@ -514,7 +514,7 @@ bool is_binding(std::string_view path) {
 
 bool is_pure(std::string_view path) {
   if (path.starts_with("src/base/") || path.starts_with("src/sim/")) return true;
-  if (path.starts_with("src/node/chain_")) return true;  // these files decide how a chain is formed
+  if (path.starts_with("src/node/")) return !path.starts_with("src/node/io/");
   if (path.starts_with("include/artillery/")) return !may_include_asio(path);
   std::string_view room = room_of(path);
   bool in_room = std::find(protocol_rooms.begin(), protocol_rooms.end(), room) != protocol_rooms.end();

@@ -69,7 +69,7 @@ TEST_CASE("a module that includes another module is reported", "[rules]") {
       {"src/membership/core.cpp", "#include \"base/codec.hpp\"\n#include \"artillery/endpoint.hpp\"", ""},
       {"src/membership/cluster.cpp", "#include \"net/driver.hpp\"", ""},
       {"src/discovery_dht/known_slots.hpp", "#include \"discovery/record.hpp\"", ""},
-      {"src/node/node.cpp", "#include \"artillery/membership.hpp\"\n#include \"artillery/replication.hpp\"", ""},
+      {"src/node/io/node.cpp", "#include \"artillery/membership.hpp\"\n#include \"artillery/replication.hpp\"", ""},
   });
 }
 
@@ -78,7 +78,7 @@ TEST_CASE("a simulator that includes the net module, or product code that includ
   require_broken({
       {"src/sim/world.cpp", "#include \"net/driver.hpp\"", "rooms"},
       {"src/membership/core.cpp", "#include \"sim/world.hpp\"", "rooms"},
-      {"src/node/node.cpp", "#include \"artillery/sim.hpp\"", "rooms"},
+      {"src/node/io/node.cpp", "#include \"artillery/sim.hpp\"", "rooms"},
   });
   require_lawful({{"src/sim/chain.cpp", "#include \"replication/core.hpp\"", ""}});
 }
@@ -212,14 +212,14 @@ TEST_CASE("library code that prints, exits, handles signals or starts threads is
   require_broken({
       {"src/net/driver.cpp", "#include <iostream>", "polite"},
       {"src/net/driver.cpp", "void f() { std::cerr << 1; }", "polite"},
-      {"src/node/node.cpp", "void f() { std::printf(\"x\"); }", "polite"},
-      {"src/node/node.cpp", "void f() { std::abort(); }", "polite"},
+      {"src/node/io/node.cpp", "void f() { std::printf(\"x\"); }", "polite"},
+      {"src/node/io/node.cpp", "void f() { std::abort(); }", "polite"},
       {"src/net/driver.cpp", "void f() { std::thread t{g}; }", "polite"},
       {"src/net/driver.cpp", "#include <csignal>", "polite"},
       {"src/net/driver.cpp", "asio::signal_set f();", "polite"},
   });
   require_lawful({
-      {"src/node/node.cpp", "void f() { std::snprintf(a, 1, \"x\"); }", ""},
+      {"src/node/io/node.cpp", "void f() { std::snprintf(a, 1, \"x\"); }", ""},
       {"tools/artillery/main.cpp", "#include <iostream>\nvoid f() { std::cout << 1; }", ""},
   });
 }
@@ -255,7 +255,7 @@ TEST_CASE("atomic operations that the thread sanitizer does not support are repo
 
 TEST_CASE("including the umbrella header in library or tool code is reported", "[rules]") {
   require_broken({
-      {"src/node/node.cpp", "#include \"artillery/artillery.hpp\"", "umbrella"},
+      {"src/node/io/node.cpp", "#include \"artillery/artillery.hpp\"", "umbrella"},
       {"tools/artillery/main.cpp", "#include <artillery/artillery.hpp>", "umbrella"},
   });
   require_lawful({{"tests/consumer/umbrella.cpp", "#include <artillery/artillery.hpp>", ""}});

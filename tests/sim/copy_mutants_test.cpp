@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "catch.hpp"
-#include "node/departure.hpp"
+#include "node/procedures/departure.hpp"
 #include "replication/local_read.hpp"
 #include "replication/simulated_healing_chain.hpp"
 #include "sim/planting.hpp"

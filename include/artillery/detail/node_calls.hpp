@@ -49,7 +49,8 @@ void start_change_chain(const std::shared_ptr<node_impl>& node, replication::vie
                         completion<done_signature> done);
 void start_replace_node(const std::shared_ptr<node_impl>& node, const node_id& gone, const node_id& by,
                         call_options options, completion<done_signature> done);
-void start_force_chain(const std::shared_ptr<node_impl>& node, completion<force_signature> done);
+void start_force_chain(const std::shared_ptr<node_impl>& node, const force_options& how,
+                       completion<force_signature> done);
 void start_can_stop(const std::shared_ptr<node_impl>& node, duration timeout, completion<can_stop_signature> done);
 
 }  // namespace artillery::detail

@@ -286,6 +286,24 @@ private:
   bool force_ = false;
 };
 
+/// Options of `node::async_force_chain`.
+class force_options {
+public:
+  force_options() noexcept {}
+
+  /// If `value` is true, the new chain may begin with any complete copy that this node has: also with one that a later
+  /// view has dropped, or at a node that does not vote. All writes that this copy lacks are lost. By default, the call
+  /// refuses such a copy.
+  force_options& older_copy(bool value) noexcept {
+    older_copy_ = value;
+    return *this;
+  }
+  [[nodiscard]] bool older_copy() const noexcept { return older_copy_; }
+
+private:
+  bool older_copy_ = false;
+};
+
 // ---- events ----
 
 /// The node is running, and its sockets are bound. `node_started` is always the first event of a node.

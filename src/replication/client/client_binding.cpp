@@ -284,6 +284,13 @@ void client_binding::change_replicas(std::vector<endpoint> replicas) {
          });
 }
 
+void client_binding::stay_with_chain(std::uint64_t epoch) {
+  submit(std::static_pointer_cast<client_binding>(shared_from_this()), [epoch](client_binding& self) {
+    const std::lock_guard guard{self.mutex_};
+    self.core_.stay_with_chain(epoch);
+  });
+}
+
 replication::view client_binding::view() const {
   const std::lock_guard guard{mutex_};
   return core_.view();

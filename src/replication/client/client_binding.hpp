@@ -47,6 +47,8 @@ public:
                 detail::completion<query_signature> done) override;
   void run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) override;
   void change_replicas(std::vector<endpoint> replicas);
+  /// See `client_core::stay_with_chain`.
+  void stay_with_chain(std::uint64_t epoch);
   [[nodiscard]] replication::view view() const;
   [[nodiscard]] client_status status() const;
   [[nodiscard]] client_counters counters() const;

@@ -7,6 +7,7 @@
 #include "base/assert.hpp"
 #include "base/state_hash.hpp"
 #include "base/wire.hpp"
+#include "replication/client/chain_range.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -220,13 +221,18 @@ void client_core::doubt_view(time_point now, client_effects& out) {
   for (const peer& each : peers_) ask_view(each, out);
 }
 
+bool client_core::is_of_other_chain(std::uint64_t epoch) const noexcept {
+  if (!chain_epoch_ || (*chain_epoch_ == 0 && view_.epoch == 0)) return false;
+  return !are_of_one_chain(epoch, *chain_epoch_) && !are_of_one_chain(epoch, view_.epoch);
+}
+
 void client_core::adopt(const bytes& frame, time_point now, client_effects& out) {
   auto chosen = decode_view(frame);
   if (!chosen || chosen->chain != config_.chain || check_view(*chosen)) {
     ++counters_.malformed;
     return;
   }
-  if (chosen->epoch <= view_.epoch) return;
+  if (chosen->epoch <= view_.epoch || is_of_other_chain(chosen->epoch)) return;
   ++counters_.views;
   doubts_view_ = false;
   relay_ = 0;

@@ -63,6 +63,10 @@ public:
   /// Replaces `client_config::replicas`. There must be at least one, and none without an address.
   void change_contacts(std::vector<endpoint> contacts, time_point now, client_effects& out);
 
+  /// From now on, the client ignores views of other chains, whatever their epochs are. `epoch` is a recent one of its
+  /// chain. With 0, its chain is that of its first view.
+  void stay_with_chain(std::uint64_t epoch) noexcept { chain_epoch_ = epoch; }
+
   void read(request_id request, const bytes& key, const consistency& level, const routing& where,
             const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
   void write(request_id request, const replication::write& what, std::optional<time_point> deadline, time_point now,
@@ -177,6 +181,7 @@ private:
   /// The view seems outdated. Asks every reachable replica for a newer one, if views change at all.
   void doubt_view(time_point now, client_effects& out);
   [[nodiscard]] bool is_idle_contact(const peer& which) const noexcept;
+  [[nodiscard]] bool is_of_other_chain(std::uint64_t epoch) const noexcept;
   void adopt(const bytes& frame, time_point now, client_effects& out);
   [[nodiscard]] bool checks_writes() const noexcept;
   [[nodiscard]] bool wants_session(time_point now) const noexcept;
@@ -246,6 +251,7 @@ private:
   detail::random random_;
 
   replication::view view_;
+  std::optional<std::uint64_t> chain_epoch_;  // see `stay_with_chain`; none: the highest epoch counts
   // replicas of the view, head first; then contacts: configured addresses that are not in the view
   std::vector<peer> peers_;
   time_point views_asked_at_ = time_point::min();

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "exit_code.hpp"
-#include "node/part_configs.hpp"
+#include "node/io/part_configs.hpp"
 #include "output/event_text.hpp"
 
 namespace failover {

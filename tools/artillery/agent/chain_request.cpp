@@ -149,7 +149,7 @@ void request_handler::chain(const control::message& request, const answer& done)
   view_change what;
   std::string of;
   if (request.head.value("other_clusters", false)) artillery::disregard_other_keys(of_.node);
-  if (change == "force") return force_chain(done);
+  if (change == "force") return force_chain(request, done);
   if (change == "replace") return replace_node(request, done);
   if (change == "repair") {
     what = view_change::repair();
@@ -189,8 +189,9 @@ void request_handler::replace_node(const control::message& request, const answer
                               });
 }
 
-void request_handler::force_chain(const answer& done) {
-  of_.node.async_force_chain([done](std::error_code error, const artillery::forced_chain& made) {
+void request_handler::force_chain(const control::message& request, const answer& done) {
+  const auto how = artillery::force_options{}.older_copy(request.head.value("older_copy", false));
+  of_.node.async_force_chain(how, [done](std::error_code error, const artillery::forced_chain& made) {
     using artillery::errc;
     if (!error)
       return done({{"ok", true}, {"epoch", made.view.epoch}, {"former_vote", made.former_vote}}, std::nullopt);
@@ -205,15 +206,14 @@ void request_handler::force_chain(const answer& done) {
       return done(control::error_reply(
                       "not_serving",
                       "this agent is no replica of the chain in the last view that it knows, so its data may be "
-                      "incomplete. Run the command at an agent that was a replica until the end"),
+                      "incomplete or missing. Run the command at the agent with the most complete copy"),
                   std::nullopt);
     if (error == errc::stale_epoch)
-      return done(
-          control::error_reply("stale_epoch",
-                               "a remaining voter knows a later view without this agent, so the data here may be "
-                               "old. Run the command at an agent that was a replica until the end. If that "
-                               "view never took effect, stop the voter and try again"),
-          std::nullopt);
+      return done(control::error_reply(
+                      "stale_epoch",
+                      "a remaining voter knows a later view without this agent, so the data here may be "
+                      "old. Run the command at the agent with the most complete copy, or stop that agent first"),
+                  std::nullopt);
     done(control::error_reply(error), std::nullopt);
   });
 }

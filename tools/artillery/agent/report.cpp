@@ -163,6 +163,7 @@ json status_report(const artillery::node& node) {
           {"stop_remark", status.stop_remark},
           {"vote_remark", status.vote_remark},
           {"warnings", status.warnings},
+          {"alarms", status.replica.alarms},
           {"advertised", address_report(node.self().at)},
           {"address_remark", status.address_remark}};
 }

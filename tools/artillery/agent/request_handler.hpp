@@ -81,7 +81,7 @@ private:
   void chain(const control::message& request, const answer& done);         // chain_request.cpp
   void key(const control::message& request, const answer& done);           // key_request.cpp
   [[nodiscard]] std::string change_keys(const control::message& request, artillery::cluster_keys& keys);  // likewise
-  void force_chain(const answer& done);                                                                   // likewise
+  void force_chain(const control::message& request, const answer& done);                                  // likewise
   void replace_node(const control::message& request, const answer& done);                                 // likewise
 
   template <class Call>

@@ -113,6 +113,7 @@ std::string chain_text(const json& status, const json& members) {
     if (field_text(replica, "tail") != "none") listing.add("tail here", tail_text(replica));
   }
   listing.add("writes", writes_text(status));
+  for (const json& alarm : status.value("alarms", json::array())) listing.add("alarm", alarm.get<std::string>());
   for (const json& warning : status.value("warnings", json::array()))
     listing.add("warning", warning.get<std::string>());
   return listing.text() + '\n' + replicas_table(chain, replica, members);
@@ -134,7 +135,8 @@ Before: stop all other agents that were voters or replicas of the lost chain, fo
 After: start them again only with empty directories (remove the directory of --dir). Then they join and get a copy
 of the data.
 The new chain has one voter, this agent: while the agent is down, the chain cannot change. Start it with --dir.
-Nothing is done while a majority of the voters answers, or if this agent is no replica.
+Nothing is done while a majority of the voters answers. A copy that the chain has removed is used only if no other
+agent answers that it has a more complete one. Agents that are down may have one: start those that you can first.
 )";
 
 /// Longer than the agent waits for the voters before it forces a chain, so that the command receives the outcome.
@@ -168,14 +170,15 @@ kept_copy fullest_copy(const chain_options& options) {
 
 /// Which agents hold copies of the chain's data.
 struct known_copies {
-  std::uint64_t own = 0;  ///< last committed record; 0: no copy
+  std::uint64_t own = 0;       ///< last committed record; 0: no copy
+  std::uint64_t own_last = 0;  ///< after a power cut, a log may not show that its last records were committed
   kept_copy other;
 };
 
 known_copies find_copies(const chain_options& options) {
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
-  return {here.value("commit", std::uint64_t{0}), fullest_copy(options)};
+  return {here.value("commit", std::uint64_t{0}), here.value("last", std::uint64_t{0}), fullest_copy(options)};
 }
 
 std::string text_of(const known_copies& copies) {
@@ -188,16 +191,19 @@ std::string text_of(const known_copies& copies) {
 }
 
 exit_code force(const chain_options& options) {
-  std::fprintf(stderr, "%s\n%s\n", force_warning, text_of(find_copies(options)).c_str());
+  const known_copies copies = find_copies(options);
+  std::fprintf(stderr, "%s\n%s\n", force_warning, text_of(copies).c_str());
   if (!options.confirmed) {
     std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
     return exit_code::not_confirmed;
   }
   control::client client{options.common.socket_path()};
-  const json forced = client
-                          .request({{"op", "chain"}, {"change", "force"}, {"other_clusters", options.other_clusters}},
-                                   std::max<artillery::duration>(options.common.timeout, force_wait_min))
-                          .head;
+  const json request{{"op", "chain"},
+                     {"change", "force"},
+                     {"other_clusters", options.other_clusters},
+                     {"older_copy", copies.own_last >= copies.other.commit}};
+  const json forced =
+      client.request(request, std::max<artillery::duration>(options.common.timeout, force_wait_min)).head;
   output::listing listing;
   listing.add("forced", "this agent alone is the chain from epoch " + field_text(forced, "epoch") + " on");
   const std::string kept = field_text(forced, "former_vote");

@@ -114,6 +114,7 @@ std::string status_text(const json& status) {
   listing.add("members",
               field_text(status, "members") + " present, " + field_text(status, "expect") + " expected in the chain");
   listing.add("chain", field_text(chain, "state") + (remark.empty() ? "" : ": " + remark));
+  for (const json& alarm : status.value("alarms", json::array())) listing.add("alarm", alarm.get<std::string>());
   for (const json& warning : status.value("warnings", json::array()))
     listing.add("warning", warning.get<std::string>());
   if (const std::string leaving = field_text(status, "leave_remark"); !leaving.empty()) listing.add("leaving", leaving);

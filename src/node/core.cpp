@@ -1,0 +1,198 @@
+#include "node/core.hpp"
+
+#include <chrono>
+#include <utility>
+#include <variant>
+
+#include "node/keys_tag.hpp"
+#include "node/mutant.hpp"
+#include "node/peer_hints.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// Some facts change without an event, such as the messages under other keys. A node with a problem looks this often.
+constexpr duration problem_interval = std::chrono::seconds{1};
+
+formation formation_at_start(const node_settings& settings, const node_facts& facts, std::uint64_t stored_genesis) {
+  node_output none;
+  return {node_step{settings, facts, none}, stored_genesis};
+}
+
+bool is_for_nodes(std::string_view topic) noexcept {
+  return topic.starts_with(node_config::own_topics);
+}
+
+}  // namespace
+
+node_core::node_core(node_settings settings, membership::tag_map tags, std::uint64_t stored_genesis,
+                     const node_facts& facts, random draws)
+    : settings_{std::move(settings)},
+      formation_{formation_at_start(settings_, facts, stored_genesis)},
+      contact_{draws},
+      force_{facts.now},
+      user_tags_{std::move(tags)},
+      own_address_{facts.self.at} {}
+
+// --- the modules ---
+
+/// Unknown topics of nodes come from later versions, and are ignored.
+bool node_core::on_event(const membership::event& what, time_point now, node_output& out) {
+  if (const auto* event = std::get_if<membership::user_event>(&what)) return !is_for_nodes(event->topic);
+  if (const auto* message = std::get_if<membership::message>(&what)) {
+    on_message(*message, now, out);
+    return !is_for_nodes(message->topic);
+  }
+  if (const auto* query = std::get_if<membership::query>(&what)) {
+    if (!is_for_nodes(query->topic)) return true;
+    queries_.push_back(*query);
+    needs_update_ = true;
+    return false;
+  }
+  if (std::holds_alternative<membership::gap>(what)) return true;
+  needs_update_ = true;
+  if (const auto hint = hint_of(what)) {
+    pass_hint(*hint, out);
+    const bool is_same_process =
+        std::holds_alternative<membership::suspected>(what) || std::holds_alternative<membership::recovered>(what);
+    if (!is_same_process) leave_.forget(hint->about);
+  }
+  const auto* twins = std::get_if<membership::conflict>(&what);
+  if (twins != nullptr && twins->first.id == settings_.id && twins->second.id == settings_.id)
+    twins_.on_twin(settings_.id, twins->first.at == own_address_ ? twins->second.at : twins->first.at, now);
+  return true;
+}
+
+void node_core::on_message(const membership::message& said, time_point now, node_output& out) {
+  if (said.topic == vote_topic && settings_.has_register()) {
+    out.actions.emplace_back(action::pass_vote{said.origin, said.payload});
+    if (routes_.on_relayed_vote(said.origin, now)) needs_update_ = true;
+  }
+  if (said.topic != leave_procedure::topic) return;
+  const bool leaves = leave_.on_message(said);
+  pass_hint({said.origin, leaves ? replication::peer_hint::left : replication::peer_hint::present}, out);
+  needs_update_ = true;
+}
+
+/// A replica without a disk does not drop a replica because that leaves: it may be the last one with a disk. The chain
+/// would then acknowledge writes that no disk has, and could not restart by itself. Replicas with disks drop it.
+void node_core::pass_hint(action::hint what, node_output& out) const {
+  if (what.what == replication::peer_hint::left && relies_on_other_disks_ && !mutant(node_mutation::drops_last_disk))
+    what.what = replication::peer_hint::missed;
+  if (settings_.has_replica()) out.actions.emplace_back(what);
+}
+
+void node_core::on_event(const replication::event& what, time_point now, node_output& out) {
+  using kind = replication::event::kind;
+  needs_update_ = true;
+  if (what.what == kind::replaced) out.logs.emplace_back(log_level::error, explain_displacement(settings_.id));
+  if (what.what == kind::node_id_contested) twins_.on_twin(settings_.id, {}, now);
+  if (what.what == kind::removed) leave_.on_replica_removed(now);
+}
+
+void node_core::on_reply(node_reply reply) {
+  needs_update_ = true;
+  switch (reply.of.to) {
+    case ticket::owner::formation: return formation_.on_reply(reply);
+    case ticket::owner::contact: return contact_.on_reply(reply);
+    case ticket::owner::recovery: return recovery_.on_reply(std::move(reply));
+    case ticket::owner::leave: return leave_.on_reply(reply);
+    case ticket::owner::force: return force_.on_reply(std::move(reply));
+    case ticket::owner::replace: return replace_.on_reply(reply);
+    case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
+  }
+}
+
+// --- the user ---
+
+void node_core::set_tags(membership::tag_map tags) {
+  user_tags_ = std::move(tags);
+  needs_update_ = true;
+}
+
+void node_core::leave(call_id call, std::string reason, const leave_options& how, time_point now) {
+  leave_.begin(call, std::move(reason), how, now);
+  needs_update_ = true;
+}
+
+void node_core::force(const force_call& call) {
+  force_.begin(call);
+  needs_update_ = true;
+}
+
+void node_core::replace(const replace_call& call, time_point now) {
+  replace_.begin(call, now);
+  needs_update_ = true;
+}
+
+void node_core::check_stop(call_id call, duration timeout) {
+  stop_check_.begin(call, timeout);
+  needs_update_ = true;
+}
+
+// --- decisions ---
+
+void node_core::update(node_facts facts, node_output& out) {
+  node_step step{settings_, std::move(facts), out};
+  needs_update_ = false;
+  own_address_ = step.facts.self.at;
+  relies_on_other_disks_ =
+      !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;
+  if (const auto moved = routes_.update(step)) formation_.move(*moved);
+  keys_.update(step);
+  update_chain(step);
+  publish_tags(step);
+  replace_.update(step, contact_.is_serving());
+  leave_.update(step);
+  answer_queries(step);
+  diagnose(step);
+  if (!stop_check_.is_idle()) stop_check_.update(step, status_of(settings_, report_, step.facts).stop_remark);
+  if (!report_.remark.empty() || keys_.keeps_out()) step.wake_at(step.now + problem_interval);
+  deadline_ = step.deadline();
+}
+
+void node_core::update_chain(node_step& step) {
+  const auto forced = force_.update(step, formation_.bootstrap().belongs(), leave_.is_going());
+  if (forced == force_procedure::progress::has_register) return contact_.disconnect(step);
+  if (forced == force_procedure::progress::has_chain) formation_.replace_chain(step);
+  formation_.update(step);
+  if (contact_.update(step, formation_)) formation_.reached(step);
+  contact_.serve(step, formation_);
+  recovery_.update(step, formation_.bootstrap().chain().has_value());
+}
+
+void node_core::publish_tags(node_step& step) {
+  if (leave_.is_going()) return;  // a member that has left cannot change its tags
+  membership::tag_map tags = user_tags_;
+  tags.merge(formation_.tags(step));
+  if (step.facts.keys) tags.insert_or_assign(std::string{node_config::keys_tag}, to_string(*step.facts.keys));
+  if (std::exchange(published_tags_, tags) != tags) step.act(action::set_tags{std::move(tags)});
+}
+
+void node_core::answer_queries(node_step& step) {
+  const replication::replica_status& here = step.facts.replica;
+  for (membership::query& asked : std::exchange(queries_, {})) {
+    std::optional<bytes> answer;
+    if (asked.topic == node_config::ping_topic) {
+      const bool asks_for_copy = asked.payload.text() == chain_answers::question;
+      answer = asks_for_copy ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0) : bytes{};
+    }
+    // Programs ask without a payload who holds a copy. The other nodes need not answer.
+    const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;
+    if (asked.topic == node_config::copy_topic && settings_.has_register() && must_answer)
+      answer = bytes{copy_answers::answer_of(here)};
+    if (answer) step.act(action::answer_query{std::move(asked), *std::move(answer)});
+  }
+}
+
+void node_core::diagnose(node_step& step) {
+  twins_.update(step);
+  diagnosis_.update({formation_.bootstrap(), formation_.conflict(), recovery_.conflict(), twins_.conflict(),
+                     contact_.is_serving(), recovery_.is_returning(step.now)},
+                    step);
+  report_ = {diagnosis_.state(), diagnosis_.remark(), leave_.remark(), formation_.bootstrap().malformed(),
+             contact_.is_serving()};
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/random.hpp"
+#include "node/diagnosis/diagnosis.hpp"
+#include "node/diagnosis/status_report.hpp"
+#include "node/diagnosis/twin_watch.hpp"
+#include "node/procedures/chain_contact.hpp"
+#include "node/procedures/force_procedure.hpp"
+#include "node/procedures/formation.hpp"
+#include "node/procedures/key_monitor.hpp"
+#include "node/procedures/leave_procedure.hpp"
+#include "node/procedures/loss_recovery.hpp"
+#include "node/procedures/replace_procedure.hpp"
+#include "node/procedures/route_keeper.hpp"
+#include "node/procedures/stop_check.hpp"
+
+namespace artillery::detail {
+
+/// The decisions of a node as a pure state machine: it founds, finds, leaves, forces and recovers a chain. Copyable.
+///
+/// A driver creates it when all modules are up, and passes on their events, the replies to actions, and the user's
+/// calls. These inputs are only recorded. `update` makes the decisions. Call it whenever `needs_update` is true, and at
+/// `next_deadline`. One update may cover many inputs.
+class node_core {
+public:
+  /// Topic of the messages that carry the register's datagrams where UDP does not pass.
+  static constexpr std::string_view vote_topic = "artillery.vote";
+  /// The register repeats its requests, so a later delivery is of no use.
+  static constexpr duration vote_timeout = std::chrono::seconds{1};
+
+  /// `tags`: those of the user. `stored_genesis`: as last passed to `action::store_genesis`; 0: none.
+  node_core(node_settings settings, membership::tag_map tags, std::uint64_t stored_genesis, const node_facts& facts,
+            random draws);
+
+  // --- the modules ---
+  /// Returns false if the event is a message between nodes, which the user does not receive.
+  [[nodiscard]] bool on_event(const membership::event& what, time_point now, node_output& out);
+  void on_event(const replication::event& what, time_point now, node_output& out);
+  void on_reply(node_reply reply);
+  /// Something else among the facts has changed, such as the keys.
+  void on_change() noexcept { needs_update_ = true; }
+
+  // --- the user; a `call_result` follows for each call ---
+  void set_tags(membership::tag_map tags);
+  void leave(call_id call, std::string reason, const leave_options& how, time_point now);
+  void force(const force_call& call);
+  void replace(const replace_call& call, time_point now);
+  void check_stop(call_id call, duration timeout);
+
+  [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
+  void update(node_facts facts, node_output& out);
+
+  /// The result of the last update.
+  [[nodiscard]] const node_report& report() const noexcept { return report_; }
+
+private:
+  void on_message(const membership::message& said, time_point now, node_output& out);
+  void pass_hint(action::hint what, node_output& out) const;
+  void update_chain(node_step& step);
+  void publish_tags(node_step& step);
+  void answer_queries(node_step& step);
+  void diagnose(node_step& step);
+
+  node_settings settings_;
+  formation formation_;
+  chain_contact contact_;
+  route_keeper routes_;
+  loss_recovery recovery_;
+  key_monitor keys_;
+  leave_procedure leave_;
+  force_procedure force_;
+  replace_procedure replace_;
+  stop_check stop_check_;
+  twin_watch twins_;
+  diagnosis diagnosis_;
+
+  membership::tag_map user_tags_;
+  std::optional<membership::tag_map> published_tags_;
+  std::vector<membership::query> queries_;  ///< of other nodes, since the last update
+  endpoint own_address_;
+  bool relies_on_other_disks_ = false;  ///< the chain is on disks, and this replica has none
+  node_report report_;
+  bool needs_update_ = true;
+  std::optional<time_point> deadline_;
+};
+
+}  // namespace artillery::detail

@@ -1,0 +1,193 @@
+#include "node/diagnosis/advice.hpp"
+
+#include <algorithm>
+
+#include "node/diagnosis/chain_health.hpp"
+#include "node/diagnosis/chain_keys.hpp"
+#include "node/keys_tag.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+bool lacks_common_key(const node_id& who, const node_step& step) {
+  const auto& members = step.facts.members;
+  const auto found = std::find_if(members.begin(), members.end(), [&](const auto& one) { return one.id == who; });
+  const auto keys = found == members.end() ? std::nullopt : keys_of(*found);
+  return keys && step.facts.keys && !have_common_key(*keys, *step.facts.keys);
+}
+
+/// Says what to do at this node if the voters of its chain do not return.
+std::string last_resort(const node_step& step) {
+  const std::string condition =
+      ". Only if a majority is lost for good" + std::string{step.lives.uses_keys() ? but_not_keys : ""};
+  if (!step.facts.replica.has_copy && !step.is_chain_replica())
+    return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory";
+  return condition +
+         ", run `artillery chain repair --force` here (in a program: node::async_force_chain): a new chain then begins "
+         "with the data " +
+         (step.settings.stores_objects ? "on this node's disk" : "of this node");
+}
+
+/// Returns how much of its copy a learner has, as known by the tail that sends it.
+std::string progress_of(const replication::replica_status& here, const node_id& who) {
+  for (const replication::learner_status& one : here.learners) {
+    if (one.id.node != who || !one.connected) continue;
+    if (!one.has_checkpoint) return " has " + std::to_string(one.copied) + " % of the objects";
+    return one.lag == 0 ? " has all objects" : " lacks " + std::to_string(one.lag) + " writes";
+  }
+  const auto is_it = [&](const replication::replica_id& each) { return each.node == who; };
+  if (here.view.storage != replication::storage_mode::memory &&
+      std::any_of(here.without_storage.begin(), here.without_storage.end(), is_it))
+    return " runs an older release, which cannot join a chain on disks (upgrade it)";
+  return " has not begun to copy";
+}
+
+}  // namespace
+
+// --- founding, and waiting for a chain ---
+
+std::string explain_waiting_nodes(const std::string& names, bool is_one) {
+  return "no new chain is founded, since " + names + (is_one ? " waits" : " wait") +
+         " for an earlier one: start the other nodes of that chain, with their directories. If they are lost, see the "
+         "status at " +
+         (is_one ? "that node" : "these nodes");
+}
+
+std::string explain_other_chain(const std::string& names) {
+  return "the directory of this node belongs to another chain than the one of " + names +
+         ", so this node takes no part in that one; nothing was changed. To join it, stop this node, and start it with "
+         "an empty directory. To keep its data, first run `artillery backup FILE --dir DIRECTORY`";
+}
+
+std::string describe_missing_votes(const node_step& step) {
+  const std::vector<replication::voter_address> places = step.lives.voters();
+  std::string text;
+  for (const node_id& each : step.facts.votes.missing) {
+    text += (text.empty() ? "" : ", ") + step.lives.name_of(each);
+    const auto place = std::find_if(places.begin(), places.end(), [&](const auto& one) { return one.node == each; });
+    if (place != places.end()) text += " at UDP " + to_string(place->at);
+    if (lacks_common_key(each, step))
+      text += " (has no cluster key in common with this node: install the same key at both)";
+  }
+  return text;
+}
+
+std::string explain_missing_voters(const node_step& step) {
+  std::vector<node_id> missing = step.facts.votes.voters;
+  const std::size_t all = missing.size();
+  const std::size_t majority = all / 2 + 1;
+  std::erase_if(missing, [&](const node_id& each) { return step.lives.is_present(each); });
+  if (all - missing.size() >= majority) return explain_silent_voters(step);
+  const std::string needs =
+      "this node belongs to a chain that needs " +
+      (all == 0 ? "a majority of its" : std::to_string(majority) + " of its " + std::to_string(all)) + " voters";
+  if (const std::string refusals = explain_refusals({}, step.lives); !refusals.empty())
+    return needs + ". But " + refusals;
+  return needs + ". Start " + (all == 0 ? "them" : step.lives.names_of(missing)) + " again, with the same directories" +
+         last_resort(step);
+}
+
+std::string explain_silent_voters(const node_step& step) {
+  return "waiting for a majority of the chain's voters to answer. If this lasts, the log says whether they have lost "
+         "their votes" +
+         last_resort(step);
+}
+
+// --- lost data, and forced chains ---
+
+std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
+                            const chain_lives& lives) {
+  std::string text;
+  if (!with_copy.empty()) text += "; with an older copy: " + lives.names_of(with_copy);
+  if (!silent.empty()) text += "; no answer yet whether they have a copy: " + lives.names_of(silent);
+  return text;
+}
+
+std::string explain_lost_data(const lost_copies& lost, const replication::view& chain, const chain_lives& lives,
+                              const std::string& copies, bool has_kept_copy) {
+  std::vector<node_id> away = lost.gone;
+  away.insert(away.end(), lost.unseen.begin(), lost.unseen.end());
+  const bool is_on_disk = chain.storage != replication::storage_mode::memory;
+  std::string text = is_on_disk && !away.empty()
+                         ? "no node that has the chain's data on its disk is available"
+                         : "the chain's data is lost: no node that held a complete copy still has it";
+  if (!lost.restarted.empty()) text += "; restarted: " + lives.names_of(lost.restarted);
+  if (!away.empty()) text += "; not available: " + lives.names_of(away);
+  if (const std::string refusals = explain_refusals(chain, lives); !away.empty() && !refusals.empty())
+    return text + ". But " + refusals;
+  if (!away.empty())
+    text += is_on_disk ? " (start it again with its directory, or reconnect it)" : " (reconnect any that still runs)";
+  text += copies;
+  if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
+  text +=
+      ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "
+      "view_change::restart()), or start all nodes with empty directories";
+  if (has_kept_copy)
+    text += ". This node kept an older copy: the command continues with that copy if it is run at this node";
+  return text;
+}
+
+std::string explain_overtaken_force(const std::string& former_vote) {
+  return "the lost chain became available again while this node forced a new one, and it removed the replica here: "
+         "this "
+         "node's data is gone. Continue with the other nodes, and start this one again with an empty directory" +
+         (former_vote.empty() ? "" : " (keep only the file " + former_vote + ")");
+}
+
+// --- leaving ---
+
+std::string explain_wait_to_leave(const departure_facts& facts, const node_step& step) {
+  if (!facts.replicas.empty()) return "waiting until the chain goes on without this node";
+  if (facts.newcomers.empty()) return "waiting for another node to copy the chain's data: this node has the only copy";
+  const replication::replica_status& here = step.facts.replica;
+  std::string text = "waiting until another node has a complete copy of the chain's data:";
+  for (const node_id& each : facts.newcomers)
+    text += (each == facts.newcomers.front() ? " " : ", ") + step.lives.name_of(each) + progress_of(here, each);
+  if (here.view.leases == replication::lease_mode::timed && here.lease_until <= step.now)
+    text += "; copying cannot finish before a majority of the chain's voters answers again";
+  return text;
+}
+
+// --- ids, addresses and keys ---
+
+std::string explain_shared_id(const node_id& id, const endpoint& other) {
+  return "another process" + (other.is_none() ? std::string{} : " at " + to_string(other)) +
+         " uses the id of this node, " + to_string(id) +
+         ": stop one of the two, or give it its own id. A copied directory contains the id of the original node: start "
+         "with an empty directory instead";
+}
+
+std::string explain_displacement(const node_id& id) {
+  return "a process that started later uses this node's id, " + to_string(id) +
+         ", and took over its place in the chain, so this node stops. Give each process its own id, or a directory "
+         "that "
+         "is not a copy of another node's";
+}
+
+std::string explain_shared_address(const discovery::service& found, const membership::member& self) {
+  // Hosts with containers often have one address in common, and others of their own.
+  const auto is_own = [&self](const endpoint& each) { return each == self.at; };
+  if (found.instance == self.id || !std::all_of(found.endpoints.begin(), found.endpoints.end(), is_own)) return {};
+  return "the node " + found.name + " (" + to_short_string(found.instance) + ") announces the address of this node, " +
+         to_string(self.at) + ", so neither reaches the other. Set `advertise` of each to an address of its own";
+}
+
+std::string explain_relayed_votes(const node_id& voter, const node_step& step) {
+  const std::string name = step.lives.name_of(voter);
+  if (lacks_common_key(voter, step))
+    return "this node and " + name +
+           " have no cluster key in common, so their votes on the chain go through other members. Install the same key "
+           "at both: artillery key install FILE";
+  return "UDP does not pass between this node and " + name +
+         ", so their votes on the chain go through the connections of membership. Let firewalls pass UDP to the "
+         "replication port of both nodes (here: " +
+         std::to_string(step.facts.voter_at.port()) + ")";
+}
+
+std::string explain_unknown_key(std::uint8_t id) {
+  return "other nodes use the key " + key_id_text(id) +
+         ", which this node does not have. Copy its file to this machine, and install it: artillery key install FILE";
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/node_step.hpp"
+#include "node/procedures/departure.hpp"
+
+// What the procedures of a node say to operators. A text about a problem names its cause and the remedy.
+
+namespace artillery::detail {
+
+// --- founding, and waiting for a chain ---
+
+inline constexpr std::string_view earlier_vote_advice =
+    "the chain cannot be founded: the directory of one of its nodes holds a vote for an earlier chain (the log names "
+    "the node); start the other nodes of the earlier chain. Only if nobody needs its data, stop these nodes and start "
+    "them again with empty directories";
+/// `names`: of the nodes that wait for the chain of their directories.
+[[nodiscard]] std::string explain_waiting_nodes(const std::string& names, bool is_one);
+/// For a node whose directory belongs to another chain than that of the nodes `names`.
+[[nodiscard]] std::string explain_other_chain(const std::string& names);
+/// Returns the nodes whose votes the founding of the chain still needs, with their addresses.
+[[nodiscard]] std::string describe_missing_votes(const node_step& step);
+/// Says which voters of its chain a restarted node needs, and what to do if they are lost.
+[[nodiscard]] std::string explain_missing_voters(const node_step& step);
+/// For a chain whose voters are present, but do not answer.
+[[nodiscard]] std::string explain_silent_voters(const node_step& step);
+
+// --- lost data, and forced chains ---
+
+inline constexpr std::string_view empty_return_notice =
+    "all nodes of the chain have restarted, and its objects were only in memory. The chain begins again, empty";
+/// Names the nodes that have an older copy, and those that have not said whether they do. For `explain_lost_data`.
+[[nodiscard]] std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
+                                          const chain_lives& lives);
+[[nodiscard]] std::string explain_lost_data(const lost_copies& lost, const replication::view& chain,
+                                            const chain_lives& lives, const std::string& copies, bool has_kept_copy);
+/// `former_vote`: the file with this node's vote for the lost chain, if there is one.
+[[nodiscard]] std::string explain_overtaken_force(const std::string& former_vote);
+
+// --- leaving ---
+
+inline constexpr std::string_view last_copy_leaves_notice =
+    "this node leaves with the only copy of the chain's data: there is no other node to copy it to";
+inline constexpr std::string_view last_copy_stays_advice =
+    "this node does not leave: it has the only complete copy of the chain's data, and no other node got one in time. "
+    "Leave later, or by force, which loses the data";
+[[nodiscard]] std::string explain_wait_to_leave(const departure_facts& facts, const node_step& step);
+
+// --- ids, addresses and keys ---
+
+/// `other`: the address of the other process; none: it is not known.
+[[nodiscard]] std::string explain_shared_id(const node_id& id, const endpoint& other);
+[[nodiscard]] std::string explain_displacement(const node_id& id);
+/// Returns a warning if `found` announces only this node's own address. Otherwise an empty text.
+[[nodiscard]] std::string explain_shared_address(const discovery::service& found, const membership::member& self);
+[[nodiscard]] std::string explain_relayed_votes(const node_id& voter, const node_step& step);
+[[nodiscard]] std::string explain_unknown_key(std::uint8_t id);
+
+}  // namespace artillery::detail

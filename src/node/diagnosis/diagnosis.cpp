@@ -1,0 +1,121 @@
+#include "node/diagnosis/diagnosis.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "node/chain_role.hpp"
+#include "node/diagnosis/advice.hpp"
+#include "node/diagnosis/chain_health.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// A node that waits longer than this logs what it waits for.
+constexpr duration wait_logged_after = std::chrono::seconds{10};
+
+const std::optional<chain_conflict>& first_conflict(const findings& found) noexcept {
+  for (const std::optional<chain_conflict>* one : {&found.refused_founding, &found.lost_data, &found.shared_id}) {
+    if (*one) return *one;
+  }
+  return found.bootstrap.conflict();
+}
+
+chain_state state_of(const findings& found, const node_settings& settings) noexcept {
+  if (found.lost_data) return chain_state::conflict;
+  const chain_state said = found.bootstrap.state();
+  if (said == chain_state::formed && (found.is_serving || settings.expect == 1)) return said;
+  if (found.refused_founding || found.shared_id) return chain_state::conflict;
+  return said == chain_state::formed ? chain_state::confirming : said;
+}
+
+}  // namespace
+
+void diagnosis::update(const findings& found, node_step& step) {
+  state_ = state_of(found, step.settings);
+  report_conflict(first_conflict(found), found, step);
+  report_other_expectations(found.bootstrap, step);
+  step.settings.expect == 1 ? report_separate_data(step) : report_lost_majority(found.bootstrap, step);
+  remark_ = remark_of(found, step);
+  report_waiting(step);
+}
+
+std::string diagnosis::remark_of(const findings& found, const node_step& step) const {
+  const chain_bootstrap& bootstrap = found.bootstrap;
+  if (state_ == chain_state::conflict || found.shared_id) return conflict_->explanation;
+  // Of two chains, each serves.
+  if (state_ == chain_state::formed) return bootstrap.conflict() ? bootstrap.remark() : lost_majority_;
+  if (state_ == chain_state::confirming && !bootstrap.founders().empty()) {
+    if (const std::string missing = describe_missing_votes(step); !missing.empty())
+      return "founding the chain; waiting for the votes of " + missing;
+  }
+  if (bootstrap.waits_for_own_chain()) return explain_missing_voters(step);
+  if (state_ != chain_state::confirming || !bootstrap.belongs()) return bootstrap.remark();
+  if (found.is_returning) return "the chain begins again, empty: its objects were only in memory";
+  if (!lost_majority_.empty()) return lost_majority_;
+  return step.facts.replica.view.epoch == 0 ? "waiting for a majority of the chain's voters to answer"
+                                            : "waiting for a replica of the chain to answer";
+}
+
+/// The end of a conflict is reported as loudly as its beginning. If the chain serves, `chain_formed` says so again.
+void diagnosis::report_conflict(const std::optional<chain_conflict>& conflict, const findings& found, node_step& step) {
+  const bool refuses = state_ == chain_state::conflict;
+  // It is repeated, because `action::serve_calls` ends a refusal.
+  if (std::exchange(refuses_calls_, refuses) || refuses) step.act(action::refuse_calls{refuses});
+  if (conflict == conflict_) return;
+  const auto before = std::exchange(conflict_, conflict);
+  if (conflict) {
+    step.log(log_level::error, conflict->explanation);
+    step.out.events.emplace_back(*conflict);
+    return;
+  }
+  step.log(log_level::warning, "the conflict " + std::string{to_string(before->why)} + " is over");
+  const replication::view& chain = step.newest_view();
+  if (found.is_serving) step.out.events.emplace_back(chain_formed{chain, role_in(chain, step.facts.replica.self)});
+}
+
+/// Reports this only before there is a chain. Afterwards a different `expect` does no harm.
+void diagnosis::report_other_expectations(const chain_bootstrap& bootstrap, node_step& step) {
+  if (!step.settings.has_register() || bootstrap.chain()) return;
+  const std::string others = bootstrap.other_expectations();
+  if (std::exchange(other_expectations_, others) == others || others.empty()) return;
+  step.log(log_level::warning,
+           "this node expects " + std::to_string(step.settings.expect) + " nodes to form a chain, but " + others);
+}
+
+/// Logs that the majority of the voters is missing. Otherwise users would only see that their calls time out.
+void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const std::string missing = explain_lost_majority(chain, step.lives);
+  if (missing == lost_majority_) return;
+  // Membership forgets failed members after a while. They are missing all the same.
+  if (missing.empty() && bootstrap.chain() && !has_majority(chain, step.lives)) return;
+  if (missing.empty())
+    step.log(log_level::warning, "a majority of the chain's voters is available again");
+  else if (lost_majority_.empty())  // the status shows which voters are missing later
+    step.log(log_level::error, missing);
+  lost_majority_ = missing;
+}
+
+void diagnosis::report_separate_data(node_step& step) {
+  std::string text = explain_separate_data(step.lives);
+  if (!std::exchange(has_separate_data_, !text.empty()) && !text.empty()) step.log(log_level::warning, std::move(text));
+}
+
+/// Logs what the node waits for, once it has waited for a while. Conflicts and a lost majority are logged at once. Also
+/// logs the end of these problems, as a warning: a log without infos would otherwise end with the problem.
+void diagnosis::report_waiting(node_step& step) {
+  const bool is_logged = conflict_ || !lost_majority_.empty();
+  const std::string waits_for = is_logged ? std::string{} : remark_;
+  if (is_logged) has_logged_problem_ = true;
+  if (!is_logged && waits_for.empty() && std::exchange(has_logged_problem_, false))
+    step.log(log_level::warning, "the chain can be used now");
+  if (std::exchange(waits_for_, waits_for) != waits_for) logs_waits_at_ = step.now + wait_logged_after;
+  if (waits_for.empty() || !logs_waits_at_ || !step.has_reached(*logs_waits_at_)) return;
+  logs_waits_at_.reset();
+  has_logged_problem_ = true;
+  step.log(log_level::warning, "the chain cannot be used yet: " + waits_for +
+                                   ". If this lasts, check that these nodes run and that firewalls pass their ports");
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "node/node_step.hpp"
+#include "node/procedures/chain_bootstrap.hpp"
+
+namespace artillery::detail {
+
+/// What the procedures of a node have found in one update.
+struct findings {
+  const chain_bootstrap& bootstrap;
+  const std::optional<chain_conflict>& refused_founding;
+  const std::optional<chain_conflict>& lost_data;
+  const std::optional<chain_conflict>& shared_id;
+  bool is_serving;
+  bool is_returning;  ///< see `loss_recovery::is_returning`
+};
+
+/// Determines the state of a node's chain, and what the node waits for. Reports each problem once when it begins, and
+/// once when it ends.
+class diagnosis {
+public:
+  void update(const findings& found, node_step& step);
+
+  [[nodiscard]] chain_state state() const noexcept { return state_; }
+  /// See `node_status::chain_remark`.
+  [[nodiscard]] const std::string& remark() const noexcept { return remark_; }
+
+private:
+  void report_conflict(const std::optional<chain_conflict>& conflict, const findings& found, node_step& step);
+  void report_other_expectations(const chain_bootstrap& bootstrap, node_step& step);
+  void report_lost_majority(const chain_bootstrap& bootstrap, node_step& step);
+  void report_separate_data(node_step& step);
+  void report_waiting(node_step& step);
+  [[nodiscard]] std::string remark_of(const findings& found, const node_step& step) const;
+
+  chain_state state_ = chain_state::waiting;
+  std::string remark_;
+  std::optional<chain_conflict> conflict_;
+  bool refuses_calls_ = false;
+  std::string other_expectations_;
+  std::string lost_majority_;  ///< empty: the majority of the voters is present
+  bool has_separate_data_ = false;
+  std::string waits_for_;                    ///< empty: nothing, or something that was logged otherwise
+  std::optional<time_point> logs_waits_at_;  ///< none: it was logged
+  bool has_logged_problem_ = false;          ///< the log says that the chain cannot be used
+};
+
+}  // namespace artillery::detail

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "node/node_facts.hpp"
+
+namespace artillery::detail {
+
+/// What the core of a node contributes to the status. The driver passes it on to other threads.
+struct node_report {
+  chain_state chain = chain_state::waiting;
+  std::string remark;
+  std::string leave_remark;
+  std::size_t malformed_tags = 0;
+  bool is_serving = false;
+};
+
+/// Returns the view that `node::chain` returns.
+[[nodiscard]] std::optional<replication::view> served_view(const node_report& report, const node_facts& facts);
+
+/// Returns the status of a node that is up, without the members that describe its sockets.
+[[nodiscard]] node_status status_of(const node_settings& settings, const node_report& report, const node_facts& facts);
+
+}  // namespace artillery::detail

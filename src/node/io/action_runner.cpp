@@ -1,0 +1,237 @@
+#include "node/io/action_runner.hpp"
+
+#include <asio/post.hpp>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include "node/module_configs.hpp"
+#include "replication/client/client_binding.hpp"
+#include "replication/replica_binding.hpp"
+
+namespace artillery::detail {
+
+void action_runner::run(node_action what) {
+  std::visit([this](auto& one) { perform(one); }, what);
+}
+
+auto action_runner::reply_with_error(std::optional<ticket> to) {
+  return on_strand_([this, to](std::error_code error) {
+    if (to) on_reply_({*to, error});
+  });
+}
+
+auto action_runner::reply_with_view(ticket to) {
+  return on_strand_([this, to](std::error_code error, const replication::view& view) { on_reply_({to, error, view}); });
+}
+
+auto action_runner::reply_with_register(ticket to) {
+  return on_strand_([this, to](std::error_code error, const replication::forced_register& begun) {
+    on_reply_({to, error, begun.first, begun.kept});
+  });
+}
+
+// --- membership ---
+
+void action_runner::perform(action::set_tags& what) {
+  if (const auto error = modules_.cluster->set_tags(std::move(what.tags)))
+    modules_.log(log_level::error, "tags not published: " + error.message());
+}
+
+void action_runner::perform(action::send_message& what) {
+  modules_.cluster->async_send(what.to, std::move(what.topic), std::move(what.payload),
+                               membership::send_options{.timeout = what.timeout}, reply_with_error(what.reply));
+}
+
+void action_runner::perform(action::ask_members& what) {
+  membership::query_options options;
+  options.members = std::move(what.members);
+  options.timeout = what.timeout;
+  modules_.cluster->async_query(std::move(what.topic), std::move(what.payload), options,
+                                on_strand_([this, to = what.reply](std::error_code error, std::uint64_t query) {
+                                  error ? on_reply_({to, error}) : collect_answers(query, {to});
+                                }));
+}
+
+void action_runner::collect_answers(std::uint64_t query, node_reply so_far) {
+  auto then = [this, query, reply = std::move(so_far)](std::error_code error,
+                                                       const membership::query_progress& next) mutable {
+    const auto* one = std::get_if<membership::answer>(&next);
+    reply.error = error;
+    if (error || one == nullptr) return on_reply_(std::move(reply));
+    reply.answers.emplace_back(one->from, one->payload.text());
+    collect_answers(query, std::move(reply));
+  };
+  modules_.cluster->async_next_answer(query, on_strand_(std::move(then)));
+}
+
+/// Errors are ignored: the node that asked may be gone.
+void action_runner::perform(action::answer_query& what) {
+  modules_.cluster->async_answer(what.asked, std::move(what.payload), reply_with_error({}));
+}
+
+void action_runner::perform(action::use_key& what) {
+  cluster_keys& keys = *modules_.config.keys;
+  try {
+    keys.use(what.choice);
+  } catch (const key_error&) {  // it was removed just now; the next update shows it as missing
+    return;
+  }
+  modules_.log(log_level::info, "uses the key " + key_id_text(what.choice.id) + " now, as other nodes do");
+  if (const std::string problem = keys.file_problem(); !problem.empty()) modules_.log(log_level::warning, problem);
+}
+
+void action_runner::perform(action::leave_cluster& what) {
+  const auto remaining = std::make_shared<int>(modules_.beacon ? 2 : 1);
+  const auto left = [this, remaining, to = what.reply](std::error_code) {
+    if (--*remaining == 0) on_reply_({to});
+  };
+  if (modules_.beacon) modules_.beacon->async_withdraw(modules_.config.id, on_strand_(left));
+  modules_.cluster->async_leave(std::move(what.reason), on_strand_(left));
+}
+
+// --- the replica ---
+
+void action_runner::perform(action::move_replica& what) {
+  if (const auto error = modules_.replica->change_address(what.to))
+    modules_.log(log_level::error,
+                 "the replica's address " + to_string(what.to) + " cannot be used: " + error.message());
+}
+
+void action_runner::perform(action::set_detours& what) {
+  detours_ = std::move(what.detours);
+  if (modules_.replica != nullptr) modules_.replica->set_detours(detours_);
+  if (const auto client = modules_.client()) client->set_detours(detours_);
+}
+
+void action_runner::perform(action::hint& what) {
+  modules_.replica->hint(what.about, what.what);
+}
+
+void action_runner::perform(action::retire& /*what*/) {
+  modules_.replica->retire();
+}
+
+void action_runner::perform(action::cancel_retire& /*what*/) {
+  modules_.replica->cancel_retire();
+}
+
+void action_runner::perform(action::adopt_view& what) {
+  modules_.replica->async_adopt(what.alone, reply_with_error(what.reply));
+}
+
+void action_runner::perform(action::change_view& what) {
+  modules_.replica->async_change(what.what, what.timeout, reply_with_error(what.reply));
+}
+
+// --- the register ---
+
+void action_runner::perform(action::locate_voters& what) {
+  modules_.authority->locate_voters(std::move(what.places));
+}
+
+void action_runner::perform(action::found_register& what) {
+  if (const auto error = modules_.authority->use_voters(std::move(what.voters))) return on_reply_({what.reply, error});
+  const std::chrono::system_clock::time_point when{std::chrono::microseconds{what.time_of_day}};
+  modules_.authority->async_found(std::move(what.first), when, reply_with_view(what.reply));
+}
+
+void action_runner::perform(action::use_voters& what) {
+  if (const auto error = modules_.authority->change_voters(std::move(what.voters)))
+    modules_.log(log_level::error, "the chain's voters cannot be used: " + error.message());
+  if (what.is_other_chain) replication::replica_binding::of(*modules_.replica)->forget_view();
+}
+
+void action_runner::perform(action::follow_voters& what) {
+  modules_.authority->follow_voters(std::move(what.voters));
+}
+
+void action_runner::perform(action::pass_vote& what) {
+  modules_.authority->take_message(what.from, what.message);
+}
+
+/// The authority calls back on any thread.
+void action_runner::perform(action::read_register& what) {
+  modules_.authority->read([strand = on_strand_.strand(), reply = reply_with_view(what.reply)](
+                               std::error_code error, const replication::chosen_view& newest, bool) {
+    asio::post(strand, [then = reply, error, view = newest.view]() mutable { then(error, view); });
+  });
+}
+
+void action_runner::perform(action::change_voter& what) {
+  modules_.authority->async_change_voter(what.what, reply_with_view(what.reply));
+}
+
+void action_runner::perform(action::force_register& what) {
+  modules_.authority->async_force(what.known, what.survivor, what.voter_at, reply_with_register(what.reply));
+}
+
+void action_runner::perform(action::force_from_copy& what) {
+  modules_.authority->async_force_from_copy(what.copy, reply_with_register(what.reply));
+}
+
+void action_runner::perform(action::store_genesis& what) {
+  if (const auto error = modules_.directory->store_genesis(what.genesis))
+    modules_.log(log_level::warning, "directory " + modules_.directory->path() +
+                                         ": the file 'register/joined' cannot be written: " +
+                                         explain_disk_error(error) + ". It is tried again after the next start");
+}
+
+// --- the client, and the user's reads and writes ---
+
+void action_runner::perform(action::start_client& what) {
+  const node_config& node = modules_.config;
+  replication::client_config config = client_config_of(node, std::move(what.contacts));
+  if (modules_.replica != nullptr) {
+    config.local_node = node.id;
+    config.local_at = what.own_replica;
+  }
+  const auto client = std::make_shared<replication::client>(modules_.executor, std::move(config),
+                                                            replication::client_options{node.log, node.keys});
+  client->set_detours(detours_);
+  if (modules_.replica != nullptr)
+    replication::client_binding::of(*client)->set_shortcut(what.own_replica,
+                                                           replication::replica_binding::of(*modules_.replica));
+  modules_.calls->inherit_writes_of(*client);
+  modules_.set_client(client);
+  life_.run_client(*client);
+}
+
+void action_runner::perform(action::move_client& what) {
+  if (const auto error = modules_.client()->change_replicas(std::move(what.contacts)))
+    modules_.log(log_level::error, "the chain's addresses cannot be used: " + error.message());
+}
+
+void action_runner::perform(action::bind_client& what) {
+  replication::client_binding::of(*modules_.client())->stay_with_chain(what.epoch);
+}
+
+void action_runner::perform(action::drop_client& /*what*/) {
+  modules_.calls->serve({});
+  modules_.set_client(nullptr);
+}
+
+void action_runner::perform(action::probe_chain& what) {
+  const auto client = modules_.client();
+  if (client == nullptr) return on_reply_({what.reply, errc::not_serving});
+  client->async_read("?", replication::eventual, replication::read_options{what.timeout},
+                     on_strand_([this, to = what.reply](std::error_code error, const replication::read_result&) {
+                       on_reply_({to, error});
+                     }));
+}
+
+void action_runner::perform(action::serve_calls& what) {
+  const read_routing reads = modules_.config.reads;
+  call_targets targets;
+  if (reads == read_routing::own_replica && what.uses_own_replica) targets.own = modules_.replica;
+  if (reads == read_routing::round_robin) targets.reads = replication::routing::round_robin();
+  targets.client = modules_.client();
+  modules_.calls->serve(std::move(targets));
+}
+
+void action_runner::perform(action::refuse_calls& what) {
+  what.refuses ? modules_.calls->refuse(errc::not_serving) : modules_.calls->wait_again();
+}
+
+}  // namespace artillery::detail

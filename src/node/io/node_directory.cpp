@@ -1,0 +1,175 @@
+#include "node/io/node_directory.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "artillery/fail_point.hpp"
+#include "base/entropy.hpp"
+#include "net/durable_file.hpp"
+#include "node/chain_tags.hpp"
+#include "node/procedures/formation.hpp"
+#include "replication/register/voter_directory_binding.hpp"
+#include "replication/register/voter_state.hpp"
+
+namespace artillery::detail {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr std::size_t id_digits = 32;
+
+std::string_view first_word(std::string_view text) {
+  constexpr std::string_view spaces = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(spaces), text.size()));
+  return text.substr(0, text.find_first_of(spaces));
+}
+
+/// True if a power failure may have left this text of an id. Some file systems fill what was not written with zeros.
+bool is_beginning_of_id(std::string_view text) {
+  const std::string_view written = text.substr(0, text.find('\0'));
+  return written.size() < id_digits && written.find_first_not_of("0123456789abcdef") == std::string_view::npos &&
+         text.find_first_not_of('\0', written.size()) == std::string_view::npos;
+}
+
+}  // namespace
+
+node_id draw_node_id() {
+  const std::uint64_t high = entropy();
+  const std::uint64_t low = entropy();
+  return {high, low | 1U};
+}
+
+std::string explain_disk_error(std::error_code error) {
+  const std::string remedy{replication::remedy_for_disk(error)};
+  return error.message() + (remedy.empty() ? "" : "; " + remedy);
+}
+
+node_directory::node_directory(std::string path, const node_id& wanted) : path_{std::move(path)} {
+  if (path_.empty()) {
+    id_ = wanted.is_none() ? draw_node_id() : wanted;
+    make_temporary();
+    return;
+  }
+  make_given();
+  if (!problem_.empty()) return;
+  const std::string file = path_ + "/node";
+  if (read_id(file)) {
+    if (!belongs_to(wanted)) return;
+    const std::error_code unsynced = net::sync_file(file);
+    if (unsynced)
+      problem_ = "directory " + path_ + ": the file 'node' cannot be synced: " + explain_disk_error(unsynced);
+    return;
+  }
+  if (!problem_.empty()) return;
+  if (read_id_from_vote()) {
+    if (!belongs_to(wanted)) return;
+    warning_ = "directory " + path_ + ": the file 'node' was lost; the node's id was restored from its vote";
+  } else if (problem_.empty()) {
+    id_ = wanted.is_none() ? draw_node_id() : wanted;
+    if (!warning_.empty()) warning_ += "; the node has never voted, and continues with the id " + to_string(id_);
+  }
+  is_id_kept_ = false;
+}
+
+node_directory::~node_directory() {
+  if (!is_temporary_) return;
+  std::error_code ignored;
+  fs::remove_all(path_, ignored);
+}
+
+void node_directory::make_temporary() {
+  std::error_code error;
+  const fs::path place = fs::temp_directory_path(error);
+  if (error) {
+    problem_ = "there is no place for temporary files (" + error.message() + "); set TMPDIR, or give a directory";
+    return;
+  }
+  path_ = (place / ("artillery-" + to_string(draw_node_id()))).string();
+  is_temporary_ = fs::create_directory(path_, error);
+  if (is_temporary_) fs::permissions(path_, fs::perms::owner_all, error);
+  if (error || !is_temporary_) problem_ = "directory " + path_ + " cannot be created: " + error.message();
+}
+
+void node_directory::make_given() {
+  const std::error_code error = net::make_directories(path_);
+  if (error) problem_ = "directory " + path_ + " cannot be created: " + explain_disk_error(error);
+}
+
+/// Returns false if there is no id, or none that can be used.
+bool node_directory::read_id(const std::string& file) {
+  constexpr std::size_t size_max = 256;
+  std::vector<std::byte> content;
+  const std::error_code error = net::read_file(file, size_max, content);
+  if (error == std::errc::no_such_file_or_directory) return false;
+  const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
+  const auto kept = parse_node_id(first_word(text));
+  if (error) {
+    problem_ = "directory " + path_ + ": the file 'node' cannot be read: " + explain_disk_error(error);
+  } else if (kept && !kept->is_none()) {
+    id_ = *kept;
+  } else if (is_beginning_of_id(text)) {
+    warning_ = "directory " + path_ + ": the file 'node' was cut short, as by a power failure";
+  } else {
+    problem_ = "directory " + path_ + ": the file 'node' does not hold a node id; put it back as it was, or give " +
+               "another directory";
+  }
+  return !id_.is_none();
+}
+
+/// The vote contains the id, too. Commit 27cdf93 synced only the vote, so a power failure could destroy the file with
+/// the id. Returns false if there is no vote, or none that can be read.
+bool node_directory::read_id_from_vote() {
+  std::vector<std::byte> content;
+  const std::error_code error = net::read_file(register_path() + "/voter", replication::voter_file_size_max, content);
+  if (error == std::errc::no_such_file_or_directory) return false;
+  const replication::decoded_voter vote = replication::decode_voter(content);
+  if (error || vote.fault != replication::voter_fault::none) {
+    problem_ = "directory " + path_ + ": the node's id is lost, and its vote in 'register' cannot be read; put the " +
+               "file 'node' back as it was, or give another directory";
+    return false;
+  }
+  id_ = vote.state.self.node;
+  return true;
+}
+
+bool node_directory::belongs_to(const node_id& wanted) {
+  if (wanted.is_none() || wanted == id_) return true;
+  problem_ = "directory " + path_ + " belongs to node " + to_string(id_) + ", not to " + to_string(wanted) +
+             "; give each node a directory of its own, or leave the id out";
+  return false;
+}
+
+/// If the id were lost and the vote beside it kept, a node with another id would have that vote.
+std::error_code node_directory::keep_id() {
+  if (!is_temporary_ && !lock_.is_open()) {
+    if (const std::error_code error = lock_.open(path_)) return error;
+  }
+  if (is_id_kept_) return {};
+  ARTILLERY_FAIL_POINT("node.keep_id", return {errno, std::system_category()});
+  const std::error_code error = net::replace_file(path_ + "/node", to_string(id_) + "\n");
+  is_id_kept_ = !error;
+  return error;
+}
+
+std::uint64_t node_directory::stored_genesis() const {
+  constexpr std::size_t size_max = 256;
+  std::vector<std::byte> content;
+  const std::error_code error = net::read_file(register_path() + "/joined", size_max, content);
+  if (error == std::errc::no_such_file_or_directory) return 0;
+  const std::string_view text = as_text(content);
+  const auto tag = parse_chain_tag(text.substr(0, text.find_first_of("\r\n")));
+  return !error && tag ? tag->genesis : unreadable_genesis;
+}
+
+std::error_code node_directory::store_genesis(std::uint64_t genesis) const {
+  return net::replace_file(register_path() + "/joined", to_string(chain_tag{{}, genesis}) + "\n");
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <system_error>
+
+#include "artillery/node_id.hpp"
+#include "net/locked_directory.hpp"
+
+namespace artillery::detail {
+
+/// Stores what must survive the process: the node's id, in the file `node`, and its vote, in `register`. The file
+/// `joined` there names the chain that the node was part of, even if it does not vote.
+///
+/// If no path is given, it uses a private directory among the system's temporary files and removes it in the
+/// destructor.
+class node_directory {
+public:
+  /// Creates the directory if necessary. The id is the one stored there, else `wanted`, else a new one.
+  node_directory(std::string path, const node_id& wanted);
+  node_directory(const node_directory&) = delete;
+  node_directory& operator=(const node_directory&) = delete;
+  ~node_directory();
+
+  /// Locks the directory against other processes, and stores the id unless it is stored. Fails while the disk is full
+  /// or another process uses the directory, for example; call it again until it succeeds, before the id is used.
+  [[nodiscard]] std::error_code keep_id();
+  /// Unlocks the directory, so that another process can use it.
+  void release() noexcept { lock_ = {}; }
+
+  /// Returns the genesis that was stored last; 0 if there is none. A damaged file gives `unreadable_genesis`.
+  [[nodiscard]] std::uint64_t stored_genesis() const;
+  [[nodiscard]] std::error_code store_genesis(std::uint64_t genesis) const;
+
+  /// Returns why the directory cannot be used, as text for users. Empty if it can.
+  [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
+  /// Returns a message for the log if the id was lost and replaced. Otherwise empty.
+  [[nodiscard]] const std::string& warning() const noexcept { return warning_; }
+  [[nodiscard]] const node_id& id() const noexcept { return id_; }
+  [[nodiscard]] const std::string& path() const noexcept { return path_; }
+  [[nodiscard]] std::string register_path() const { return path_ + "/register"; }
+
+private:
+  void make_temporary();
+  void make_given();
+  [[nodiscard]] bool read_id(const std::string& file);
+  [[nodiscard]] bool read_id_from_vote();
+  [[nodiscard]] bool belongs_to(const node_id& wanted);
+
+  std::string path_;
+  node_id id_;
+  std::string problem_;
+  std::string warning_;
+  net::locked_directory lock_;
+  bool is_id_kept_ = true;
+  bool is_temporary_ = false;
+};
+
+[[nodiscard]] node_id draw_node_id();
+
+/// Returns the message of an error of a directory, with what to do about it.
+[[nodiscard]] std::string explain_disk_error(std::error_code error);
+
+}  // namespace artillery::detail

@@ -1,0 +1,353 @@
+#include "node/io/node_driver.hpp"
+
+#include <asio/dispatch.hpp>
+#include <asio/error.hpp>
+#include <asio/post.hpp>
+#include <chrono>
+#include <utility>
+#include <variant>
+
+#include "base/entropy.hpp"
+#include "base/metrics.hpp"
+#include "net/driver.hpp"
+#include "node/io/part_configs.hpp"
+#include "node/io/seeds.hpp"
+#include "replication/replica_binding.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+constexpr std::string_view binding_remark = "binding the sockets";
+constexpr std::string_view down_remark = "the node is not running";
+
+}  // namespace
+
+node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
+                     std::vector<asio::any_io_executor> clients_on)
+    : on_strand_{net::strand{executor}},
+      life_{on_strand_,
+            {.waits =
+                 [this](std::string text) { set_remark(text.empty() ? std::string{binding_remark} : std::move(text)); },
+             .is_up = [this](std::optional<discovery::event> first) { come_up(std::move(first)); },
+             .replica_ended = [this] { on_change(); },
+             .ended = [this](std::error_code why) { stop(why); }}},
+      modules_{executor, on_strand_.strand(), std::move(config), std::move(clients_on)},
+      runner_{modules_, life_, on_strand_,
+              [this](node_reply reply) {
+                core_->on_reply(std::move(reply));
+                update_soon();
+              }},
+      first_tags_{modules_.config.tags},
+      timer_{on_strand_.strand()},
+      events_{modules_.config.events_max, [](std::uint64_t lost) { return node_event{node_overflow{lost}}; }} {}
+
+node_impl::~node_impl() {
+  const std::error_code aborted = asio::error::operation_aborted;
+  if (run_done_) run_done_(aborted);
+  asio::dispatch(executor(), [calls = modules_.calls, aborted] { calls->close(aborted); });
+}
+
+// --- life cycle ---
+
+void node_impl::run(done when_over) {
+  // A cancellation stops the node only if it belongs to the run that was accepted.
+  const auto accepted = std::make_shared<bool>(false);
+  on_cancel(when_over.slot(), shared_from_this(), [accepted](node_impl& self) {
+    if (*accepted) self.stop(asio::error::operation_aborted);
+  });
+  net::submit(shared_from_this(), [accepted, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (self.phase_ == phase::running) return when_over(errc::already_running);
+    if (self.phase_ == phase::stopped) return when_over(errc::not_running);
+    *accepted = true;
+    self.run_done_ = std::move(when_over);
+    self.start();
+  });
+}
+
+void node_impl::start() {
+  phase_ = phase::running;
+  on_strand_.start(weak_from_this());
+  if (modules_.authority != nullptr) relay_votes();
+  if (modules_.replica != nullptr) pull_replication();
+  life_.start(modules_);
+}
+
+void node_impl::come_up(std::optional<discovery::event> first_discovery) {
+  const node_config& config = modules_.config;
+  const node_facts facts = modules_.facts();
+  const endpoint membership_at = modules_.cluster->local_endpoint();
+  const std::uint64_t genesis = modules_.directory ? modules_.directory->stored_genesis() : 0;
+  if (genesis == unreadable_genesis)
+    modules_.log(log_level::warning, "directory " + modules_.directory->path() +
+                                         ": the file 'register/joined' cannot be read. This node founds no chain. It "
+                                         "writes the file again when it has found its chain");
+  core_.emplace(settings_of(config), std::move(first_tags_), genesis, facts, random{entropy()});
+  {
+    const std::lock_guard lock{mutex_};
+    snapshot_.membership = membership_at;
+    snapshot_.replication = facts.replica_at;
+  }
+  events_.push(node_started{config.id, membership_at, facts.replica_at});
+  modules_.log(log_level::info, "up: membership at " + to_string(membership_at) +
+                                    (config.expect == 0 ? "" : ", replication at " + to_string(facts.replica_at)));
+  if (modules_.beacon) {
+    modules_.beacon->announce(service_of(config, config.advertise.is_any() ? membership_at : facts.self.at));
+    modules_.beacon->browse(node_service_type);
+    if (first_discovery) events_.push(node_event{std::move(*first_discovery)});
+    pull_discovery();
+  }
+  if (config.keys) {
+    config.keys->on_change([weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (self != nullptr) net::submit(self, [](node_impl& node) { node.on_change(); });
+      return self != nullptr;
+    });
+  }
+  pull_membership();
+  update();
+}
+
+void node_impl::stop(std::error_code why) {
+  if (std::exchange(phase_, phase::stopped) == phase::stopped) return;
+  if (why && why != asio::error::operation_aborted) modules_.log(log_level::error, "stopped: " + why.message());
+  on_strand_.stop();
+  timer_.cancel();  // a pending timer would prevent the user's context from running out of work
+  modules_.calls->close(errc::not_running);
+  life_.stop();
+  if (modules_.directory) modules_.directory->release();
+  set_remark("not running");
+  const std::error_code end = why ? why : make_error_code(asio::error::operation_aborted);
+  events_.close(end);
+  plain_calls_.close(end);
+  force_calls_.close(errc::not_running);
+  stop_checks_.close(errc::not_running);
+  run_done_(why);
+}
+
+// --- events of the modules ---
+
+/// Lets membership carry the register's datagrams where firewalls drop UDP. Errors are ignored: the register repeats
+/// what is lost.
+void node_impl::relay_votes() {
+  modules_.authority->use_fallback([weak = weak_from_this()](const node_id& to, const bytes& message) {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->modules_.cluster->async_send(to, std::string{node_core::vote_topic}, message,
+                                       membership::send_options{.timeout = node_core::vote_timeout},
+                                       [](std::error_code) {});
+  });
+}
+
+void node_impl::pull_discovery() {
+  modules_.beacon->async_next_event(on_strand_([this](std::error_code error, discovery::event what) {
+    if (error) return;
+    add_seeds(what, modules_.config.id, *modules_.cluster);
+    const auto* found = std::get_if<discovery::found>(&what);
+    const std::string shared = found == nullptr ? "" : explain_shared_address(found->what, modules_.cluster->self());
+    if (!shared.empty()) modules_.log(log_level::warning, shared);
+    events_.push(node_event{std::move(what)});
+    pull_discovery();
+  }));
+}
+
+void node_impl::pull_membership() {
+  modules_.cluster->async_next_event(on_strand_([this](std::error_code error, membership::event what) {
+    if (error) return;
+    node_output output;
+    if (core_->on_event(what, clock::now(), output)) output.events.emplace_back(std::move(what));
+    carry_out(std::move(output));
+    update_soon();
+    pull_membership();
+  }));
+}
+
+void node_impl::pull_replication() {
+  modules_.replica->async_next_event(on_strand_([this](std::error_code error, replication::event what) {
+    if (error) return;
+    if (what.what == replication::event::kind::listening) {
+      life_.replica_is_up();
+    } else {
+      node_output output;
+      if (core_) core_->on_event(what, clock::now(), output);
+      output.events.emplace_back(what);
+      carry_out(std::move(output));
+      update_soon();
+    }
+    pull_replication();
+  }));
+}
+
+// --- the core ---
+
+void node_impl::on_change() {
+  if (core_) core_->on_change();
+  update_soon();
+}
+
+/// One update covers all inputs that arrive before it.
+void node_impl::update_soon() {
+  if (!is_up() || !core_->needs_update() || std::exchange(is_update_posted_, true)) return;
+  asio::post(executor(), on_strand_([this] {
+               is_update_posted_ = false;
+               update();
+             }));
+}
+
+void node_impl::update() {
+  node_output output;
+  core_->update(modules_.facts(), output);
+  if (const auto deadline = core_->next_deadline()) {
+    timer_.expires_after(*deadline - clock::now());
+    timer_.async_wait(on_strand_([this](std::error_code error) {
+      if (!error) update();
+    }));
+  } else {
+    timer_.cancel();
+  }
+  for (node_action& each : std::exchange(output.actions, {})) runner_.run(std::move(each));
+  {
+    const std::lock_guard lock{mutex_};
+    snapshot_.report = core_->report();
+  }
+  carry_out(std::move(output));
+}
+
+void node_impl::carry_out(node_output output) {
+  for (node_action& each : output.actions) runner_.run(std::move(each));
+  for (const auto& [level, message] : output.logs) modules_.log(level, message);
+  for (node_event& each : output.events) events_.push(std::move(each));
+  for (call_result& each : output.results) {
+    plain_calls_.complete(each.call, each.error);
+    force_calls_.complete(each.call, each.error, std::move(each.forced));
+    stop_checks_.complete(each.call, each.error, std::move(each.stop_remark));
+  }
+  if (output.stop) stop(*output.stop);
+}
+
+// --- the user's calls ---
+
+void node_impl::next_event(completion<event_signature> waiting) {
+  const auto number = events_.reserve();
+  on_cancel(waiting.slot(), shared_from_this(), [number](node_impl& self) { self.events_.cancel(number); });
+  net::submit(shared_from_this(), [number, waiting = std::move(waiting)](node_impl& self) mutable {
+    self.events_.next(number, std::move(waiting));
+  });
+}
+
+void node_impl::set_tags(membership::tag_map tags) {
+  net::submit(shared_from_this(), [tags = std::move(tags)](node_impl& self) mutable {
+    if (self.modules_.replica != nullptr) self.modules_.replica->set_tags(tags);
+    if (self.core_) {
+      self.core_->set_tags(std::move(tags));
+      return self.update_soon();
+    }
+    static_cast<void>(self.modules_.cluster->set_tags(tags));  // its size was checked
+    self.first_tags_ = std::move(tags);
+  });
+}
+
+void node_impl::leave(std::string reason, const leave_options& how, done when_over) {
+  const call_id call = next_call_++;
+  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.plain_calls_.cancel(call); });
+  net::submit(shared_from_this(),
+              [call, reason = std::move(reason), how, when_over = std::move(when_over)](node_impl& self) mutable {
+                if (!self.is_up()) return when_over(errc::not_running);
+                if (reason.size() > membership::leave_reason_size_max) return when_over(errc::too_large);
+                self.plain_calls_.add(call, std::move(when_over));
+                self.core_->leave(call, std::move(reason), how, clock::now());
+                self.update_soon();
+              });
+}
+
+void node_impl::replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over) {
+  const replace_call call{next_call_++, gone, by, timeout};
+  net::submit(shared_from_this(), [call, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(errc::not_running);
+    self.plain_calls_.add(call.call, std::move(when_over));
+    self.core_->replace(call, clock::now());
+    self.update_soon();
+  });
+}
+
+void node_impl::force_chain(const force_options& how, completion<force_signature> when_over) {
+  const force_call call{next_call_++, how.older_copy(), take_disregard()};
+  net::submit(shared_from_this(), [call, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(errc::not_running, {});
+    self.force_calls_.add(call.call, std::move(when_over));
+    self.core_->force(call);
+    self.update_soon();
+  });
+}
+
+void node_impl::can_stop(duration timeout, completion<can_stop_signature> when_over) {
+  if (timeout < std::chrono::milliseconds{1} || timeout > membership::query_timeout_max)
+    return when_over(errc::invalid_argument, {});
+  net::submit(shared_from_this(), [timeout, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (self.phase_ != phase::running) return when_over(errc::not_running, {});
+    if (!self.core_) return when_over({}, std::string{down_remark});
+    const call_id call = self.next_call_++;
+    self.stop_checks_.add(call, std::move(when_over));
+    self.core_->check_stop(call, timeout);
+    self.update_soon();
+  });
+}
+
+// --- status ---
+
+void node_impl::set_remark(std::string remark) {
+  const std::lock_guard lock{mutex_};
+  snapshot_.is_running = phase_ == phase::running;
+  snapshot_.report.remark = std::move(remark);
+}
+
+node_impl::snapshot node_impl::snapshot_now() const {
+  const std::lock_guard lock{mutex_};
+  return snapshot_;
+}
+
+std::optional<replication::view> node_impl::chain() const {
+  const auto client = modules_.client();
+  if (client == nullptr || !snapshot_now().report.is_serving) return std::nullopt;
+  replication::view known = client->view();
+  if (modules_.replica != nullptr) {
+    const auto& replica = replication::replica_binding::of(*modules_.replica);
+    if (auto newer = replica->view_from(known.epoch + 1)) known = *std::move(newer);
+  }
+  return known.epoch == 0 ? std::nullopt : std::optional{std::move(known)};
+}
+
+node_status node_impl::status() const {
+  const snapshot known = snapshot_now();
+  const node_config& config = modules_.config;
+  node_status status;
+  if (known.membership.is_none()) {
+    if (modules_.replica != nullptr) status.replica = modules_.replica->status();
+    const bool reads_disk = known.is_running && !status.replica.disk_remark.empty();
+    status.chain_remark = reads_disk ? status.replica.disk_remark : known.report.remark;
+    status.stop_remark = down_remark;
+    status.write_remark = down_remark;
+  } else {
+    status = status_of(settings_of(config), known.report, modules_.facts());
+    status.address_remark = modules_.cluster->address_remark();
+  }
+  status.id = config.id;
+  status.name = config.name;
+  status.cluster = config.cluster;
+  status.expect = config.expect;
+  status.running = known.is_running;
+  status.membership = known.membership;
+  status.replication = known.replication;
+  return status;
+}
+
+void node_impl::visit_metrics(const metric_sink& visit) const {
+  const snapshot known = snapshot_now();
+  const bool is_formed = known.report.chain == chain_state::formed;
+  visit(gauge("node.running", known.is_running ? 1 : 0, "1 if the node is running, else 0"));
+  visit(gauge("node.chain_formed", is_formed ? 1 : 0, "1 if a chain is in force, else 0"));
+  visit(gauge("node.malformed_tags", known.report.malformed_tags, "Members whose tags for the chain cannot be read"));
+  modules_.visit_metrics(visit);
+}
+
+}  // namespace artillery::detail

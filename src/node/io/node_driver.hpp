@@ -1,0 +1,101 @@
+#pragma once
+
+#include <asio/steady_timer.hpp>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "artillery/node.hpp"
+#include "net/event_queue.hpp"
+#include "node/core.hpp"
+#include "node/io/action_runner.hpp"
+#include "node/io/node_life.hpp"
+#include "node/io/node_modules.hpp"
+#include "node/io/strand_handlers.hpp"
+
+namespace artillery::detail {
+
+/// The implementation of `node`: runs a `node_core` with real modules. Only the handle owns it.
+///
+/// Thread safety: the public functions may be called from any thread. The others run on the strand.
+class node_impl : public std::enable_shared_from_this<node_impl> {
+public:
+  using done = completion<done_signature>;
+
+  node_impl(const asio::any_io_executor& executor, node_config config, std::vector<asio::any_io_executor> clients_on);
+  node_impl(const node_impl&) = delete;
+  node_impl& operator=(const node_impl&) = delete;
+  ~node_impl();
+
+  [[nodiscard]] const net::strand& executor() const noexcept { return on_strand_.strand(); }
+  [[nodiscard]] node_modules& modules() noexcept { return modules_; }
+  [[nodiscard]] const node_modules& modules() const noexcept { return modules_; }
+
+  void run(done when_over);
+  void next_event(completion<event_signature> waiting);
+  void set_tags(membership::tag_map tags);
+  void leave(std::string reason, const leave_options& how, done when_over);
+  void replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over);
+  void force_chain(const force_options& how, completion<force_signature> when_over);
+  void can_stop(duration timeout, completion<can_stop_signature> when_over);
+
+  /// See `artillery::disregard_other_keys`. It applies to the next call that takes it.
+  void disregard_other_keys() noexcept { disregards_keys_ = true; }
+  [[nodiscard]] bool take_disregard() noexcept { return disregards_keys_.exchange(false); }
+
+  [[nodiscard]] bool is_running() const { return snapshot_now().is_running; }
+  [[nodiscard]] std::optional<replication::view> chain() const;
+  [[nodiscard]] node_status status() const;
+  void visit_metrics(const metric_sink& visit) const;
+
+private:
+  enum class phase : std::uint8_t { idle, running, stopped };
+  /// What other threads know of the strand's state.
+  struct snapshot {
+    bool is_running = false;
+    endpoint membership;  ///< none until the node is up
+    endpoint replication;
+    node_report report{.remark = "not running", .leave_remark = {}};
+  };
+
+  void start();
+  void come_up(std::optional<discovery::event> first_discovery);
+  void stop(std::error_code why);
+  void relay_votes();
+  void pull_discovery();
+  void pull_membership();
+  void pull_replication();
+  void on_change();
+  void update_soon();
+  void update();
+  void carry_out(node_output output);
+  void set_remark(std::string remark);
+  [[nodiscard]] bool is_up() const noexcept { return phase_ == phase::running && core_; }
+  [[nodiscard]] snapshot snapshot_now() const;
+
+  strand_handlers on_strand_;
+  node_life life_;  ///< outlives the modules
+  node_modules modules_;
+  action_runner runner_;
+
+  phase phase_ = phase::idle;
+  std::optional<node_core> core_;   ///< from when the modules are up
+  membership::tag_map first_tags_;  ///< the user's, until then
+  bool is_update_posted_ = false;
+  asio::steady_timer timer_;
+  net::event_queue<node_event> events_;
+  done run_done_;
+  // The user's calls that the core completes. They share one range of ids.
+  std::atomic<call_id> next_call_{1};
+  waiting_list<done_signature> plain_calls_;
+  waiting_list<force_signature> force_calls_;
+  waiting_list<can_stop_signature> stop_checks_;
+  std::atomic<bool> disregards_keys_{false};
+
+  mutable std::mutex mutex_;
+  snapshot snapshot_;  ///< guarded by mutex_
+};
+
+}  // namespace artillery::detail

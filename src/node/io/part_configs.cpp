@@ -1,0 +1,83 @@
+#include "node/io/part_configs.hpp"
+
+#include <chrono>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "artillery/node.hpp"
+#include "base/entropy.hpp"
+#include "node/io/node_directory.hpp"
+
+namespace artillery::detail {
+
+node_config completed(node_config given, const node_id& kept) {
+  if (given.id.is_none()) given.id = kept.is_none() ? draw_node_id() : kept;
+  if (given.name.empty()) given.name = to_short_string(given.id);
+  if (given.log) {
+    // Each part logs on its own strand.
+    given.log = [turn = std::make_shared<std::mutex>(), sink = std::move(given.log)](
+                    log_level level, std::string_view component, std::string_view message) {
+      const std::lock_guard lock{*turn};
+      sink(level, component, message);
+    };
+  }
+  return given;
+}
+
+std::uint64_t time_of_day() {
+  using std::chrono::microseconds;
+  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<microseconds>(since_epoch).count());
+}
+
+std::uint64_t draw_incarnation() {
+  return incarnation_at(time_of_day(), entropy());
+}
+
+replication::quorum_config quorum_config_of(const node_config& node, std::string directory) {
+  replication::quorum_config config;
+  config.cluster = node.cluster;
+  config.chain = chain_of_nodes;
+  config.node = node.id;
+  config.directory = std::move(directory);
+  config.bind = node.bind.with_port(node.replication_port);
+  config.voters_move = true;
+  config.log = node.log;
+  config.keys = node.keys;
+  return config;
+}
+
+std::string objects_path_of(const node_config& node) {
+  const bool has_any = !node.directory.empty() && node.store_objects && node.expect != 0;
+  // The data of a node that was a chain of its own stays where it is when the node joins others, and the reverse.
+  return has_any ? node.directory + (node.expect == 1 ? "/alone" : "/chain") : std::string{};
+}
+
+replication::replica_options replica_options_of(const node_config& node) {
+  replication::replica_options options;
+  options.listen = node.bind.with_port(node.replication_port);
+  options.awaits_address = true;  // membership finds it
+  options.events_max = node.events_max;
+  options.log = node.log;
+  options.keys = node.keys;
+  options.directory = objects_path_of(node);
+  return options;
+}
+
+discovery::service service_of(const node_config& node, const endpoint& membership) {
+  // Receivers replace a wildcard address by that of the sender. The first release knows only 0.0.0.0 there.
+  const bool takes_both = membership.is_v6() && membership.is_any();
+  discovery::service service;
+  service.type = node_service_type;
+  service.protocol = node_service_protocol;
+  service.name = node.name.substr(0, discovery::service::name_max);
+  service.instance = node.id;
+  service.endpoints = {membership};
+  if (takes_both) service.endpoints.insert(service.endpoints.begin(), endpoint::v4(0, 0, 0, 0, membership.port()));
+  // If the name cannot be displayed, or was cut in the middle of a character, the node is announced by its short id.
+  if (!service.validate().empty()) service.name = to_short_string(node.id);
+  return service;
+}
+
+}  // namespace artillery::detail

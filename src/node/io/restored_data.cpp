@@ -1,0 +1,141 @@
+#include "node/io/restored_data.hpp"
+
+#include <array>
+#include <filesystem>
+#include <system_error>
+#include <vector>
+
+#include "artillery/node/backup.hpp"
+#include "net/durable_file.hpp"
+#include "net/locked_directory.hpp"
+#include "node/io/node_directory.hpp"
+#include "node/io/part_configs.hpp"
+#include "replication/storage/backup_reader_binding.hpp"
+#include "replication/storage/backup_restore_binding.hpp"
+
+namespace artillery {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr const char* restored_name = "/restored";
+/// Exists while a backup is restored, and after that was interrupted.
+constexpr const char* restoring_name = "/restoring";
+
+bool exists(const std::string& path) {
+  std::error_code ignored;
+  return fs::exists(path, ignored);
+}
+
+/// Returns what a node has stored in this directory. Empty: nothing that a chain depends on.
+std::string data_in(const std::string& directory) {
+  for (const char* each : {"/register", "/chain", "/alone", restored_name}) {
+    if (exists(directory + each)) return directory + each;
+  }
+  return {};
+}
+
+/// Moves the files of a directory to another one. If that is interrupted, the next call moves the rest.
+std::error_code move_files(const std::string& from, const std::string& to) {
+  std::error_code error;
+  fs::create_directory(to, error);
+  std::vector<fs::path> files;
+  for (fs::directory_iterator each{from, error}; !error && each != fs::directory_iterator{}; each.increment(error))
+    files.push_back(each->path());
+  for (const fs::path& each : files) {
+    if (!error) fs::rename(each, fs::path{to} / each.filename(), error);
+  }
+  if (!error) error = net::sync_file(to);
+  if (!error) fs::remove(from, error);
+  return error;
+}
+
+/// Renames a directory, durably. The file system of a container refuses that for a directory of the container's image,
+/// but not for the files in it.
+std::error_code move_directory(const std::string& from, const std::string& to) {
+  std::error_code error;
+  fs::rename(from, to, error);
+  if (error == std::errc::cross_device_link) error = move_files(from, to);
+  return error ? error : net::sync_file(to);
+}
+
+replication::disk_problem restore(replication::backup_reader& backup, const std::string& directory) {
+  const std::string work = directory + restoring_name;
+  const auto failed = [&](const std::error_code& error) {
+    return replication::disk_problem{error, "the directory " + directory + " cannot be used: " + error.message()};
+  };
+  detail::node_directory node{directory, {}};
+  if (!node.problem().empty()) return {errc::invalid_argument, node.problem()};
+  net::locked_directory lock;
+  if (const auto error = lock.open(work)) {
+    if (error != std::errc::device_or_resource_busy) return failed(error);
+    return {errc::directory_in_use, "another process restores a backup into " + directory + "; wait for its end"};
+  }
+  std::error_code error;
+  fs::remove_all(work + "/log", error);  // of a restore that was interrupted
+  if (error) return failed(error);
+  const replication::chain_disk::meaning meant{detail::chain_of_nodes, node.id()};
+  replication::disk_problem problem =
+      replication::restore_log(backup, work + "/log", meant, detail::draw_incarnation());
+  if (net::is_disk_full(problem.code)) {
+    problem.explanation = "there is not enough space in " + directory +
+                          " for the data of the backup: " + problem.code.message() +
+                          "; nothing was restored. Free space there, or use another directory";
+  }
+  if (!problem) {
+    error = node.keep_id();
+    if (!error) error = move_directory(work + "/log", directory + restored_name);
+    if (error) problem = failed(error);
+  }
+  std::error_code ignored;
+  fs::remove_all(work, ignored);
+  return problem;
+}
+
+}  // namespace
+
+replication::backup_result restore_backup(const std::string& path, const std::string& directory,
+                                          const replication::backup_progress& on_progress) {
+  replication::backup_reader backup{path, on_progress};
+  const auto result = [&backup](replication::disk_problem problem) {
+    return replication::backup_result{problem.code, std::move(problem.explanation), backup.info()};
+  };
+  if (const std::string data = data_in(directory); !data.empty()) {
+    return result({errc::directory_in_use,
+                   "the directory " + directory + " already holds data of a node (" + data +
+                       "); nothing was changed. Restore into a new directory. If nobody needs the data, remove the "
+                       "directory first"});
+  }
+  if (replication::disk_problem problem = backup.open()) return result(std::move(problem));
+  const bool is_new = !exists(directory);
+  replication::disk_problem problem = restore(backup, directory);
+  std::error_code ignored;
+  if (problem && is_new) fs::remove(directory, ignored);  // only if it is empty
+  return result(std::move(problem));
+}
+
+namespace detail {
+
+std::string place_restored_data(const node_config& node) {
+  const std::string from = node.directory + restored_name;
+  if (node.directory.empty()) return {};
+  if (!exists(from)) {
+    if (!exists(node.directory + restoring_name) || !data_in(node.directory).empty()) return {};
+    return "restoring a backup into the directory " + node.directory +
+           " was interrupted. Restore the backup again, or remove " + node.directory + restoring_name +
+           " to start without it";
+  }
+  const std::string to = objects_path_of(node);
+  if (to.empty()) {
+    return "the directory " + node.directory +
+           " holds a restored backup, but this node keeps no objects on its disk: set `expect` to at least 1, and "
+           "`store_objects` to true (artillery agent: leave out --in-memory)";
+  }
+  const std::error_code error = move_directory(from, to);
+  return error ? "the restored backup " + from + " cannot be moved to " + to + ": " + error.message() : std::string{};
+}
+
+}  // namespace detail
+
+}  // namespace artillery

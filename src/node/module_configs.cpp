@@ -1,0 +1,116 @@
+#include "node/module_configs.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace artillery::detail {
+
+namespace {
+
+membership::config preset(timing_preset timings) {
+  switch (timings) {
+    case timing_preset::local: return membership::config::local();
+    case timing_preset::lan: return membership::config::lan();
+    case timing_preset::wan: return membership::config::wan();
+  }
+  return {};
+}
+
+/// Returns how long a lease lasts: about as long as it takes to detect the failure of a node.
+duration lease_of(const node_config& node) noexcept {
+  using namespace std::chrono_literals;
+  switch (node.timings) {
+    case timing_preset::local: return 500ms;
+    case timing_preset::lan: return 1s;
+    case timing_preset::wan: return 3s;
+  }
+  return 1s;
+}
+
+}  // namespace
+
+node_settings settings_of(const node_config& node) {
+  return {.id = node.id,
+          .name = node.name,
+          .cluster = node.cluster,
+          .expect = node.expect,
+          .leases = node.leases,
+          .lease = lease_of(node),
+          .settle = 2 * preset(node.timings).gossip_interval,
+          .has_directory = !node.directory.empty(),
+          .stores_objects = !node.directory.empty() && node.store_objects && node.expect != 0,
+          .store_bytes_max = node.store_bytes_max};
+}
+
+replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas) {
+  replication::view first;
+  first.chain = chain_of_nodes;
+  first.epoch = 1;
+  first.replicas = std::move(replicas);
+  for (const replication::member& each : first.replicas) first.readers.push_back(each.id);
+  first.leases = node.leases;
+  first.lease = node.leases == replication::lease_mode::none ? duration{0} : node.lease;
+  return first;
+}
+
+discovery::config discovery_config_of(const node_config& node) {
+  discovery::config config;
+  config.cluster = node.cluster;
+  config.port = node.discovery_port;
+  config.node = node.id;
+  config.event_queue_max = node.events_max;
+  config.log = node.log;
+  config.keys = node.keys;
+  config.remote_links = node.remote_links;
+  config.relay = node.relay;
+  // A node on loopback cannot be reached from elsewhere, so it is announced only there. Linux names the interface "lo".
+  if (node.bind.is_loopback()) config.interfaces = {"lo"};
+  config.links = node.discover;
+  config.providers = node.discovery_providers;
+  return config;
+}
+
+membership::config membership_config_of(const node_config& node) {
+  membership::config config = preset(node.timings);
+  config.cluster = node.cluster;
+  config.name = node.name;
+  config.id = node.id;
+  config.tags = node.tags;
+  config.bind = node.bind;
+  config.advertise = node.advertise;
+  config.advertise_interface = node.advertise_interface;
+  if (!node.directory.empty()) config.snapshot = node.directory + "/members";
+  config.snapshot_after_leave = true;
+  config.event_queue_max = node.events_max;
+  config.log = node.log;
+  config.keys = node.keys;
+  return config;
+}
+
+replication::replica_config replica_config_of(const node_config& node, std::uint64_t incarnation) {
+  replication::replica_config config;
+  config.cluster = node.cluster;
+  config.chain = chain_of_nodes;
+  config.self = {node.id, incarnation};
+  config.value_size_max = node.value_size_max;
+  config.replicas_wanted = node.expect;
+  config.store_bytes_max = node.store_bytes_max;
+  config.clients_max = node.clients_max;
+  config.history_bytes_max = node.history_bytes_max;
+  config.large_value_size_max = node.large_value_size_max;
+  config.commands = node.commands;
+  config.command_steps_max = node.command_steps_max;
+  config.tags = node.tags;
+  return config;
+}
+
+replication::client_config client_config_of(const node_config& node, std::vector<endpoint> replicas) {
+  replication::client_config config;
+  config.cluster = node.cluster;
+  config.chain = chain_of_nodes;
+  config.replicas = std::move(replicas);
+  config.value_size_max = node.value_size_max;
+  return config;
+}
+
+}  // namespace artillery::detail

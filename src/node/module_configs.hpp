@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "artillery/node/types.hpp"
+#include "node/node_facts.hpp"
+#include "replication/epoch_layout.hpp"
+
+// Derives the configuration of each core from that of the node.
+
+namespace artillery::detail {
+
+/// The chain that nodes form; there is one.
+inline constexpr std::uint64_t chain_of_nodes = 1;
+
+/// Returns the incarnation of a replica that starts at this time, in microseconds since 1970. With `drawn`, two nodes
+/// that start in the same microsecond most likely still differ.
+[[nodiscard]] constexpr std::uint64_t incarnation_at(std::uint64_t time_of_day, std::uint64_t drawn) noexcept {
+  return time_of_day << replication::incarnation_drawn_bits | drawn >> (64U - replication::incarnation_drawn_bits);
+}
+
+[[nodiscard]] node_settings settings_of(const node_config& node);
+/// Returns the view with which these replicas found a chain.
+[[nodiscard]] replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas);
+
+[[nodiscard]] discovery::config discovery_config_of(const node_config& node);
+[[nodiscard]] membership::config membership_config_of(const node_config& node);
+[[nodiscard]] replication::replica_config replica_config_of(const node_config& node, std::uint64_t incarnation);
+[[nodiscard]] replication::client_config client_config_of(const node_config& node, std::vector<endpoint> replicas);
+
+}  // namespace artillery::detail

@@ -1,0 +1,200 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "artillery/node/types.hpp"
+#include "artillery/replication/voters.hpp"
+
+// What the core of a node asks its driver to do, and the results that the driver passes back.
+
+namespace artillery::detail {
+
+/// Identifies a call of the user until it is completed.
+using call_id = std::uint64_t;
+
+/// Identifies an action that has a result. The driver returns it in a `node_reply`.
+struct ticket {
+  enum class owner : std::uint8_t { formation, contact, recovery, leave, force, replace, stop_check };
+
+  owner to{};
+  std::uint64_t number = 0;  ///< has a meaning only for the owner
+};
+
+/// Result of an action with a ticket.
+struct node_reply {
+  ticket of;
+  std::error_code error{};
+  replication::view view{};                                ///< from the register
+  std::string path{};                                      ///< of the former vote, after a force
+  std::vector<std::pair<node_id, std::string>> answers{};  ///< of the members that answered a query
+};
+
+namespace action {
+
+// --- membership ---
+struct set_tags {
+  membership::tag_map tags;
+};
+struct send_message {
+  node_id to;
+  std::string topic;
+  bytes payload;
+  duration timeout;
+  std::optional<ticket> reply{};
+};
+/// The reply follows when all members have answered, or after the timeout.
+struct ask_members {
+  ticket reply;
+  std::string topic;
+  bytes payload;
+  std::vector<node_id> members;
+  duration timeout;
+};
+struct answer_query {
+  membership::query asked;
+  bytes payload;
+};
+struct use_key {
+  key_choice choice;
+};
+/// Withdraws the node's announcement, and leaves the cluster.
+struct leave_cluster {
+  ticket reply;
+  std::string reason;
+};
+
+// --- the replica ---
+struct move_replica {
+  endpoint to;
+};
+/// Applies to the replica and to the client.
+struct set_detours {
+  std::vector<std::pair<endpoint, endpoint>> detours;
+};
+struct hint {
+  node_id about;
+  replication::peer_hint what;
+};
+struct retire {};
+struct cancel_retire {};
+struct adopt_view {
+  ticket reply;
+  replication::view alone;
+};
+struct change_view {
+  replication::view_change what;
+  duration timeout;
+  std::optional<ticket> reply{};
+};
+
+// --- the register ---
+struct locate_voters {
+  std::vector<replication::voter_address> places;
+};
+struct found_register {
+  ticket reply;
+  std::vector<replication::voter_address> voters;
+  replication::view first;
+  std::uint64_t time_of_day;  ///< the same at all founders
+};
+/// Uses the register of these voters from now on. With `is_other_chain`, the replica forgets its view.
+struct use_voters {
+  std::vector<replication::voter_address> voters;
+  bool is_other_chain;
+};
+/// Asks these nodes for later voters of the same register.
+struct follow_voters {
+  std::vector<replication::voter_address> voters;
+};
+struct pass_vote {
+  node_id from;
+  bytes message;
+};
+struct read_register {
+  ticket reply;
+};
+struct change_voter {
+  ticket reply;
+  replication::voter_change what;
+};
+/// See `quorum_authority::async_force`.
+struct force_register {
+  ticket reply;
+  replication::view known;
+  replication::replica_id survivor;
+  endpoint voter_at;
+};
+/// See `quorum_authority::async_force_from_copy`.
+struct force_from_copy {
+  ticket reply;
+  replication::surviving_copy copy;
+};
+/// Writes to the node's directory that it is part of the chain with this genesis.
+struct store_genesis {
+  std::uint64_t genesis;
+};
+
+// --- the client, and the user's reads and writes ---
+struct start_client {
+  std::vector<endpoint> contacts;
+  endpoint own_replica;  ///< where this process reaches it; none: the node has no replica
+};
+struct move_client {
+  std::vector<endpoint> contacts;
+};
+/// See `client_core::stay_with_chain`.
+struct bind_client {
+  std::uint64_t epoch;
+};
+/// Calls wait until there is another client.
+struct drop_client {};
+/// Reads any key with eventual consistency.
+struct probe_chain {
+  ticket reply;
+  duration timeout;
+};
+/// The client carries out calls from now on.
+struct serve_calls {
+  bool uses_own_replica;
+};
+/// With true, calls fail with `errc::not_serving`. With false, they are served or wait again.
+struct refuse_calls {
+  bool refuses;
+};
+
+}  // namespace action
+
+using node_action =
+    std::variant<action::set_tags, action::send_message, action::ask_members, action::answer_query, action::use_key,
+                 action::leave_cluster, action::move_replica, action::set_detours, action::hint, action::retire,
+                 action::cancel_retire, action::adopt_view, action::change_view, action::locate_voters,
+                 action::found_register, action::use_voters, action::follow_voters, action::pass_vote,
+                 action::read_register, action::change_voter, action::force_register, action::force_from_copy,
+                 action::store_genesis, action::start_client, action::move_client, action::bind_client,
+                 action::drop_client, action::probe_chain, action::serve_calls, action::refuse_calls>;
+
+/// Completes a call of the user.
+struct call_result {
+  call_id call = 0;
+  std::error_code error{};
+  forced_chain forced{};
+  std::string stop_remark{};
+};
+
+/// The output of a node's core. The driver handles the members in this order. It publishes the core's report before the
+/// events, so that a user who receives an event sees its effect in the status.
+struct node_output {
+  std::vector<node_action> actions;
+  std::vector<std::pair<log_level, std::string>> logs;
+  std::vector<node_event> events;
+  std::vector<call_result> results;
+  std::optional<std::error_code> stop;  ///< ends the node; no error: it has left
+};
+
+}  // namespace artillery::detail

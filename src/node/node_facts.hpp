@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "artillery/key_mismatch.hpp"
+#include "artillery/node/keys.hpp"
+#include "artillery/node/types.hpp"
+#include "artillery/replication/voters.hpp"
+
+// What the core of a node knows about its configuration and its modules.
+
+namespace artillery::detail {
+
+/// The part of a node's configuration that its core needs.
+struct node_settings {
+  node_id id;
+  std::string name;
+  std::string cluster;
+  std::size_t expect = 1;
+  replication::lease_mode leases = replication::lease_mode::timed;
+  duration lease{};   ///< of a chain that this node founds
+  duration settle{};  ///< see `bootstrap_config::settle`
+  bool has_directory = false;
+  bool stores_objects = false;  ///< its replica writes to the directory
+  std::size_t store_bytes_max = 0;
+
+  [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }
+  /// Whether the node runs a `quorum_authority`. It need not be a voter of its chain.
+  [[nodiscard]] bool has_register() const noexcept { return expect > 1; }
+};
+
+/// The state of a node's modules at one moment. A module that the node lacks leaves its members empty.
+struct node_facts {
+  time_point now;
+  std::uint64_t time_of_day = 0;  ///< microseconds since 1970
+
+  // --- discovery ---
+  std::vector<key_mismatch> link_mismatches;
+  std::vector<endpoint> foreign_on_links;  ///< nodes of other clusters
+
+  // --- membership ---
+  membership::member self;
+  std::vector<membership::member> members;  ///< including this node
+  std::vector<key_mismatch> key_mismatches;
+  std::vector<endpoint> foreign_members;  ///< nodes of other clusters
+  std::optional<member_keys> keys;
+  std::string key_file_problem;
+
+  // --- replication ---
+  replication::replica_status replica;
+  endpoint replica_at;  ///< bound address
+  replication::quorum_status votes;
+  endpoint voter_at;  ///< bound address
+  replication::view client_view;
+  replication::client_status client;
+};
+
+}  // namespace artillery::detail

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/chain_lives.hpp"
+#include "node/node_actions.hpp"
+#include "node/node_facts.hpp"
+
+namespace artillery::detail {
+
+/// Context of one update of a node's core. Each procedure reads the facts here, and adds its output.
+class node_step {
+public:
+  node_step(const node_settings& configured, node_facts known, node_output& output);
+
+  /// Returns the later one of the replica's view and the client's.
+  [[nodiscard]] const replication::view& newest_view() const noexcept;
+  [[nodiscard]] bool is_chain_replica() const noexcept;
+  /// Whether the replica has restarted with the data on its disk, and takes no part in the chain yet. Without a
+  /// majority of the voters, it does not even learn of the chain's view.
+  [[nodiscard]] bool has_restarted() const noexcept;
+  /// Returns where other nodes reach a socket of this node.
+  [[nodiscard]] endpoint published(const endpoint& bound) const { return facts.self.at.with_port(bound.port()); }
+
+  void act(node_action what);
+  void log(log_level level, std::string message);
+  /// Asks for another update at this time, or earlier. Each update must ask again.
+  void wake_at(time_point when) noexcept;
+  /// Returns whether the time has come. Otherwise asks for an update then.
+  [[nodiscard]] bool has_reached(time_point when) noexcept;
+  [[nodiscard]] std::optional<time_point> deadline() const noexcept { return deadline_; }
+
+  const node_settings& settings;
+  node_facts facts;
+  const time_point now;
+  const chain_lives lives;
+  node_output& out;
+
+private:
+  std::optional<time_point> deadline_;
+};
+
+/// Returns the members of the cluster, with all nodes whose messages arrive under other keys.
+[[nodiscard]] chain_lives lives_of(const node_settings& settings, const node_facts& facts);
+/// Returns the address at which this machine itself reaches a socket that is bound to `at`. Not every router passes
+/// messages of a machine to its own published address.
+[[nodiscard]] endpoint reached_from_here(const endpoint& at);
+
+}  // namespace artillery::detail

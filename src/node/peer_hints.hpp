@@ -1,0 +1,22 @@
+#pragma once
+
+#include <optional>
+#include <variant>
+
+#include "node/node_actions.hpp"
+
+namespace artillery::detail {
+
+/// Returns what an event of membership means for a replica. No value if it means nothing.
+[[nodiscard]] inline std::optional<action::hint> hint_of(const membership::event& what) noexcept {
+  using replication::peer_hint;
+  if (const auto* joined = std::get_if<membership::joined>(&what)) return {{joined->member.id, peer_hint::present}};
+  if (const auto* back = std::get_if<membership::recovered>(&what)) return {{back->member.id, peer_hint::present}};
+  if (const auto* doubted = std::get_if<membership::suspected>(&what))
+    return {{doubted->member.id, peer_hint::doubted}};
+  if (const auto* failed = std::get_if<membership::failed>(&what)) return {{failed->member.id, peer_hint::missed}};
+  if (const auto* left = std::get_if<membership::left>(&what)) return {{left->member.id, peer_hint::left}};
+  return std::nullopt;
+}
+
+}  // namespace artillery::detail

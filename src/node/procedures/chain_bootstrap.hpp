@@ -1,0 +1,213 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "artillery/clock.hpp"
+#include "artillery/membership/types.hpp"
+#include "artillery/node/types.hpp"
+#include "artillery/replication/types.hpp"
+#include "node/chain_tags.hpp"
+
+namespace artillery::detail {
+
+/// A chain that a node's directory was part of before the node started.
+struct earlier_chain {
+  std::uint64_t genesis = 0;  ///< 0: not known
+  bool is_binding = false;    ///< the node has a vote or data of it, and uses no other chain
+
+  friend bool operator==(const earlier_chain&, const earlier_chain&) = default;
+};
+
+struct bootstrap_config {
+  /// This node's replica: its id in this run, and the address where others reach it (TCP).
+  replication::member self;
+  std::uint16_t voter_port = 0;  ///< UDP port of its voter, at the address of `self`; 0 if it expects no others
+  std::size_t expect = 1;        ///< as in `node_config`
+  /// How long the known members must stay the same before a node proposes a list, and how long a conflict must last
+  /// before it is reported. News needs about two rounds of gossip.
+  duration settle = std::chrono::milliseconds{400};
+  bool uses_leases = true;  ///< in a chain that this node founds; the same at all founders
+  std::string name = {};    ///< of this node, for messages
+  /// `backup_mark` of the data that this node brings into a new chain; 0: it brings none.
+  std::uint32_t restored = 0;
+  /// The data of that chain may be on disks. So this node founds no other one, even if its voters are missing.
+  std::optional<earlier_chain> earlier = {};
+};
+
+/// A founding node of a chain.
+struct founder {
+  replication::member replica;
+  endpoint voter;              ///< address of its voter (UDP)
+  std::uint32_t restored = 0;  ///< as in `bootstrap_config`
+
+  friend bool operator==(const founder&, const founder&) = default;
+};
+
+/// The rules by which nodes that know only each other's tags agree on the founding nodes of a chain, and by which later
+/// nodes find it. A pure value: members and the time go in; the tags to publish and the result can be read.
+///
+/// 1. Each node publishes its replica: the address, the incarnation (it identifies this run of the node), and the
+///    number of nodes that it expects.
+/// 2. When that many nodes are known, and have been the same for `settle`, the node with the lowest id proposes: it
+///    confirms the list of the lowest ids, ascending. It does not do so while any present node has confirmed a list or
+///    belongs to a chain.
+/// 3. A node that finds itself on a list confirms it, too, if no node on it has confirmed another list.
+/// 4. In each run, a node confirms only one list. When it knows that all nodes on the list have confirmed it, it may
+///    found the chain with them.
+/// 5. From then on the register decides (docs/register.md). Voters and replicas of the chain publish its genesis, and
+///    all other nodes find the chain by that.
+/// 6. If no node expects others, clients use the only node that is a chain of its own.
+/// 7. If nodes were restored from a backup, one of them is on the list. The chain begins with its data. Such a node
+///    uses no other chain.
+/// 8. A node whose directory was part of a chain waits for that chain. No chain is founded while such a node is
+/// present.
+///
+/// So two lists that share a run of a node cannot both lead to a chain: that run would have to confirm both, and vote
+/// for both. Two lists that share none can, if more nodes than expected start in two halves of a network that cannot
+/// reach each other. This is detected and reported when they can.
+class chain_bootstrap {
+public:
+  explicit chain_bootstrap(bootstrap_config config);
+
+  /// Processes all other known members, including failed ones, at the time `now`. Call it when they change, and at or
+  /// after `next_deadline()`.
+  void observe(const std::vector<membership::member>& others, time_point now);
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
+
+  /// Others reach the replica of this node at another address from now on.
+  void move(const endpoint& at);
+  /// The voter of this node has taken part in the founding of the chain with this genesis. So the others must find it.
+  /// If a listed node publishes that chain, all nodes on the list have confirmed it, even if this node never saw some
+  /// of the confirmations.
+  void voted(std::uint64_t genesis, time_point now);
+  /// This node votes on the chain with this genesis, or became a replica of it. It belongs to that chain for good.
+  void belong(std::uint64_t genesis, time_point now);
+  /// This node has founded another chain, with this genesis, in place of the one that it belongs to.
+  void replace(std::uint64_t genesis, time_point now);
+  /// A replica of the chain that was found has answered. Before that, the chain is unconfirmed: its nodes may have
+  /// failed together before this node learned of them. If so, the chain is dropped. Once reached, it is kept until
+  /// another chain is the only one present.
+  void reached(time_point now);
+
+  /// Returns the tags to publish in addition to the user's.
+  [[nodiscard]] membership::tag_map tags() const;
+
+  /// Returns the nodes to found the chain with, head first, once all nodes on this node's list have confirmed it. Empty
+  /// before that, and if this node belongs to a chain.
+  [[nodiscard]] const std::vector<founder>& founders() const noexcept { return founders_; }
+  /// Returns the genesis of the chain to use: this node's own, or the one that was found. No value if there is none
+  /// yet, or if this node expects no others.
+  [[nodiscard]] std::optional<std::uint64_t> chain() const noexcept;
+  [[nodiscard]] bool belongs() const noexcept { return own_ != 0; }
+  /// Returns true if this node waits for the voters of its chain, and has found no other chain.
+  [[nodiscard]] bool waits_for_own_chain() const noexcept { return config_.earlier && own_ == 0 && found_ == 0; }
+  [[nodiscard]] const std::optional<earlier_chain>& earlier() const noexcept { return config_.earlier; }
+  /// Returns true if a chain was found but none of its replicas has answered yet.
+  [[nodiscard]] bool is_unconfirmed() const noexcept { return found_ != 0 && !reached_; }
+  /// Returns the present nodes of that chain, by id.
+  [[nodiscard]] const std::vector<replication::member>& reachable() const noexcept { return reachable_; }
+
+  /// Returns why there is no chain, or more than one, once that has lasted for `settle`.
+  [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
+  [[nodiscard]] chain_state state() const noexcept;
+  /// Returns what this node waits for, or explains the conflict, as text for users. Empty if the chain is formed and
+  /// the only one.
+  [[nodiscard]] const std::string& remark() const noexcept { return remark_; }
+  /// Names the nodes that have another `expect` or `leases`, so that they form no chain with this one. Empty if there
+  /// are none.
+  [[nodiscard]] std::string other_expectations() const;
+  /// Returns the number of members whose tags could not be read.
+  [[nodiscard]] std::size_t malformed() const noexcept { return malformed_; }
+
+private:
+  /// One run of a node, as described by its tags.
+  struct life {
+    replication::member who;
+    std::string name;
+    std::uint16_t voter_port = 0;
+    std::size_t expect = 0;
+    chain_list confirmed;       ///< empty: none, or the chain has been founded
+    std::uint64_t genesis = 0;  ///< of the chain that it belongs to; 0: none
+    bool present = false;       ///< alive or suspected
+    bool uses_leases = true;
+    std::uint32_t restored = 0;
+    /// Either it or this node is bound to loopback, and it has not answered this node. So it runs on another machine.
+    bool is_out_of_reach = false;
+    bool waits = false;  ///< for the chain of its directory
+
+    [[nodiscard]] std::uint64_t incarnation() const noexcept { return who.id.incarnation; }
+  };
+
+  void learn(const std::vector<membership::member>& others);
+  void learn_one(const membership::member& other);
+  void drop_ambiguous_lives();
+  void refresh_self();
+  void settle_address();
+  void decide(time_point now);
+  void find_chain();
+  void find_founders();
+  void confirm(const chain_list& list);
+  void consider_proposals();
+  void consider_proposing(time_point now);
+  void judge(time_point now);
+  void wake_at(time_point when);
+
+  [[nodiscard]] const life* find(std::uint64_t incarnation) const noexcept;
+  [[nodiscard]] bool relevant(const life& one) const noexcept;
+  [[nodiscard]] bool wants_same_chain(const life& one) const noexcept;
+  [[nodiscard]] bool can_take_part(const life& one) const noexcept;
+  [[nodiscard]] std::vector<const life*> single_nodes() const;
+  [[nodiscard]] std::string missing_chain() const;
+  [[nodiscard]] std::string out_of_reach() const;
+  [[nodiscard]] std::vector<std::uint64_t> chains() const;
+  [[nodiscard]] std::vector<chain_list> lists() const;
+  [[nodiscard]] bool held_by_present(const chain_list& list) const;
+  [[nodiscard]] bool can_confirm(const chain_list& list) const;
+  [[nodiscard]] chain_list list_to_propose(std::vector<const life*> known) const;
+  [[nodiscard]] bool is_unused_backup() const noexcept {
+    return config_.restored != 0 && config_.expect > 1 && own_ == 0 && voted_ == 0;
+  }
+  [[nodiscard]] bool is_bound() const noexcept { return config_.earlier && config_.earlier->is_binding; }
+  [[nodiscard]] std::vector<node_id> waiting_nodes() const;
+  [[nodiscard]] std::vector<const life*> restored_nodes() const;
+  [[nodiscard]] bool have_other_backups() const;
+  [[nodiscard]] std::optional<chain_conflict> find_conflict_of_backups() const;
+  [[nodiscard]] std::vector<const life*> candidates() const;
+  [[nodiscard]] std::optional<chain_conflict> find_conflict() const;
+  [[nodiscard]] std::optional<chain_conflict> find_conflict_of_lists() const;
+  [[nodiscard]] std::optional<chain_conflict::reason> why_dead(const chain_list& list) const;
+  template <class Predicate>
+  [[nodiscard]] std::vector<node_id> present_nodes(Predicate of) const;
+  [[nodiscard]] std::vector<node_id> lost_of(const std::vector<chain_list>& lists) const;
+  [[nodiscard]] std::string missing_confirmations() const;
+  [[nodiscard]] std::string name_of(const node_id& who) const;
+  [[nodiscard]] std::string names_of(const std::vector<node_id>& all) const;
+
+  bootstrap_config config_;
+  endpoint moved_to_;                                   ///< an address that is not published yet
+  std::vector<life> lives_;                             ///< ascending by id; includes this node if it may be a replica
+  chain_list confirmed_;                                ///< the list that this node confirmed; never changes
+  std::vector<replication::replica_id> confirmed_who_;  ///< the nodes on that list
+  std::vector<founder> founders_;
+  std::uint64_t voted_ = 0;       ///< genesis of the chain whose founding its voter took part in; 0: none
+  std::uint64_t own_ = 0;         ///< genesis of the chain that this node belongs to; 0: none
+  std::uint64_t found_ = 0;       ///< genesis of a chain that other nodes belong to; 0: none
+  bool found_is_single_ = false;  ///< that chain is a node which expects no others
+  bool reached_ = false;
+  std::vector<replication::member> reachable_;
+
+  std::vector<replication::replica_id> last_candidates_;
+  time_point stable_since_{};
+  std::optional<chain_conflict> supposed_conflict_;
+  time_point supposed_since_{};
+  std::optional<chain_conflict> conflict_;
+  std::optional<time_point> deadline_;
+  std::string remark_;
+  std::size_t malformed_ = 0;
+};
+
+}  // namespace artillery::detail

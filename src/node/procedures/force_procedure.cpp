@@ -1,0 +1,106 @@
+#include "node/procedures/force_procedure.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/diagnosis/advice.hpp"
+#include "node/module_configs.hpp"
+#include "node/mutant.hpp"
+#include "replication/lease.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// Time after the start within which other nodes refuse a message under an unknown key, or name the chain's voters.
+constexpr duration others_answer_within = std::chrono::seconds{3};
+
+/// Time for the replica to adopt the new view. That includes its wait for other replicas after a restart.
+constexpr duration adoption_timeout = std::chrono::seconds{30};
+
+/// Whether the missing voters may run, and only have other keys. They would continue the old chain beside the new one.
+bool may_lack_key(const force_call& call, const node_step& step) {
+  return !call.disregards_keys && !step.lives.key_mismatches().empty() && !has_majority(step.newest_view(), step.lives);
+}
+
+bool takes_any_copy(const force_call& call, const node_step& step) noexcept {
+  const replication::replica_status& here = step.facts.replica;
+  return call.accepts_older_copy && (here.has_copy || step.is_chain_replica()) && !here.disk_failed &&
+         !mutant(node_mutation::refuses_older_copy);
+}
+
+}  // namespace
+
+void force_procedure::on_reply(node_reply reply) {
+  if (attempt_) attempt_->reply = std::move(reply);
+}
+
+force_procedure::progress force_procedure::update(node_step& step, bool belongs, bool is_leaving) {
+  for (const force_call& each : std::exchange(calls_, {})) {
+    const std::error_code error = is_leaving ? errc::not_running : objection_to(each, step, belongs);
+    if (error) step.out.results.push_back({each.call, error});
+    if (!error) attempt_ = attempt{each, step.now};
+  }
+  if (attempt_ && !attempt_->has_asked) ask_register(step);
+  return attempt_ && attempt_->reply ? finish(step) : progress::none;
+}
+
+std::error_code force_procedure::objection_to(const force_call& call, const node_step& step, bool belongs) const {
+  if (!step.settings.has_register()) return errc::not_serving;
+  if (may_lack_key(call, step)) return errc::unknown_key;
+  if (!takes_any_copy(call, step) && !step.has_restarted() && !(belongs && step.is_chain_replica()))
+    return errc::not_serving;
+  return attempt_ ? errc::already_running : std::error_code{};
+}
+
+/// Waits until the lease has ended. If it is renewed meanwhile, a majority of the voters did that, whatever other
+/// requests result in.
+void force_procedure::ask_register(node_step& step) {
+  const replication::replica_status& here = step.facts.replica;
+  if (replication::lease::is_requested_after(attempt_->begun_at, here.lease_until, here.view.lease))
+    return end(errc::has_quorum, step);
+  if (!step.has_reached(std::max(here.lease_until, started_at_ + others_answer_within))) return;
+  if (may_lack_key(attempt_->call, step)) return end(errc::unknown_key, step);
+  constexpr ticket reply{ticket::owner::force};
+  const endpoint voter_at = step.published(step.facts.voter_at);
+  attempt_->has_asked = true;
+  if (takes_any_copy(attempt_->call, step)) {
+    replication::view basis = here.view.epoch != 0 ? here.view : first_view_of(step.settings, {});
+    basis.epoch = std::max({basis.epoch, here.last_epoch, here.restored != 0 ? 0 : here.stored_epoch});
+    const replication::member survivor{here.self, step.published(step.facts.replica_at)};
+    return step.act(action::force_from_copy{reply, {std::move(basis), survivor, here.is_passive, voter_at}});
+  }
+  if (step.has_restarted()) return step.act(action::force_register{reply, {}, here.self, voter_at});
+  if (!step.is_chain_replica()) return end(errc::not_serving, step);
+  step.act(action::force_register{reply, here.view, here.self, voter_at});
+}
+
+/// The replica receives the new view from the register, and adopts it. After a restart, it first makes sure that no
+/// other replica serves, and then adopts another view.
+force_procedure::progress force_procedure::finish(node_step& step) {
+  const node_reply reply = *attempt_->reply;
+  const replication::replica_status& here = step.facts.replica;
+  if (reply.error) {
+    end(reply.error, step);
+    return progress::none;
+  }
+  if (!attempt_->replied_at) attempt_->replied_at = step.now;
+  const bool is_adopted = here.view.epoch >= reply.view.epoch && !here.is_passive;
+  if (!is_adopted && !step.has_reached(*attempt_->replied_at + adoption_timeout)) return progress::has_register;
+  if (!is_adopted || here.role == replication::role::none) {
+    step.log(log_level::error, explain_overtaken_force(reply.path));
+    end(errc::outcome_unknown, step);
+    return progress::none;
+  }
+  step.log(log_level::warning, "this node alone now forms the chain that replaces the lost one");
+  end({}, step, forced_chain{reply.view, reply.path});
+  return progress::has_chain;
+}
+
+void force_procedure::end(std::error_code error, node_step& step, forced_chain result) {
+  step.out.results.push_back({attempt_->call.call, error, std::move(result)});
+  attempt_.reset();
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "node/node_step.hpp"
+#include "node/procedures/chain_bootstrap.hpp"
+
+namespace artillery::detail {
+
+/// Stands for a stored genesis that cannot be read.
+inline constexpr std::uint64_t unreadable_genesis = ~std::uint64_t{0};
+
+/// Determines the chain of a node: founds one, finds one, or returns to the one that its directory was part of.
+/// `chain_bootstrap` has the rules. This class connects them to the register and to the node's directory.
+class formation {
+public:
+  /// `stored_genesis`: as last passed to `action::store_genesis`; 0: none.
+  formation(const node_step& step, std::uint64_t stored_genesis);
+
+  void update(node_step& step);
+  void on_reply(const node_reply& reply) noexcept { founding_result_ = reply.error; }
+
+  /// Others reach the replica at another address from now on.
+  void move(const endpoint& at) { bootstrap_.move(at); }
+  /// A replica of the chain has answered.
+  void reached(node_step& step);
+  /// This node has forced another chain in place of its own.
+  void replace_chain(node_step& step);
+
+  /// Returns the tags through which the other nodes learn of this one's part.
+  [[nodiscard]] membership::tag_map tags(const node_step& step) const;
+  [[nodiscard]] const chain_bootstrap& bootstrap() const noexcept { return bootstrap_; }
+  [[nodiscard]] bool has_begun_founding() const noexcept { return has_begun_founding_; }
+  /// Returns why the voters have refused the founding.
+  [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
+
+private:
+  void follow_register(const node_step& step);
+  void found(node_step& step);
+  void end_founding(std::error_code error, node_step& step);
+  void store_genesis(node_step& step);
+
+  chain_bootstrap bootstrap_;
+  std::uint64_t stored_genesis_;
+  bool has_begun_founding_ = false;
+  bool has_reached_ = false;  ///< any chain, in this run
+  std::optional<std::error_code> founding_result_;
+  std::optional<chain_conflict> conflict_;
+};
+
+}  // namespace artillery::detail

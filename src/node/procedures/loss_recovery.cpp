@@ -1,0 +1,109 @@
+#include "node/procedures/loss_recovery.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "node/diagnosis/advice.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// Time before a loss is reported: news of restarted nodes, or of a newer view, needs a moment to arrive.
+constexpr duration loss_settle = std::chrono::seconds{1};
+/// The same if nodes may be about to return: a node that has just started does not know the others yet.
+constexpr duration unseen_settle = std::chrono::seconds{10};
+constexpr duration loss_answer_timeout = std::chrono::seconds{2};
+constexpr duration loss_retry = std::chrono::seconds{1};
+/// Time for the restart. If the chain does not serve by then, the loss is reported as a conflict.
+constexpr duration return_max = std::chrono::seconds{10};
+constexpr ticket of_recovery{ticket::owner::recovery};
+
+bool may_return_empty(const lost_copies& lost, const node_step& step) noexcept {
+  return step.settings.has_register() && lost.gone.empty() && lost.unseen.empty() &&
+         step.facts.replica.view.storage == replication::storage_mode::memory;
+}
+
+duration settle_time(const lost_copies& lost, const replication::view& chain) noexcept {
+  const bool is_on_disk = chain.storage != replication::storage_mode::memory;
+  return !lost.unseen.empty() || (is_on_disk && !lost.gone.empty()) ? unseen_settle : loss_settle;
+}
+
+}  // namespace
+
+void loss_recovery::on_reply(node_reply reply) {
+  if (inquiry_) inquiry_->reply = std::move(reply);
+}
+
+void loss_recovery::update(node_step& step, bool has_chain) {
+  const replication::view& chain = step.newest_view();
+  const auto lost = has_chain ? find_lost_copies(chain, step.lives) : std::nullopt;
+  std::optional<inquiry> answered;
+  if (inquiry_ && inquiry_->reply) answered.swap(inquiry_);
+  if (!lost) {
+    loss_ = {};
+    return;
+  }
+  if (!loss_.since) loss_.since = step.now;
+  if (answered) handle_reply(*answered, *lost, step);
+  if (!step.has_reached(loss_.returns_by)) return;
+  if (loss_.conflict) {
+    const bool has_kept_copy = step.facts.replica.role == replication::role::none && step.facts.replica.last > 0;
+    loss_.conflict = chain_conflict{chain_conflict::reason::data_lost, lost->restarted,
+                                    explain_lost_data(*lost, chain, step.lives, loss_.copies, has_kept_copy)};
+  }
+  const bool is_settled = loss_.conflict || step.has_reached(*loss_.since + settle_time(*lost, chain));
+  if (!inquiry_ && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);
+}
+
+/// The voters know whether the view is still in force. A node without a register asks the replicas through its client,
+/// and takes no answer for a confirmation: a majority of the voters is present, and would have replaced replicas that
+/// only this node does not reach. During the conflict, only a probe lets the client learn of a newer view.
+void loss_recovery::ask(const lost_copies& lost, node_step& step) {
+  if (loss_.conflict && may_return_empty(lost, step)) return ask_for_copies(step);
+  inquiry_ = inquiry{step.newest_view().epoch};
+  if (!loss_.conflict && step.settings.has_register()) return step.act(action::read_register{of_recovery});
+  step.act(action::probe_chain{of_recovery, loss_answer_timeout});
+}
+
+void loss_recovery::ask_for_copies(node_step& step) {
+  copy_answers answers{step.newest_view(), step.lives};
+  answers.take(step.settings.id, copy_answers::answer_of(step.facts.replica));
+  if (answers.missing().empty()) return handle_copies(answers, step);
+  step.act(action::ask_members{of_recovery, std::string{node_config::copy_topic},
+                               bytes{std::string{copy_answers::question}}, answers.missing(), loss_answer_timeout});
+  inquiry_ = inquiry{answers.epoch(), std::move(answers)};
+}
+
+void loss_recovery::handle_reply(const inquiry& asked, const lost_copies& lost, node_step& step) {
+  const node_reply& reply = *asked.reply;
+  loss_.asks_at = step.now + loss_retry;
+  if (step.newest_view().epoch != asked.epoch) return;
+  if (asked.copies) {
+    copy_answers answers = *asked.copies;
+    for (const auto& [from, text] : reply.answers) answers.take(from, text);
+    return handle_copies(answers, step);
+  }
+  const bool is_confirmed =
+      step.settings.has_register() ? !reply.error && reply.view.epoch == asked.epoch : reply.error == errc::timed_out;
+  if (!is_confirmed || loss_.conflict) return;
+  if (may_return_empty(lost, step)) return ask_for_copies(step);
+  loss_.conflict.emplace();
+}
+
+void loss_recovery::handle_copies(const copy_answers& answers, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  loss_.asks_at = step.now + loss_retry;
+  step.wake_at(loss_.asks_at);
+  // One node is enough, and all of them know this one.
+  if (answers.show_no_copy() && chain.replicas.front().id.node == step.settings.id)
+    step.act(action::change_view{replication::view_change::restart(chain.epoch), return_max});
+  if (answers.show_no_copy() && std::exchange(restarted_from_, chain.epoch) != chain.epoch) {
+    loss_.returns_by = step.now + return_max;
+    return step.log(log_level::warning, std::string{empty_return_notice});
+  }
+  loss_.copies = describe_copies(answers.with_copy(), answers.missing(), step.lives);
+  if (!loss_.conflict) loss_.conflict.emplace();
+}
+
+}  // namespace artillery::detail
