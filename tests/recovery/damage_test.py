@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 
 from agents import PATIENCE, check, wait_until
 
@@ -47,6 +48,49 @@ def test_two_intact_logs_win_over_an_older_copy_of_the_log_of_the_head(cluster):
     head.check_objects(OBJECTS)
 
 
+def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
+    # With spares as replicas, the head finds a majority of the voters without the other replicas.
+    cluster.found()
+    asked = cluster.nodes[3]
+    cluster.move_replicas_to(*cluster.nodes[3:5])
+    asked.fill(OBJECTS)
+    head, *intact = cluster.wait_for_chain(asked)
+    cluster.cut_power()
+    cut_short(head)
+    cluster.start(*[node for node in cluster.nodes[:5] if node not in intact])
+    head.put("after")
+    cluster.move_replicas_to(*intact)  # a spare compares its copy with the chain when it joins
+    for node in intact:
+        alarm = wait_until(f"{node.name} has an alarm", lambda: node.advice(r"artillery backup FILE --dir ([^\s`]+)"))
+        check(node.metric("replication.alarms") == 1, f"the metrics of {node.name} lack the alarm")
+        cluster.run("backup", cluster.folder / f"{node.name}.backup", "--dir", alarm[1], "--yes")
+        shutil.rmtree(alarm[1])
+        wait_until("the alarm has ended",
+                   lambda: node.metric("replication.alarms") == 0 and not node.advice("artillery backup"))
+    cluster.cut_power()
+    reader = cluster.nodes[5]
+    for node in intact:
+        cluster.run("restore", cluster.folder / f"{node.name}.backup", "--dir", reader.directory)
+        cluster.start(reader, expect=1)
+        reader.check_objects(OBJECTS)
+        reader.kill()
+        reader.lose_directory()
+
+
+def test_the_advice_works_if_all_agents_have_lost_their_votes(cluster):
+    a, b, c = cluster.found()
+    a.fill(10)
+    cluster.cut_power()
+    for node in (a, b, c):
+        shutil.rmtree(node.directory / "register")
+    cluster.start(a, b, c)
+    advice = wait_until("status names a command", lambda: a.advice(r"artillery (chain (repair --force|restart))"))
+    a.command(*advice[1].split(), "--yes")
+    for node in (a, b, c):
+        node.check_objects(10)
+    c.put("after")
+
+
 def test_an_agent_with_a_damaged_vote_refuses_each_start(cluster):
     a, _, _ = cluster.found()
     for number in range(5):  # the replica still reads these on another thread when the node stops
@@ -67,6 +111,33 @@ def complaint(node, cause):
         text = node.command("status", codes=range(11)) if node.is_running() else node.log.read_text()
         return re.search(f".*({cause}).*", text)
     return wait_until(f"{node.name} names the cause", line)[0]
+
+
+def start_with_foreign_directory(cluster, former_cluster, cause):
+    """Starts d in a running cluster, with the directory of a replica of an earlier chain."""
+    a, b, c = cluster.found(cluster=former_cluster)
+    d = cluster.nodes[3]
+    a.put("key", b"of the former chain")
+    cluster.cut_power()
+    c.directory.rename(d.directory)
+    a.lose_directory()
+    b.lose_directory()
+    cluster.found()
+    a.fill(3)
+    d.launch()
+    said = complaint(d, cause)
+    check(re.search(NEXT_STEP, said), f"this names no next step: {said}")
+    a.check_objects(3)
+    d.kill()
+    check(d.keeps(b"of the former chain"), "the data of the former chain was erased")
+
+
+def test_the_directory_of_another_chain_is_explained_and_kept(cluster):
+    start_with_foreign_directory(cluster, "recovery", "(another|other|second) chain|two chains")
+
+
+def test_the_directory_of_another_cluster_is_explained_and_kept(cluster):
+    start_with_foreign_directory(cluster, "former", "another (cluster|chain)")
 
 
 def test_two_different_backups_found_no_chain(cluster):

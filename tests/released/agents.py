@@ -129,7 +129,7 @@ class Agent:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=PATIENCE + 10)
         output = done.stdout.decode(errors="replace")
         check(done.returncode in codes,
-              f"`artillery {' '.join(words)}` at {self.name} ended with {done.returncode}: {output[:1000]}")
+              f"`artillery {' '.join(words)}` at {self.name} ended with {done.returncode}: {output[-1000:]}")
         return output
 
 

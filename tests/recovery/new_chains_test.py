@@ -1,0 +1,96 @@
+"""A new chain takes the place of a lost one: forced, restored, or founded anew."""
+
+import itertools
+import json
+import signal
+import time
+
+from agents import check, wait_until
+from cluster import keep_checking
+
+# Versions rise from one chain to the next if their starts are this many seconds apart (docs/register.md).
+RESOLUTION = 1.1
+COMPACTED = 9
+
+
+def numbers(version):
+    return [int(part) for part in version.split(".")]
+
+
+def end_chain(cluster, founded_by):
+    wait_until("the next chain gets a later time", lambda: time.monotonic() > founded_by + RESOLUTION)
+    cluster.cut_power()
+
+
+def test_the_only_copy_that_is_left_can_be_forced_though_it_is_older(cluster):
+    a, b, c = cluster.found()
+    a.put("key")
+    for node in (a, b, c):
+        node.stop()
+    cluster.start(a)
+    wait_until("status advises to force", lambda: a.advice("artillery chain repair --force"))
+    a.command("chain", "repair", "--force", "--yes")
+    a.check_objects(1)
+    a.put("key")
+
+
+def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
+    a, b, c = cluster.found()
+    a.put("key", b"old")
+    cluster.cut_power(b, c)
+    a.command("chain", "repair", "--force", "--yes")
+    a.put("key", b"forced")
+    cluster.start(b, c)
+    values = (f"new {number}".encode() for number in itertools.count())
+
+    def reads_its_write():
+        """b may use either chain, or refuse."""
+        value = next(values)
+        if b.ask("put", value, key="key", timeout_ms=500)["ok"]:
+            reply = b.ask("get", key="key", timeout_ms=500)
+            check(not reply["ok"] or reply["value"] == value, f"b acknowledged {value}, and then read {reply}")
+
+    keep_checking(1, reads_its_write)
+    # b and c are a majority of the old voters. They restart the old chain once a, with its newer log, does not answer.
+    a.process.send_signal(signal.SIGSTOP)
+    wait_until("the old chain serves", lambda: all(node.status()["replica"]["lease_ms"] for node in (b, c)))
+    a.process.send_signal(signal.SIGCONT)
+    a.put("other")
+    keep_checking(3, reads_its_write)
+
+
+def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):
+    a, b, c = cluster.found()
+    backup = str(cluster.folder / "backup")
+    a.command("backup", backup)
+    tokens = []
+    for is_last in (False, False, False, True):
+        founded_by = time.monotonic()
+        holder = cluster.spawn("lock", "job", "--socket", a.socket, "--", "sh", "-c",
+                               'echo "$ARTILLERY_LOCK_TOKEN" >"$0"', cluster.folder / "token")
+        check(holder.wait(timeout=40) == 0, "the lock was not taken")
+        tokens.append(numbers((cluster.folder / "token").read_text()))
+        check(tokens == sorted(tokens), f"a later holder got a lower token: {tokens}")
+        if is_last:
+            break
+        end_chain(cluster, founded_by)
+        for node in (a, b, c):
+            node.lose_directory()
+        cluster.run("restore", backup, "--dir", a.directory)
+        cluster.found()
+
+
+def test_a_position_of_a_former_chain_is_refused_as_compacted(cluster):
+    positions = []
+    for is_last in (False, False, True):
+        a, _, _ = cluster.found(has_directory=False)
+        founded_by = time.monotonic()
+        a.fill(5)
+        position = json.loads(a.command("scan", "-o", "json"))["as_of"]
+        a.fill(30)
+        for former in positions:
+            a.command("changes", "--prefix", "key/", "--after", former, "--count", "1", codes=(COMPACTED,))
+            check(numbers(former) < numbers(position), f"the versions went from {former} back to {position}")
+        positions.append(position)
+        if not is_last:
+            end_chain(cluster, founded_by)
