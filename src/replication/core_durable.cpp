@@ -245,7 +245,9 @@ void core::note_branch(std::uint64_t before, bool was_replica, const step_contex
   } else if (before == 0) {  // a founding, or the start of a chain whose view never changes
     branches_.add({view_.epoch, last, last.seq == 0});
   } else if (alone_epoch_ == before + 1 && view_.replicas.size() == 1) {  // R14 keeps the disks, `begun_again` does not
-    branches_.add({view_.epoch, last, view_.storage != storage_mode::disk});
+    // A replica that was forced before it took part again has not marked the force yet.
+    const bool was_forced = view_.epoch - std::max(last.epoch, branches_.history_begins()) >= epoch_jump_min;
+    branches_.add({view_.epoch, last, was_forced || view_.storage != storage_mode::disk});
   } else {  // a promotion
     return follow_tail(at);
   }

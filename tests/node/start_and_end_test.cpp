@@ -299,7 +299,7 @@ TEST_CASE("a client can end at every step of its first write and of its end", "[
   view alone = view_of_one();
   alone.replicas.front().at = server.local_endpoint();
   server.async_adopt(alone, asio::detached);
-  const auto serving = std::async(std::launch::async, [&] { elsewhere.run(); });
+  [[maybe_unused]] const auto serving = std::async(std::launch::async, [&] { elsewhere.run(); });
   const std::shared_ptr<void> at_end{nullptr, [&](void*) { elsewhere.stop(); }};
 
   client_config config;

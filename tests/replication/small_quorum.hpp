@@ -131,7 +131,8 @@ public:
   }
 
   founding_ended found(std::size_t i, std::optional<std::uint64_t> time_of_day, view wanted = first()) {
-    REQUIRE_FALSE(core(i).found(std::move(wanted), time_of_day, now, at(i)));
+    const auto refusal = core(i).found(std::move(wanted), time_of_day, now, at(i));
+    REQUIRE_FALSE(refusal);
     return wait<founding_ended>(i);
   }
   /// Lets the voters choose a view that differs from `known` only in its epoch.

@@ -44,6 +44,7 @@ std::string diagnosis::remark_of(const findings& found, const node_step& step) c
   const chain_bootstrap& bootstrap = found.bootstrap;
   if (state_ == chain_state::conflict || found.shared_id) return conflict_->explanation;
   // Of two chains, each serves.
+  if (bootstrap.belongs() && bootstrap.conflict()) return bootstrap.conflict()->explanation;
   if (state_ == chain_state::formed) return bootstrap.conflict() ? bootstrap.remark() : lost_majority_;
   if (state_ == chain_state::confirming && !bootstrap.founders().empty()) {
     if (const std::string missing = describe_missing_votes(step); !missing.empty())

@@ -25,9 +25,8 @@ std::vector<node_id> chain_answers::nodes() const {
 
 void chain_answers::take(const node_id& from, std::string_view answer) {
   std::uint64_t epoch = 0;
-  const char* const end = answer.data() + answer.size();
-  const auto [rest, error] = std::from_chars(answer.data(), end, epoch);
-  const bool is_number = error == std::errc{} && rest == end;
+  const auto [rest, error] = std::from_chars(answer.data(), answer.data() + answer.size(), epoch);
+  const bool is_number = error == std::errc{} && rest == answer.data() + answer.size();
   epochs_[from] = is_number ? std::optional{epoch} : std::nullopt;
 }
 

@@ -56,7 +56,7 @@ bool chain_contact::update(node_step& step, const formation& chain) {
   if (!client_) return false;
   if (step.settings.has_register()) {
     bind_client(step, chain.bootstrap());
-    pass_on_voters(step, chain.bootstrap());
+    pass_on_voters(step, chain);
   }
   return probe(step);
 }
@@ -86,6 +86,10 @@ void chain_contact::connect(node_step& step, const chain_bootstrap& chain) {
     contacts.push_back(each.id.node == step.settings.id ? reached_from_here(step.facts.replica_at) : each.at);
   if (contacts.size() > replication::view_replicas_max) contacts.resize(replication::view_replicas_max);
   if (!genesis || contacts.empty()) return;
+  // A client does not look for another view than that of a single node, even if that node has another address now.
+  if (client_ && client_->contacts != contacts && step.facts.client_view.leases == replication::lease_mode::endless &&
+      step.facts.client_view.epoch != 0)
+    disconnect(step);
   if (!client_) return start_client(step, *genesis, std::move(contacts));
   if (std::exchange(client_->contacts, contacts) != contacts) step.act(action::move_client{std::move(contacts)});
 }
@@ -125,11 +129,14 @@ bool chain_contact::probe(node_step& step) {
 
 /// A node that does not vote learns the voters from the client's view. Each node of the chain sends that, also if no
 /// replica serves. Then the replica here can ask to join, or restart the chain.
-void chain_contact::pass_on_voters(node_step& step, const chain_bootstrap& chain) {
+void chain_contact::pass_on_voters(node_step& step, const formation& chain) {
   const node_facts& facts = step.facts;
   const replication::view& newest = facts.client_view;
   if (newest.voters.empty() || (!client_->has_answer && mutant(node_mutation::voters_need_replica))) return;
-  const bool has_register = chain.belongs() || facts.votes.voted_genesis == client_->genesis ||
+  // Another founder may have asked for the vote here before this node knew all founders.
+  const bool knows_voters = facts.votes.genesis != 0 || chain.has_begun_founding();
+  const bool has_register = chain.bootstrap().belongs() ||
+                            (facts.votes.voted_genesis == client_->genesis && knows_voters) ||
                             (voters_genesis_ == client_->genesis && facts.votes.genesis != 0);
   if (!has_register) {
     if (voters_ == voters_of(newest) && voters_genesis_ == client_->genesis) return;

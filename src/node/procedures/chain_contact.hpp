@@ -46,7 +46,7 @@ private:
   void start_client(node_step& step, std::uint64_t genesis, std::vector<endpoint> contacts);
   void bind_client(node_step& step, const chain_bootstrap& chain);
   [[nodiscard]] bool probe(node_step& step);
-  void pass_on_voters(node_step& step, const chain_bootstrap& chain);
+  void pass_on_voters(node_step& step, const formation& chain);
   void begin_serving(node_step& step);
 
   random random_;

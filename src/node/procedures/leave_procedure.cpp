@@ -27,7 +27,7 @@ constexpr ticket of_leaving_cluster{ticket::owner::leave, 0};
 }  // namespace
 
 void leave_procedure::begin(call_id call, std::string reason, const leave_options& how, time_point now) {
-  if (!request_) request_.emplace();
+  if (!request_) request_ = request{};
   request_->calls.push_back(call);
   if (request_->reason.empty()) request_->reason = std::move(reason);
   const time_point until = replication::deadline_after(now, how.timeout()).value_or(time_point::max());

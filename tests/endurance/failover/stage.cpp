@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "exit_code.hpp"
-#include "node/io/part_configs.hpp"
+#include "node/module_configs.hpp"
 #include "output/event_text.hpp"
 
 namespace failover {
@@ -38,7 +38,7 @@ place place_of(const demo::agent& one) {
 artillery::duration lease_with(const std::string& preset) {
   artillery::node_config config;
   config.timings = *artillery::parse_timing_preset(preset);
-  return artillery::detail::lease_of(config);
+  return artillery::detail::settings_of(config).lease;
 }
 
 }  // namespace
