@@ -21,10 +21,10 @@ foreach(commit IN ITEMS 27cdf93 054ca21f)
     LABELS "upgrade;long" ENVIRONMENT CMAKE_BUILD_PARALLEL_LEVEL=2 ${artillery_computing_tests})
 endforeach()
 
-# upgrade_test(<commit> <title> <scenario of rolling_upgrade.py> <head or tail>)
+# upgrade_test(<commit> <title> <scenario of rolling_upgrade.py> <head or tail> [more options…])
 function(upgrade_test commit title scenario first)
   set(name "upgrade from ${commit}: ${title}")
-  add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/rolling_upgrade.py" ${scenario} --first ${first}
+  add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/rolling_upgrade.py" ${scenario} --first ${first} ${ARGN}
     --released "${released}/${commit}/artillery" --today $<TARGET_FILE:artillery> --judge $<TARGET_FILE:artillery_judge>)
   set_tests_properties("${name}" PROPERTIES
     FIXTURES_REQUIRED artillery_${commit} SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "upgrade;long")
@@ -33,6 +33,7 @@ endfunction()
 foreach(commit IN ITEMS 27cdf93 054ca21f)
   upgrade_test(${commit} "from the head on, and the data then outlives all agents" onto-disks head)
   upgrade_test(${commit} "from the tail on, and the data then outlives all agents" onto-disks tail)
+  upgrade_test(${commit} "with two spares, and the data then outlives all agents" onto-disks head --spares 2)
 endforeach()
 upgrade_test(27cdf93 "in memory, and back again from the tail on" and-back tail)
 upgrade_test(27cdf93 "lifetimes and large values outlive the way back" with-data-model head)

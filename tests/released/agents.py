@@ -133,17 +133,18 @@ class Agent:
         return output
 
 
-def three_agents(folder):
-    """Returns the agents of a chain, which are not started yet."""
+def three_agents(folder, spares=0):
+    """Returns the agents of a chain, and spare ones. They are not started yet."""
     # An address for this process alone: tests that run at the same time cannot choose the same port.
     pid = os.getpid()
     host = f"127.{1 + (pid >> 16)}.{pid >> 8 & 255}.{pid & 255}"
-    ports = free_ports(host, 6)
+    count = 3 + spares
+    ports = free_ports(host, 2 * count)
     agents = []
-    for name, port, replication_port in zip("abc", ports, ports[3:]):
+    for name, port, replication_port in zip("abcdefg", ports, ports[count:]):
         # The preset `lan` is that of real machines, and does not take a busy test machine for a failed one.
         options = ["--cluster", f"upgrade-{pid}", "--expect", "3", "--preset", "lan", "--no-discovery",
                    "--bind", f"{host}:{port}", "--replication-port", str(replication_port)]
-        options += [f"--seed={host}:{other}" for other in ports[:3] if other != port]
+        options += [f"--seed={host}:{other}" for other in ports[:count] if other != port]
         agents.append(Agent(name, folder, options))
     return agents

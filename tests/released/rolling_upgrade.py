@@ -25,7 +25,7 @@ class Cluster:
         self.old, self.new, self.judge = arguments.released, arguments.today, arguments.judge
         self.head_first, self.hasty = arguments.first == "head", arguments.hasty
         self.folder, self.begun = folder, time.monotonic()
-        self.agents = three_agents(folder)
+        self.agents = three_agents(folder, arguments.spares)
         self.load = Load(self.agents)
 
     def say(self, text):
@@ -45,10 +45,11 @@ class Cluster:
 
     def is_complete(self):
         chains = [agent.status()["chain"] for agent in self.agents]
-        return all(chain.get("role") in ("head", "middle", "tail") and len(chain["replicas"]) == 3 for chain in chains)
+        replicas = sum(chain.get("role") in ("head", "middle", "tail") for chain in chains)
+        return replicas == 3 and all(len(chain.get("replicas", [])) == 3 for chain in chains)
 
     def wait_until_complete(self):
-        wait_until("each agent is one of three replicas", self.is_complete)
+        wait_until("three agents are the replicas", self.is_complete)
 
     def wait_as_operator(self, restarted):
         """Waits as the documentation says. The released commit has no `can-stop`."""
@@ -195,6 +196,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("scenario", choices=SCENARIOS)
     parser.add_argument("--first", choices=["head", "tail"], default="head", help="where each round of restarts begins")
+    parser.add_argument("--spares", type=int, choices=range(5), default=0, help="agents beyond the three of the chain")
     parser.add_argument("--released", required=True, help="the command that build-agent.sh has built")
     parser.add_argument("--today", required=True, help="the command of this checkout")
     parser.add_argument("--judge", required=True, help="the program artillery_judge")
