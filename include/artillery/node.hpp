@@ -22,10 +22,6 @@
 
 namespace artillery {
 
-/// Service type and protocol under which nodes announce themselves through discovery.
-inline constexpr std::string_view node_service_type = "artillery-node";
-inline constexpr std::string_view node_service_protocol = "artillery";
-
 /// A complete cluster node. It finds other nodes (discovery), tracks which of them are alive (membership), and shares
 /// data with them (replication).
 ///

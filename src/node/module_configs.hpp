@@ -25,6 +25,8 @@ inline constexpr std::uint64_t chain_of_nodes = 1;
 [[nodiscard]] replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas);
 
 [[nodiscard]] discovery::config discovery_config_of(const node_config& node);
+/// Returns the service that a node announces: its membership endpoint, under the node's id.
+[[nodiscard]] discovery::service service_of(const node_config& node, const endpoint& membership);
 [[nodiscard]] membership::config membership_config_of(const node_config& node);
 [[nodiscard]] replication::replica_config replica_config_of(const node_config& node, std::uint64_t incarnation);
 [[nodiscard]] replication::client_config client_config_of(const node_config& node, std::vector<endpoint> replicas);

@@ -65,6 +65,15 @@ target_link_libraries(artillery_sim_chain
   PUBLIC artillery_sim artillery_sim_register artillery_replication PRIVATE artillery_warnings)
 set_target_properties(artillery_sim_chain PROPERTIES UNITY_BUILD ${ARTILLERY_UNITY} CXX_EXTENSIONS OFF)
 
+# The same for whole nodes.
+add_library(artillery_sim_nodes STATIC EXCLUDE_FROM_ALL
+  nodes/node_checks.cpp nodes/node_cluster.cpp nodes/node_hosts.cpp nodes/node_load.cpp nodes/node_lock_user.cpp
+  nodes/node_operator.cpp nodes/node_process.cpp nodes/node_world.cpp nodes/node_year.cpp nodes/quorum_program.cpp
+  nodes/simulated_modules.cpp)
+target_link_libraries(artillery_sim_nodes
+  PUBLIC artillery_node artillery_sim_chain artillery_sim_discovery artillery_sim_membership PRIVATE artillery_warnings)
+set_target_properties(artillery_sim_nodes PROPERTIES UNITY_BUILD ${ARTILLERY_UNITY} CXX_EXTENSIONS OFF)
+
 # Small set-ups of the real cores. The explorer tries every possible run of them.
 add_library(artillery_sim_explore STATIC EXCLUDE_FROM_ALL
   explorer/explore_answers.cpp explorer/explore_chain.cpp explorer/explore_chain_monitor.cpp

@@ -26,6 +26,10 @@
 /// Value types of `artillery::node`, which combines discovery, membership and replication in one object.
 namespace artillery {
 
+/// Service type and protocol under which nodes announce themselves through discovery.
+inline constexpr std::string_view node_service_type = "artillery-node";
+inline constexpr std::string_view node_service_protocol = "artillery";
+
 /// Presets for the timings of membership; see `membership::config`.
 enum class timing_preset : std::uint8_t {
   local,  ///< for processes on one machine, as in tests; a failure is reported after about half a second

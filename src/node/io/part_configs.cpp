@@ -65,19 +65,4 @@ replication::replica_options replica_options_of(const node_config& node) {
   return options;
 }
 
-discovery::service service_of(const node_config& node, const endpoint& membership) {
-  // Receivers replace a wildcard address by that of the sender. The first release knows only 0.0.0.0 there.
-  const bool takes_both = membership.is_v6() && membership.is_any();
-  discovery::service service;
-  service.type = node_service_type;
-  service.protocol = node_service_protocol;
-  service.name = node.name.substr(0, discovery::service::name_max);
-  service.instance = node.id;
-  service.endpoints = {membership};
-  if (takes_both) service.endpoints.insert(service.endpoints.begin(), endpoint::v4(0, 0, 0, 0, membership.port()));
-  // If the name cannot be displayed, or was cut in the middle of a character, the node is announced by its short id.
-  if (!service.validate().empty()) service.name = to_short_string(node.id);
-  return service;
-}
-
 }  // namespace artillery::detail

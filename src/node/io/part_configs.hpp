@@ -19,8 +19,6 @@ namespace artillery::detail {
 [[nodiscard]] std::string objects_path_of(const node_config& node);
 [[nodiscard]] replication::replica_options replica_options_of(const node_config& node);
 [[nodiscard]] replication::quorum_config quorum_config_of(const node_config& node, std::string directory);
-/// Returns the service that a node announces: its membership endpoint, under the node's id.
-[[nodiscard]] discovery::service service_of(const node_config& node, const endpoint& membership);
 
 /// Returns the microseconds since 1970.
 [[nodiscard]] std::uint64_t time_of_day();

@@ -70,6 +70,10 @@ void client_program::expire(time_point now, network_effects& out) {
 std::optional<time_point> client_program::next_deadline() const {
   return core_.next_deadline();
 }
+void client_program::change_contacts(std::vector<endpoint> contacts, time_point now, network_effects& out) {
+  sink effects{out, *this};
+  core_.change_contacts(std::move(contacts), now, effects);
+}
 void client_program::read(request_id request, const bytes& key, const consistency& level, const routing& where,
                           const session_token& after, std::optional<time_point> deadline, time_point now,
                           network_effects& out) {

@@ -40,6 +40,8 @@ public:
              network_effects& out);
   void execute(replication::request_id request, bytes plan, std::optional<time_point> deadline, time_point now,
                network_effects& out);
+  void change_contacts(std::vector<endpoint> contacts, time_point now, network_effects& out);
+  void stay_with_chain(std::uint64_t epoch) noexcept { core_.stay_with_chain(epoch); }
 
   // Receive the results of `query` and `execute`. Errors go to the handlers of reads and writes.
   std::function<void(replication::request_id, const replication::query_result&)> on_query;

@@ -7,6 +7,7 @@
 
 #include "discovery/mutant.hpp"
 #include "membership/mutant.hpp"
+#include "node/mutant.hpp"
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
 
@@ -31,6 +32,12 @@ void add_mutants(room& to, const std::array<std::string_view, N>& names, Concern
     const bool is_here = which >= first && which - first < those.size();
     artillery::detail::plant(is_here ? those[which - first] : Mutation::none);
   };
+}
+
+bool is_of_recovery(artillery::replication::mutation which) {
+  using enum artillery::replication::mutation;
+  return which == shorter_log_restarts || which == erases_unshared_data || which == takes_foreign_position ||
+         which == grace_outlasts_lock;
 }
 
 }  // namespace
@@ -63,6 +70,12 @@ std::vector<room> rooms_with_mutants() {
       add_mutants<artillery::discovery::mutation>(
           one, artillery::discovery::mutation_names,
           [](auto which) { return !artillery::discovery::concerns_relays(which); }, any);
+    } else if (one.name == "nodes") {
+      add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, any);
+      add_mutants<replication::mutation>(one, replication::mutation_names, is_of_recovery, any);
+      add_mutants<replication::register_mutation>(
+          one, replication::register_mutation_names,
+          [](auto which) { return which == replication::register_mutation::draws_first_epoch; }, any);
     } else if (one.name == "relays") {
       add_mutants<artillery::discovery::mutation>(
           one, artillery::discovery::mutation_names,

@@ -6,6 +6,8 @@
 #include "sim/discovery/discovery_world.hpp"
 #include "sim/discovery/relay_world.hpp"
 #include "sim/membership/membership_run.hpp"
+#include "sim/nodes/node_hosts.hpp"
+#include "sim/nodes/node_world.hpp"
 #include "sim/objects/objects_world.hpp"
 #include "sim/register/register_world.hpp"
 #include "sim/views/view_world.hpp"
@@ -212,10 +214,40 @@ room the_register() {
           .words = register_words};
 }
 
+drawn nodes_drawn(std::uint64_t seed, const sim::run_options& options) {
+  const sim::nodes_swarm swarm = sim::nodes_swarm_of(seed, options);
+  drawn lines{{"damage", swarm.has_damage ? "yes" : "no"},
+              {"time", std::to_string(swarm.time / std::chrono::seconds{1}) + " s"},
+              {"loss", std::to_string(swarm.links.loss) + " per thousand"}};
+  for (const artillery::node_config& each : swarm.nodes) {
+    const char* const objects = each.store_objects ? "with a directory" : "with a directory, objects in memory";
+    lines.emplace_back(each.name, "expects " + std::to_string(each.expect) + ", " +
+                                      (each.directory.empty() ? "without a directory" : objects));
+  }
+  return lines;
+}
+
+/// The trace has the steps and the log of each machine in words, and only the size of each message.
+room_words nodes_words(std::uint64_t seed, const sim::run_options& options) {
+  const std::size_t machines = sim::nodes_swarm_of(seed, options).nodes.size();
+  return {.name_of = [machines](sim::host which) { return sim::name_of_node_host(which, machines); },
+          .text_of = [](const auto& what) { return std::to_string(what.message.size()) + " bytes"; }};
+}
+
+room nodes() {
+  return {.name = "nodes",
+          .run = sim::run_nodes_seed,
+          .operations = {"operations"},
+          .head = {{"starts"}, {"power_failures"}, {"forces"}, {"restores"}, {"alarms"}},
+          .floors = {},
+          .describe = nodes_drawn,
+          .words = nodes_words};
+}
+
 }  // namespace
 
 std::vector<room> rooms() {
-  return {chain(), views(), objects(), the_register(), membership(), discovery(), relays()};
+  return {chain(), views(), objects(), the_register(), membership(), discovery(), relays(), nodes()};
 }
 
 }  // namespace simulator

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "artillery/node/types.hpp"
+#include "artillery/sim/faults.hpp"
+#include "sim/run_options.hpp"
+#include "sim/run_result.hpp"
+
+namespace artillery::sim {
+
+/// What a seed draws for a simulation of whole nodes.
+struct nodes_swarm {
+  std::vector<node_config> nodes;  ///< the first one hosts a replica
+  link_faults links;
+  bool has_damage = false;  ///< directories are damaged, and the operator makes mistakes
+  duration time{};          ///< in which events begin
+};
+
+[[nodiscard]] nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options);
+/// Runs whole nodes through the events of a year, and then checks that they serve (docs/simulating.md, "Whole nodes").
+[[nodiscard]] run_result run_nodes_seed(std::uint64_t seed, const run_options& options);
+
+}  // namespace artillery::sim
