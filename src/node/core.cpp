@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "node/keys_tag.hpp"
-#include "node/mutant.hpp"
 #include "node/peer_hints.hpp"
 
 namespace artillery::detail {
@@ -78,8 +77,7 @@ void node_core::on_message(const membership::message& said, time_point now, node
 /// A replica without a disk does not drop a replica because that leaves: it may be the last one with a disk. The chain
 /// would then acknowledge writes that no disk has, and could not restart by itself. Replicas with disks drop it.
 void node_core::pass_hint(action::hint what, node_output& out) const {
-  if (what.what == replication::peer_hint::left && relies_on_other_disks_ && !mutant(node_mutation::drops_last_disk))
-    what.what = replication::peer_hint::missed;
+  if (what.what == replication::peer_hint::left && relies_on_other_disks_) what.what = replication::peer_hint::missed;
   if (settings_.has_replica()) out.actions.emplace_back(what);
 }
 

@@ -15,10 +15,9 @@ enum class node_mutation : std::uint8_t {
   voters_need_replica,    ///< a node learns the voters of its chain only from a replica that serves
   refuses_older_copy,     ///< no chain can be forced with a copy that a later view has dropped
   client_uses_any_chain,  ///< the client of a node adopts each view with a higher epoch, even one of another chain
-  drops_last_disk,        ///< a replica without a disk drops a replica that leaves, even the last one with a disk
 };
 
-inline constexpr std::size_t node_mutations = static_cast<std::size_t>(node_mutation::drops_last_disk) + 1;
+inline constexpr std::size_t node_mutations = static_cast<std::size_t>(node_mutation::client_uses_any_chain) + 1;
 inline constexpr auto node_mutation_names = enumerator_names<node_mutation, node_mutations>();
 
 }  // namespace artillery::detail

@@ -24,6 +24,7 @@ class Cluster:
     def __init__(self, arguments, folder):
         self.old, self.new, self.judge = arguments.released, arguments.today, arguments.judge
         self.head_first, self.hasty = arguments.first == "head", arguments.hasty
+        self.removes_logs = False
         self.folder, self.begun = folder, time.monotonic()
         self.agents = three_agents(folder, arguments.spares)
         self.load = Load(self.agents)
@@ -77,6 +78,8 @@ class Cluster:
         self.say(f"{agent.name} ({before['chain'].get('role')}) restarts: {release} agent {' '.join(options)}")
         with self.load.without(agent):
             agent.stop()
+            if self.removes_logs:
+                shutil.rmtree(agent.directory / "chain")
             if not self.hasty:
                 self.load.wait_for_rounds()  # so the agent misses writes
             agent.start(program, *options)
@@ -120,10 +123,11 @@ def and_back(cluster):
 
 
 def on_disks_and_back(cluster):
-    """A release that has disks itself reads what today's agents wrote."""
+    """The way back in docs/guides/upgrade.md: a release that has disks itself gets a new copy, and keeps its vote."""
     with cluster.load.running():
         cluster.roll(cluster.new)
         cluster.wait_for_storage("disk")
+        cluster.removes_logs = True
         cluster.roll(cluster.old)
 
 

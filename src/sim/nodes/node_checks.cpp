@@ -66,12 +66,23 @@ void node_checks::on_view(machine& at) {
   const replication::replica_status here = at.process->modules().replica()->core().status();
   const replication::view& view = here.view;
   const bool is_replica = here.role != replication::role::none && here.role != replication::role::learner;
-  if (view.epoch != 0) views_.emplace(view.epoch, view);
+  if (view.epoch != 0 && views_.emplace(view.epoch, view).second) check_first_epoch(view.epoch, at);
   if (!is_replica) return;
   const auto before = views_.find(view.epoch - 1);
   if (here.role == replication::role::single && before != views_.end() && may_lose_writes(at, before->second))
     breaks_.insert(view.epoch);
   at.directory.lacks_writes = false;
+}
+
+/// Versions rise from chain to chain, with the resolution that docs/recovery.md states.
+void node_checks::check_first_epoch(std::uint64_t epoch, const machine& at) {
+  constexpr duration resolution = 2100ms;
+  if (std::ranges::any_of(chains_, [epoch](const auto& one) { return are_of_one_chain(one.first, epoch); })) return;
+  for (const auto& [earlier, seen_at] : chains_) {
+    if (epoch < earlier && seen_at + resolution <= at.process->started_at())
+      fail("versions go back from the epoch " + std::to_string(earlier) + " to " + std::to_string(epoch));
+  }
+  chains_.emplace(epoch, world_.now());
 }
 
 /// Whether this replica may lack acknowledged writes when it continues alone after the view `before`.

@@ -27,7 +27,7 @@ struct answered_call {
 
 /// What must hold in a simulation of whole nodes (docs/simulating.md, "Whole nodes").
 ///
-/// A history is a range of the epochs of one chain. It ends where docs/guides/guarantees.md allows that writes are
+/// A history is a range of the epochs of one chain. It ends where docs/recovery.md allows that writes are
 /// lost.
 class node_checks {
 public:
@@ -71,6 +71,7 @@ public:
 private:
   [[nodiscard]] bool is_one_history(std::uint64_t one, std::uint64_t other) const;
   [[nodiscard]] bool may_lose_writes(const machine& at, const replication::view& before) const;
+  void check_first_epoch(std::uint64_t epoch, const machine& at);
   void check_order(const answered_call& earlier, const answered_call& later);
   void check_chains_of_process(const answered_call& call);
   void check_watches();
@@ -87,8 +88,9 @@ private:
   const std::vector<machine>& machines_;
   std::vector<std::string> violations_;
   std::map<std::uint64_t, replication::view> views_;
-  std::set<std::uint64_t> breaks_;       ///< first epochs of histories within a chain
-  std::set<std::uint64_t> rolled_back_;  ///< an epoch of each chain with a vote that was rolled back
+  std::map<std::uint64_t, time_point> chains_;  ///< when each chain was first seen, by its epoch then
+  std::set<std::uint64_t> breaks_;              ///< first epochs of histories within a chain
+  std::set<std::uint64_t> rolled_back_;         ///< an epoch of each chain with a vote that was rolled back
   std::set<node_id> asked_to_restart_;
   time_point partition_until_{};
   bool is_undisturbed_ = true;                                     ///< by damage and by operators
