@@ -30,10 +30,11 @@ std::vector<node_id> voters_away(const replication::view& chain, const chain_liv
   return away;
 }
 
-std::vector<node_id> gone_of(const std::vector<replication::member>& all, const chain_lives& lives) {
+std::vector<node_id> gone_of(const std::vector<replication::member>& all, const chain_lives& lives,
+                             bool counts_unseen = false) {
   std::vector<node_id> gone;
   for (const replication::member& each : all) {
-    if (lives.is_gone(each.id.node)) gone.push_back(each.id.node);
+    if (counts_unseen ? !lives.is_present(each.id.node) : lives.is_gone(each.id.node)) gone.push_back(each.id.node);
   }
   return gone;
 }
@@ -91,8 +92,8 @@ std::string explain_votes_without_directory(const replication::view& chain, cons
          " of its " + std::to_string(chain.voters.size()) + " voters. " + std::string{directories_remedy};
 }
 
-std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives) {
-  const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives);
+std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives, bool counts_unseen) {
+  const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives, counts_unseen);
   if (gone.empty() || needed_nodes(chain).size() - gone.size() > needed_nodes(chain).size() / 2) return {};
   const std::string unanswered = unanswered_without_majority(chain, lives);
   if (const std::string refusals = explain_refusals(chain, lives); !refusals.empty())
@@ -107,11 +108,16 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
     if (has_copy)
       text += ". Only if they are lost for good" + std::string{lives.uses_keys() ? but_not_keys : ""} +
               ", run `artillery chain repair --force` here (in a program: node::async_force_chain)";
+    if (!has_copy)
+      text +=
+          ". Only if they are lost for good, and no node has a copy of the data, stop these nodes and start them "
+          "again with empty directories";
     return text;
   }
   return "no majority of the chain's voters is available, so " + unanswered + describe_lost_votes(chain, lives) +
          ". If the lost voters cannot come back" + std::string{lives.uses_keys() ? but_not_keys : ""} +
-         ", run `artillery chain repair --force` at one node (in a program: node::async_force_chain)";
+         ", run `artillery chain repair --force` at one node (in a program: node::async_force_chain). If no node has "
+         "a copy of the data, stop these nodes and start them again with empty directories";
 }
 
 std::string explain_separate_data(const chain_lives& lives) {

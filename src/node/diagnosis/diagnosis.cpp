@@ -87,7 +87,10 @@ void diagnosis::report_other_expectations(const chain_bootstrap& bootstrap, node
 /// Logs that the majority of the voters is missing. Otherwise users would only see that their calls time out.
 void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step& step) {
   const replication::view& chain = step.newest_view();
-  const std::string missing = explain_lost_majority(chain, step.lives);
+  // After a restart of all nodes, membership does not know the nodes that were lost before.
+  if (!started_at_) started_at_ = step.now;
+  const bool counts_unseen = step.has_reached(*started_at_ + wait_logged_after);
+  const std::string missing = explain_lost_majority(chain, step.lives, counts_unseen);
   if (missing == lost_majority_) return;
   // Membership forgets failed members after a while. They are missing all the same.
   if (missing.empty() && bootstrap.chain() && !has_majority(chain, step.lives)) return;

@@ -48,7 +48,7 @@ std::string chain_bootstrap::names_of(const std::vector<node_id>& all) const {
 std::optional<chain_conflict> chain_bootstrap::find_conflict() const {
   const std::vector<std::uint64_t> all = chains();
   if (auto unused = find_conflict_of_backups()) return unused;
-  if (is_bound() && !chain() && !all.empty()) {
+  if (is_bound() && !all.empty() && std::find(all.begin(), all.end(), chain()) == all.end()) {
     std::vector<node_id> others = present_nodes([](const life& one) { return one.genesis != 0; });
     std::string explanation = explain_other_chain(names_of(others));
     return chain_conflict{chain_conflict::reason::two_chains, std::move(others), std::move(explanation)};

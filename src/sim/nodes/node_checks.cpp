@@ -146,6 +146,9 @@ bool node_checks::is_one_history(std::uint64_t one, std::uint64_t other) const {
 // --- reads and writes ---
 
 void node_checks::on_answer(const answered_call& call) {
+  // A forced chain answers the writes that its replica had taken before. Their versions do not show that.
+  const auto began_meanwhile = [&](const auto& one) { return call.began_at <= one.second && one.first > call.epoch; };
+  if (call.is_write && std::ranges::any_of(chains_, began_meanwhile)) return;
   check_chains_of_process(call);
   calls_[call.key].push_back(call);
   const auto has_it = [&](const machine& each) {

@@ -74,7 +74,13 @@ void node_cluster::start(machine& at) {
 void node_cluster::on_event(machine& at, const node_event& what) {
   if (std::holds_alternative<chain_formed>(what) && at.config.expect > 1) at.directory.was_in_chain = true;
   const auto* event = std::get_if<replication::event>(&what);
-  if (event != nullptr && event->what == replication::event::kind::serving) checks_.on_view(at);
+  if (event == nullptr || event->what != replication::event::kind::serving) return;
+  const replication::replica_status here = at.process->modules().replica()->core().status();
+  world_.note("serves in " + std::to_string(here.view.epoch) + " with " + std::to_string(here.view.replicas.size()) +
+                  (here.view.storage == replication::storage_mode::disk ? " replicas on disks" : " replicas") +
+                  ", last record " + std::to_string(here.last),
+              at.index);
+  checks_.on_view(at);
 }
 
 void node_cluster::kill(machine& at, bool loses_power) {

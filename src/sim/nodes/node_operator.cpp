@@ -24,6 +24,14 @@ std::pair<std::uint64_t, std::uint64_t> extent_of_copy(const machine* at) {
   return {here.last_epoch, here.last};
 }
 
+std::vector<machine*> with_copy(std::vector<machine*> all) {
+  std::erase_if(all, [](const machine* one) {
+    const replication::replica_status here = one->process->status().replica;
+    return !here.has_copy && (here.role == replication::role::none || here.role == replication::role::learner);
+  });
+  return all;
+}
+
 }  // namespace
 
 std::vector<machine*> node_operator::saying(std::string_view text) const {
@@ -68,7 +76,7 @@ bool node_operator::follow_advice(bool are_all_up) {
       return one->process->chain() == kept || one->process->chain() == 0;
     });
     empty_directories(others);
-  } else if (const auto alone = saying("chain repair --force"); !alone.empty()) {
+  } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
     run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
   } else if (const auto lost = saying("artillery chain restart"); !lost.empty()) {
     cluster_.checks().on_restart_command(*lost.front());
