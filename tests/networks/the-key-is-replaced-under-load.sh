@@ -23,13 +23,19 @@ keys_are() { # <keys> <agent…>: whether each of these agents uses and has thes
 for name in a b c d e; do call key install "$lab/new.key" --name "$name" >/dev/null || wrong "$name did not take the key"; done
 knows() { call key list --name "$1" -o json | grep -o "\"$new\"" | wc -l | grep -qx "$2"; }
 within 20 knows a 6 || wrong "a does not know that all have the key: $(call key list --name a)"
-end "${process[e]}"
+# A spare that has failed needs no key, so a replica goes down. At least one of these is a replica.
+declare -A number_of=([b]=12 [c]=13 [e]=15)
+for down in b c e; do
+  if call status --name "$down" | grep -E '^role +(head|middle|tail)' >/dev/null; then break; fi
+done
+mapfile -t others < <(printf '%s\n' a b c d e | grep -vx "$down")
+end "${process[$down]}"
 call key use "$new" --name a >/dev/null || wrong "the key cannot be used"
-within 20 keys_are "$new $old" a b c d || wrong "not all use the key: $(call key list --name a)"
-call key retire "$old" --name a 2>/dev/null && wrong "e, which is down, was cut off"
+within 20 keys_are "$new $old" "${others[@]}" || wrong "not all use the key: $(call key list --name a)"
+call key retire "$old" --name a 2>/dev/null && wrong "$down, which is down, was cut off"
 
-start_with_key e 15
-within 40 keys_are "$new $old" e || wrong "e did not follow: $(call key list --name a)"
+start_with_key "$down" "${number_of[$down]}"
+within 40 keys_are "$new $old" "$down" || wrong "$down did not follow: $(call key list --name a)"
 retired() { call key retire "$old" --name "$1" >/dev/null 2>&1; }
 for name in a b c d e; do within 30 retired "$name" || wrong "$name keeps the old key: $(call key list --name "$name")"; done
 keys_are "$new" a b c d e || wrong "a key file has the old key"
