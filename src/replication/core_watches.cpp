@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/client/chain_range.hpp"
 #include "replication/core.hpp"
 #include "replication/mutant.hpp"
 
@@ -49,8 +48,9 @@ void core::note_committed(const record& next, const step_context& at) {
 /// Returns why this replica cannot report the changes after `position`. It is known that there is none up to `seq`.
 std::error_code core::objection_to_watch(const version& position, std::uint64_t seq) const {
   const bool has_epoch = position.epoch != 0;
-  const bool is_of_other_history = position.epoch < branches_.history_begins() ||
-                                   (position.epoch > epoch() && !are_of_one_chain(position.epoch, epoch()));
+  const bool is_just_ahead = position.epoch == epoch() + 1 && position.seq > log_.last_seq();
+  const bool is_of_other_history =
+      position.epoch < branches_.history_begins() || (position.epoch > epoch() && !is_just_ahead);
   if (has_epoch && is_of_other_history && !mutant(mutation::takes_foreign_position)) return errc::compacted;
   if (position.seq > log_.last_seq())
     return has_epoch && position.epoch < epoch() ? errc::compacted : errc::future_version;

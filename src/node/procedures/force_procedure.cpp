@@ -7,6 +7,7 @@
 #include "node/diagnosis/advice.hpp"
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
+#include "replication/epoch_layout.hpp"
 #include "replication/lease.hpp"
 
 namespace artillery::detail {
@@ -67,7 +68,9 @@ void force_procedure::ask_register(node_step& step) {
   attempt_->has_asked = true;
   if (takes_any_copy(attempt_->call, step)) {
     replication::view basis = here.view.epoch != 0 ? here.view : first_view_of(step.settings, {});
-    basis.epoch = std::max({basis.epoch, here.last_epoch, here.restored != 0 ? 0 : here.stored_epoch});
+    // The mark of a restore is no epoch of a view, and lies days ahead.
+    const std::uint64_t stored = replication::is_epoch_of_restored(here.stored_epoch) ? 0 : here.stored_epoch;
+    basis.epoch = std::max({basis.epoch, here.last_epoch, stored});
     const replication::member survivor{here.self, step.published(step.facts.replica_at)};
     return step.act(action::force_from_copy{reply, {std::move(basis), survivor, here.is_passive, voter_at}});
   }
