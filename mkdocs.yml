@@ -31,6 +31,7 @@ nav:
       - guides/upgrade.md
       - guides/replace-a-machine.md
       - guides/restore-a-backup.md
+      - guides/rescue-data.md
       - guides/guarantees.md
       - guides/tuning.md
   - Operate:
@@ -43,6 +44,7 @@ nav:
       - Membership settings: membership-tuning.md
   - Program:
       - The node: node.md
+      - Recovery: recovery.md
       - Data model: data-model.md
       - Other languages: other-languages.md
       - Clients of Redis: redis.md
