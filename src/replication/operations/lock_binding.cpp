@@ -115,20 +115,17 @@ private:
 class lock_observer final : public composed {
 public:
   lock_observer(const std::shared_ptr<chain_access>& chain, lock_holder holder,
-                std::shared_ptr<session_binding> session,
+                const std::shared_ptr<session_binding>& session,
                 detail::completion<object_operations::lock_loss_signature> done)
-      : composed{chain},
-        holder_{std::move(holder)},
-        session_{std::move(session)},
-        done_{std::move(done)},
-        timer_{executor()} {}
+      : composed{chain}, holder_{std::move(holder)}, session_{session}, done_{std::move(done)}, timer_{executor()} {}
 
   void start() {
     on_cancel(done_.slot(), [this] { end(asio::error::operation_aborted); });
     on_strand([this] {
       if (!done_) return;
       auto session_ended = [this, alive = shared_from_this()](std::error_code) { advance(); };
-      session_->wait({asio::bind_cancellation_slot(wait_cancellation_.slot(), std::move(session_ended)), executor()});
+      if (const auto session = session_.lock())
+        session->wait({asio::bind_cancellation_slot(wait_cancellation_.slot(), std::move(session_ended)), executor()});
       advance();
     });
   }
@@ -137,7 +134,8 @@ private:
   void advance() {
     if (!done_) return;
     const time_point now = clock::now();
-    std::optional<query> next = holder_.advance(session_->open_until(), now);
+    const auto session = session_.lock();
+    std::optional<query> next = holder_.advance(session ? session->open_until() : time_point::min(), now);
     if (holder_.loss()) return end({}, *holder_.loss());
     // The timer does not count the time for which the machine is suspended.
     timer_.expires_after(std::min(*holder_.next_deadline() - now, session_check_interval));
@@ -161,7 +159,7 @@ private:
   }
 
   lock_holder holder_;
-  const std::shared_ptr<session_binding> session_;
+  const std::weak_ptr<session_binding> session_;  // it owns a handler that owns this object
   detail::completion<object_operations::lock_loss_signature> done_;
   asio::steady_timer timer_;
   asio::cancellation_signal wait_cancellation_;
@@ -187,7 +185,7 @@ void object_operations::start_wait_lock_lost(access chain, bytes key, const vers
   if (grace > holder->time_to_live() / 2) return when_over(errc::invalid_argument, {});
   if (grace > duration{0}) holder->renew_often();
   lock_holder decisions{std::move(key), fence, holder->id(), grace};
-  std::make_shared<lock_observer>(chain, std::move(decisions), std::move(holder), std::move(when_over))->start();
+  std::make_shared<lock_observer>(chain, std::move(decisions), holder, std::move(when_over))->start();
 }
 
 }  // namespace artillery::replication
