@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "sim/nodes/node_process.hpp"
@@ -19,9 +20,10 @@ bool has_text(std::string_view all, std::string_view text) noexcept {
   return all.find(text) != std::string_view::npos;
 }
 
-std::pair<std::uint64_t, std::uint64_t> extent_of_copy(const machine* at) {
+/// Of equal copies, that of the first machine ranks highest.
+std::tuple<std::uint64_t, std::uint64_t, std::size_t> extent_of_copy(const machine* at) {
   const replication::replica_status here = at->process->status().replica;
-  return {here.last_epoch, here.last};
+  return {here.last_epoch, here.last, ~at->index};
 }
 
 std::vector<machine*> with_copy(std::vector<machine*> all) {
@@ -39,7 +41,7 @@ std::vector<machine*> node_operator::saying(std::string_view text) const {
   for (machine& each : cluster_.machines()) {
     if (each.process != nullptr && has_text(each.process->status().chain_remark, text)) found.push_back(&each);
   }
-  std::ranges::stable_sort(found, std::ranges::greater{}, extent_of_copy);
+  std::ranges::sort(found, std::ranges::greater{}, extent_of_copy);
   return found;
 }
 
