@@ -31,7 +31,7 @@ std::vector<node_id> voters_away(const replication::view& chain, const chain_liv
 }
 
 std::vector<node_id> gone_of(const std::vector<replication::member>& all, const chain_lives& lives,
-                             bool counts_unseen = false) {
+                             bool counts_unseen) {
   std::vector<node_id> gone;
   for (const replication::member& each : all) {
     if (counts_unseen ? !lives.is_present(each.id.node) : lives.is_gone(each.id.node)) gone.push_back(each.id.node);

@@ -20,7 +20,7 @@ inline constexpr std::string_view but_not_keys =
 [[nodiscard]] std::string describe_lost_votes(const replication::view& chain, const chain_lives& lives);
 /// Returns the message for a chain that lost the majority of its voters, or for a node that is cut off from its chain.
 /// Empty if the majority is present, as far as is known.
-/// `counts_unseen`: voters that this node has never heard of are missing, too.
+/// If `counts_unseen` is set, a voter that membership does not know also counts as missing.
 [[nodiscard]] std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives,
                                                 bool counts_unseen = false);
 
