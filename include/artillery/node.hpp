@@ -64,7 +64,8 @@ public:
   /// failures, such as an unreachable peer or a network interface that is down.
   /// Signature: void(std::error_code).
   /// Call `async_run` only once. A second call fails with `errc::already_running` or `errc::not_running`.
-  /// Cancellation: all types. The node stops permanently.
+  /// Cancellation: all types. The node stops permanently. Its directory is free when the call completes, unless the
+  /// disk hangs.
   template <class Token>
   auto async_run(Token&& token);
 

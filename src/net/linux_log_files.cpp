@@ -88,6 +88,7 @@ std::error_code linux_log_files::list(std::vector<file>& into) {
   for (errno = 0; const dirent* const entry = ::readdir(entries); errno = 0) {
     struct stat about{};
     if (::fstatat(handle, entry->d_name, &about, AT_SYMLINK_NOFOLLOW) != 0) {
+      if (errno == ENOENT) continue;  // an operator has just removed saved data
       error = last_file_error();
       break;
     }
@@ -102,6 +103,7 @@ std::error_code linux_log_files::check_rights() {
   std::vector<file> all;
   if (const auto error = list(all)) return error;
   for (const file& each : all) {
+    if (!each.name.starts_with("log-")) continue;  // other files are never written again
     if (::faccessat(directory_.handle(), each.name.c_str(), W_OK, AT_EACCESS) != 0) return last_file_error();
   }
   return {};

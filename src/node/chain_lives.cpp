@@ -21,7 +21,7 @@ chain_lives::chain_lives(const std::vector<membership::member>& members, const r
     : own_{own}, mismatches_{std::move(mismatches)} {
   lives_.reserve(members.size());
   for (const membership::member& each : members) {
-    life one{each.id, each.name, each.state, 0, false, true, std::nullopt, std::nullopt, keys_of(each)};
+    life one{each.id, each.name, each.state, 0, 0, true, std::nullopt, std::nullopt, keys_of(each)};
     const auto replica = each.tags.find(std::string{node_config::replica_tag});
     const auto chain = each.tags.find(std::string{node_config::chain_tag});
     if (replica != each.tags.end()) {
@@ -37,7 +37,7 @@ chain_lives::chain_lives(const std::vector<membership::member>& members, const r
     }
     if (chain != each.tags.end()) {
       const auto tag = parse_chain_tag(chain->second);
-      one.has_chain = tag && tag->genesis != 0;
+      if (tag) one.genesis = tag->genesis;
     }
     lives_.push_back(std::move(one));
   }
@@ -95,10 +95,21 @@ std::vector<replication::voter_address> chain_lives::voters() const {
   return all;
 }
 
+std::vector<replication::voter_address> chain_lives::possible_voters(const replication::view& chain) const {
+  std::vector<replication::voter_address> all = voters();
+  std::erase_if(all, [&](const replication::voter_address& each) {
+    const std::uint64_t genesis = find(each.node)->genesis;
+    return genesis == 0 || std::none_of(lives_.begin(), lives_.end(), [&](const life& one) {
+             return one.genesis == genesis && one.is_present() && lists_node(chain.voters, one.node);
+           });
+  });
+  return all;
+}
+
 std::vector<node_id> chain_lives::of_a_chain() const {
   std::vector<node_id> all;
   for (const life& one : lives_) {
-    if (one.has_chain && one.is_present()) all.push_back(one.node);
+    if (one.genesis != 0 && one.is_present()) all.push_back(one.node);
   }
   return all;
 }

@@ -49,6 +49,8 @@ public:
   [[nodiscard]] std::optional<endpoint> replica_at(const node_id& who) const;
   /// Returns where the votes of the present nodes are. Nodes that take no part in chains have none.
   [[nodiscard]] std::vector<replication::voter_address> voters() const;
+  /// Returns those that belong to the same chain as a voter of this view.
+  [[nodiscard]] std::vector<replication::voter_address> possible_voters(const replication::view& chain) const;
   /// Returns the present nodes that vote on a chain or were a replica of it. They need a copy of its data.
   [[nodiscard]] std::vector<node_id> of_a_chain() const;
   /// Returns all present nodes except this one that host a replica, of whatever chain.
@@ -81,7 +83,7 @@ private:
     std::string name;
     membership::member_state state = membership::member_state::failed;
     std::uint64_t incarnation = 0;  ///< incarnation of its process; 0 if its tags have none
-    bool has_chain = false;
+    std::uint64_t genesis = 0;      ///< of the chain that it belongs to; 0: none
     bool keeps_vote = true;
     std::optional<endpoint> votes_at;
     std::optional<endpoint> replica_at;

@@ -14,9 +14,9 @@ namespace {
 /// Some facts change without an event, such as the messages under other keys. A node with a problem looks this often.
 constexpr duration problem_interval = std::chrono::seconds{1};
 
-formation formation_at_start(const node_settings& settings, const node_facts& facts, std::uint64_t stored_genesis) {
+formation formation_at_start(const node_settings& settings, const node_facts& facts, const joined_chain& joined) {
   node_output none;
-  return {node_step{settings, facts, none}, stored_genesis};
+  return {node_step{settings, facts, none}, joined};
 }
 
 bool is_for_nodes(std::string_view topic) noexcept {
@@ -25,10 +25,10 @@ bool is_for_nodes(std::string_view topic) noexcept {
 
 }  // namespace
 
-node_core::node_core(node_settings settings, membership::tag_map tags, std::uint64_t stored_genesis,
+node_core::node_core(node_settings settings, membership::tag_map tags, const joined_chain& joined,
                      const node_facts& facts, random draws)
     : settings_{std::move(settings)},
-      formation_{formation_at_start(settings_, facts, stored_genesis)},
+      formation_{formation_at_start(settings_, facts, joined)},
       contact_{draws},
       force_{facts.now},
       user_tags_{std::move(tags)},
@@ -186,8 +186,8 @@ void node_core::answer_queries(node_step& step) {
 
 void node_core::diagnose(node_step& step) {
   twins_.update(step);
-  diagnosis_.update({formation_.bootstrap(), formation_.conflict(), recovery_.conflict(), twins_.conflict(),
-                     contact_.is_serving(), recovery_.is_returning(step.now)},
+  diagnosis_.update({formation_.bootstrap(), formation_.former_cluster(), formation_.conflict(), recovery_.conflict(),
+                     twins_.conflict(), contact_.is_serving(), recovery_.is_returning(step.now)},
                     step);
   report_ = {diagnosis_.state(), diagnosis_.remark(), leave_.remark(), formation_.bootstrap().malformed(),
              contact_.is_serving()};

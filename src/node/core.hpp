@@ -34,8 +34,8 @@ public:
   /// The register repeats its requests, so a later delivery is of no use.
   static constexpr duration vote_timeout = std::chrono::seconds{1};
 
-  /// `tags`: those of the user. `stored_genesis`: as last passed to `action::store_genesis`; 0: none.
-  node_core(node_settings settings, membership::tag_map tags, std::uint64_t stored_genesis, const node_facts& facts,
+  /// `tags`: those of the user. `joined`: as of the last `action::store_genesis`.
+  node_core(node_settings settings, membership::tag_map tags, const joined_chain& joined, const node_facts& facts,
             random draws);
 
   // --- the modules ---

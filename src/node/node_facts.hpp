@@ -38,6 +38,10 @@ struct node_facts {
   time_point now;
   std::uint64_t time_of_day = 0;  ///< microseconds since 1970
 
+  // --- the directory ---
+  std::vector<std::string> unused_logs;  ///< folders with objects that this configuration does not use
+  bool had_damaged_log = false;          ///< at this start
+
   // --- discovery ---
   std::vector<key_mismatch> link_mismatches;
   std::vector<endpoint> foreign_on_links;  ///< nodes of other clusters

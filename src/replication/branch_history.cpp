@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "replication/frame_parts.hpp"
 #include "replication/model/short_deadlines.hpp"
 
 namespace artillery::replication {
@@ -77,31 +76,6 @@ void branch_history::hash(detail::state_hash& into) const {
   into.add(points_.size());
   for (const branch_point& each : points_)
     into.add(each.epoch).add(each.base.epoch).add(each.base.seq).add(each.is_new_history);
-}
-
-void encode(frame& out, std::uint64_t epoch, const branch_history& message) {
-  writer header = begin(out, frame_kind::branches, epoch);
-  header.put_varint(message.points().size());
-  for (const branch_point& each : message.points()) {
-    header.put_varint(each.epoch);
-    put_version(header, each.base);
-    header.put(each.is_new_history);
-  }
-}
-
-std::optional<branch_history> decode_branches(bytes_view in) {
-  constexpr std::size_t point_size_min = 4;
-  reader body = body_of(in);
-  std::vector<branch_point> points(body.take_count(branch_points_max, point_size_min));
-  std::uint64_t before = 0;
-  for (branch_point& each : points) {
-    each.epoch = body.take_varint();
-    each.base = take_version(body);
-    each.is_new_history = body.take<bool>();
-    if (std::exchange(before, each.epoch) >= each.epoch) body.fail();
-  }
-  if (!body.complete()) return std::nullopt;
-  return branch_history{std::move(points)};
 }
 
 }  // namespace artillery::replication

@@ -8,7 +8,6 @@
 #include "base/state_hash.hpp"
 #include "replication/durability.hpp"
 #include "replication/log.hpp"
-#include "replication/message.hpp"
 
 namespace artillery::replication {
 
@@ -48,8 +47,5 @@ private:
 
   std::vector<branch_point> points_;
 };
-
-void encode(frame& out, std::uint64_t epoch, const branch_history& message);
-[[nodiscard]] std::optional<branch_history> decode_branches(bytes_view in);
 
 }  // namespace artillery::replication

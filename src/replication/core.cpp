@@ -167,7 +167,6 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::watermark_query: return handle_watermark_query(from, frame, at);
     case frame_kind::watermark_reply: return handle_watermark_reply(from, frame, at);
     case frame_kind::checkpoint: return handle_checkpoint(from, frame, at);
-    case frame_kind::branches: return handle_branches(from, frame, at);
     case frame_kind::position: return handle_position(from, frame, at);
     case frame_kind::committed: return handle_committed(from, frame, at);
     case frame_kind::lapsed: return handle_lapsed(from, at);
@@ -291,12 +290,9 @@ void core::greet(const connection& from, const bytes& frame, const step_context&
   if (peer->role != link_role::client) note_release(peer->from, peer->speaks);
   if (!allows(from.certified, *peer)) {
     note_difference({"certificate", 0, static_cast<std::uint64_t>(from.certified.role)}, peer->from, at);
-    return refuse(from, reply_status::not_serving, false, at);
+    return refuse(from, reply_status::not_serving, *peer, at);
   }
-  if (const auto objection = objection_to(*peer, at)) {
-    const bool compares = peer->role == link_role::restarted && peer->chain == config_.chain;
-    return refuse(from, *objection, compares && (passive_ || position_ != nowhere), at);
-  }
+  if (const auto objection = objection_to(*peer, at)) return refuse(from, *objection, *peer, at);
   switch (peer->role) {
     case link_role::predecessor: take_as_predecessor(from, at); break;
     case link_role::reader:
@@ -325,26 +321,27 @@ void core::greet(const connection& from, const bytes& frame, const step_context&
                  .epoch = view_.epoch,
                  .from = config_.self,
                  .last = log_.last(),
-                 .commit = commit_});
+                 .commit = commit_,
+                 .branches = branches_for(*peer)});
   send(from.number, at);
   begin_settings(from.number, peer->role, peer->speaks, at);
-  if (peer->role != link_role::learner) return;
-  if (peer->speaks >= stream_version_with_branches) {
-    encode(scratch_, epoch(), branches_);
-    send(from.number, at);
-  }
-  reach_learners(at);
+  if (peer->role == link_role::learner) reach_learners(at);
 }
 
-void core::refuse(const connection& from, reply_status status, bool tells_log, const step_context& at) {
+void core::refuse(const connection& from, reply_status status, const hello& peer, const step_context& at) {
   ++counters_.refused_epoch;
+  const bool is_trusted = peer.chain == config_.chain && allows(from.certified, peer);
+  auto branches = is_trusted ? branches_for(peer) : std::nullopt;
+  const bool compares = is_trusted && peer.role == link_role::restarted && (passive_ || position_ != nowhere);
+  const bool tells_log = compares || branches;
   encode(scratch_, cluster_,
          welcome{.status = status,
                  .chain = config_.chain,
                  .epoch = view_.epoch,
                  .from = config_.self,
                  .last = tells_log ? log_.last() : version{},
-                 .commit = tells_log ? known_committed().seq : 0});
+                 .commit = tells_log ? known_committed().seq : 0,
+                 .branches = std::move(branches)});
   send(from.number, at);
   drop(from, at);
 }

@@ -43,6 +43,8 @@ public:
   void restore(restored found, const step_context& at);
   void restore_records(std::vector<record> next, const step_context& at);
   void end_restore(const step_context& at);
+  /// The log is empty, but the engine has objects up to this record. They stay until the chain shows that it has them.
+  void found_in_engine(const version& newest) noexcept { found_committed_ = newest; }
   /// The first `items` of the items passed to `core_effects::keep` are on disk.
   void synced(std::uint64_t items, const step_context& at);
   /// The disk has finished nothing for long. Until it does, the neighbours are asked to continue without this replica.
@@ -190,7 +192,7 @@ private:
   void redirect_feed();
   void take_as_predecessor(const connection& from, const step_context& at);
   void replace_reader(const replica_id& from, const step_context& at);
-  void refuse(const connection& from, reply_status status, bool tells_log, const step_context& at);
+  void refuse(const connection& from, reply_status status, const hello& peer, const step_context& at);
   void malformed(const connection& from, const step_context& at);
   void drop(const connection& which, const step_context& at);
   void drop_opened(outgoing_link& link, const step_context& at);
@@ -295,9 +297,10 @@ private:
   void handle_checkpoint(const connection& from, const bytes& frame, const step_context& at);
   void handle_committed(const connection& from, const bytes& frame, const step_context& at);
   void report_position(const step_context& at);
-  void handle_branches(const connection& from, const bytes& frame, const step_context& at);
+  [[nodiscard]] std::optional<std::vector<branch_point>> branches_for(const hello& peer) const;
+  void compare_with_chain(const welcome& of_tail, const step_context& at);
   void follow_tail(const step_context& at);
-  [[nodiscard]] bool save_unshared(const version& at_tail, const step_context& at);
+  [[nodiscard]] bool save_unshared(const branch_history& of_chain, const version& at_tail, const step_context& at);
   void forget_all(const step_context& at);
 
   // core_durable.cpp: what is on disk, and the restart of a replica that finds it there

@@ -49,8 +49,12 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     note_release(peer->from, peer->speaks);
     if (asks_to_be_dropped()) return compare_logs(*peer, at);
   }
-  if (peer->status != reply_status::ok || peer->chain != config_.chain || other_epoch ||
-      !same_replica(peer->from, expected)) {
+  const bool is_expected = peer->chain == config_.chain && !other_epoch && same_replica(peer->from, expected);
+  if (is_expected && wants_feed()) {
+    compare_with_chain(*peer, at);
+    if (withholds_) return;
+  }
+  if (peer->status != reply_status::ok || !is_expected) {
     ++counters_.refused_epoch;
     return drop_opened(link, at);
   }
@@ -64,7 +68,8 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
   if (!wants_feed()) return;
   begin_settings(link.number(), link_role::learner, peer->speaks, at);
   if (!is_whole_) forget_all(at);
-  offered_.emplace();  // a tail of an older release sends none
+  offered_.emplace(peer->branches.value_or(std::vector<branch_point>{}));  // a tail of an older release sends none
+  if (log_.last_seq() == 0 && peer->branches) follow_tail(at);
   parts_taken_ = 0;
   // Unlike any position, so that the first one on this stream is always reported.
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};

@@ -126,6 +126,13 @@ void core::place(learner_feed& feed, const learner_position& stands) const {
   feed.synced = stands.synced;
 }
 
+/// Returns the branch points for the welcome to this peer, if it needs them and can read them.
+std::optional<std::vector<branch_point>> core::branches_for(const hello& peer) const {
+  const bool needs_them = peer.role == link_role::learner && peer.epoch == view_.epoch && is_tail();
+  if (!needs_them || peer.speaks < stream_version_with_branches) return std::nullopt;
+  return branches_.points();
+}
+
 // --- synchronisation ---
 
 void core::feed_learners(const step_context& at) {
@@ -351,11 +358,12 @@ void core::tend_promotion(const step_context& at) {
 
 // --- as a learner ---
 
-void core::handle_branches(const connection& from, const bytes& frame, const step_context& at) {
-  auto points = decode_branches(frame);
-  if (!points || !is_learner() || from.number != to_tail_.number()) return malformed(from, at);
-  offered_ = std::move(points);
-  if (log_.last_seq() == 0) follow_tail(at);
+/// R15: handles the tail's welcome, whether it admits this node or not. So a spare raises its alarm at once, too.
+void core::compare_with_chain(const welcome& of_tail, const step_context& at) {
+  if (!of_tail.branches || !disk_.on_disk()) return;
+  const branch_history of_chain{*of_tail.branches};
+  if (of_chain.has_committed(known_committed(), of_tail.last)) return;
+  if (save_unshared(of_chain, of_tail.last, at)) forget_all(at);
 }
 
 /// This log is a part of the tail's from now on, so it has the same branch points.
@@ -366,11 +374,10 @@ void core::follow_tail(const step_context& at) {
   if (differs) keep(kept_branches{branches_.points()}, at);
 }
 
-/// R15: saves what a checkpoint would erase and the chain lacks. Returns false if that is impossible. This node then
+/// R15: saves what the chain lacks, before the log is erased. Returns false if that is impossible. This node then
 /// stays out of the chain.
-bool core::save_unshared(const version& at_tail, const step_context& at) {
+bool core::save_unshared(const branch_history& of_chain, const version& at_tail, const step_context& at) {
   if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return true;
-  const branch_history& of_chain = offered_ ? *offered_ : branches_;
   if (of_chain.has_committed(known_committed(), at_tail)) {
     if (auto end = of_chain.left_out(log_, at_tail, view_.epoch)) keep(*std::move(end), at);
     return true;
@@ -407,7 +414,7 @@ void core::handle_checkpoint(const connection& from, const bytes& frame, const s
   if (!part || !is_learner() || from.number != to_tail_.number()) return malformed(from, at);
   const bool begins = part->what == checkpoint_part::stage::begin;
   if (begins == !is_whole_) return malformed(from, at);
-  if (begins && !save_unshared(part->base, at)) return;
+  if (begins && !save_unshared(offered_ ? *offered_ : branches_, part->base, at)) return;
   ++parts_taken_;
   if (begins) {
     const std::uint64_t parts = parts_taken_;

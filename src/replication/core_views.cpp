@@ -190,6 +190,7 @@ outgoing_link core::link_to(const member& other) const {
 
 void core::become_replica(bool had_right, bool was_learner, const step_context& at) {
   has_served_ = true;
+  if (log_.last_seq() == 0) found_committed_ = {};
   if (has_successor()) {
     successor_ = link_to(view_.replicas[position_ + 1]);
     to_tail_ = link_to(view_.replicas.back());

@@ -13,6 +13,7 @@
 #include "artillery/clock.hpp"
 #include "base/state_hash.hpp"
 #include "replication/backlog.hpp"
+#include "replication/branch_point.hpp"
 #include "replication/checkpoint.hpp"
 #include "replication/record.hpp"
 #include "replication/sessions.hpp"
@@ -71,16 +72,6 @@ struct kept_mark {};
 /// The objects of the checkpoint or copy that has just begun are in the user's engine.
 struct kept_elsewhere {};
 
-/// A point at which the chain continued with the log of one replica. Records that this log lacked are not in the chain.
-struct branch_point {
-  std::uint64_t epoch = 0;      ///< first epoch of the branch
-  version base;                 ///< newest record of that log
-  bool is_new_history = false;  ///< a founding, a force, a restore or an operator's restart, and not rule R14
-
-  friend bool operator==(const branch_point&, const branch_point&) noexcept = default;
-};
-/// Maximum number of branch points that a replica keeps.
-inline constexpr std::size_t branch_points_max = 256;
 /// The branch points of the replica's log, oldest first. They replace those that were kept before.
 struct kept_branches {
   std::vector<branch_point> points;

@@ -159,7 +159,8 @@ bool engine_buffer::resume(const restored& found) {
   const version has = engine_->last_applied();
   const auto is_has = [&has](const record& each) { return each.version() == has; };
   const bool belongs = has == found.base || std::any_of(found.records.begin(), found.records.end(), is_has);
-  if (has.seq == 0 || !belongs) return found.base.seq == 0;
+  const bool log_is_short = !found.records.empty() && found.records.back().seq < has.seq;
+  if (has.seq == 0 || !belongs) return found.base.seq == 0 && !log_is_short;
   resumed_at_ = has.seq;
   cleared_in_ = life_.load();
   return true;

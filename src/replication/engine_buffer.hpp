@@ -53,7 +53,7 @@ public:
   // --- after a restart ---
   /// Continues from what the engine has, if that is the state after one of the records in the log, or before the first.
   /// Otherwise this store is empty, and the engine is cleared before something is written to it. Returns false if the
-  /// log needs what the engine should have.
+  /// log needs what the engine should have, or if the engine is ahead of the log.
   [[nodiscard]] bool resume(const restored& found);
 
   // --- writing ---

@@ -95,6 +95,28 @@ bool take_handshake_start(reader& in, frame_kind kind, std::uint32_t cluster, st
   return !error;
 }
 
+void put_branches(writer& out, const std::vector<branch_point>& points) {
+  out.put_varint(points.size());
+  for (const branch_point& each : points) {
+    out.put_varint(each.epoch);
+    put_version(out, each.base);
+    out.put(each.is_new_history);
+  }
+}
+
+std::vector<branch_point> take_branches(reader& in) {
+  constexpr std::size_t point_size_min = 4;
+  std::vector<branch_point> points(in.take_count(branch_points_max, point_size_min));
+  std::uint64_t before = 0;
+  for (branch_point& each : points) {
+    each.epoch = in.take_varint();
+    each.base = take_version(in);
+    each.is_new_history = in.take<bool>();
+    if (std::exchange(before, each.epoch) >= each.epoch) in.fail();
+  }
+  return points;
+}
+
 }  // namespace
 
 std::error_code to_error(reply_status status) noexcept {
@@ -151,6 +173,7 @@ void encode(frame& out, std::uint32_t cluster, const welcome& message) {
   header.put(static_cast<std::uint8_t>(message.status)).put(message.chain).put(message.epoch);
   header.put(message.from.node).put(message.from.incarnation);
   header.put(message.last.epoch).put(message.last.seq).put(message.commit);
+  if (message.branches) put_branches(header, *message.branches);
 }
 
 std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std::error_code& error) {
@@ -165,6 +188,7 @@ std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std:
   result.last.epoch = body.take<std::uint64_t>();
   result.last.seq = body.take<std::uint64_t>();
   result.commit = body.take<std::uint64_t>();
+  if (!body.complete() && result.speaks >= stream_version_with_branches) result.branches = take_branches(body);
   if (body.complete()) return result;
   error = errc::malformed;
   return std::nullopt;

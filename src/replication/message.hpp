@@ -9,6 +9,7 @@
 #include "artillery/bytes.hpp"
 #include "artillery/replication/session_token.hpp"
 #include "artillery/replication/types.hpp"
+#include "replication/branch_point.hpp"
 #include "replication/record.hpp"
 
 // The frames of replication, on streams (docs/wire-format.md, "Replication").
@@ -42,9 +43,8 @@ enum class frame_kind : std::uint8_t {
   settings = 20,    // both ways, to peers that speak version 2: see peer_settings.hpp
   query = 21,       // from clients, to replicas that speak version 5: see model/query.hpp
   query_reply = 22,
-  branches = 23,  // to a learner that speaks version 6, before its data: see branch_history.hpp
 };
-inline constexpr std::uint8_t frame_kind_max = 23;
+inline constexpr std::uint8_t frame_kind_max = 22;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
@@ -57,7 +57,7 @@ inline constexpr std::uint8_t stream_version_with_forwarding = 3;
 inline constexpr std::uint8_t stream_version_with_told_head = 4;
 /// The oldest version with queries, plans, their outcomes, remarks of effects, and acknowledgement by the head.
 inline constexpr std::uint8_t stream_version_with_plans = 5;
-/// The oldest version with frames of kind `branches`, and in which a replica tells a restarted one what its log holds.
+/// The oldest version in which a welcome describes the log to a restarted replica, a learner or a spare.
 inline constexpr std::uint8_t stream_version_with_branches = 6;
 
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
@@ -133,6 +133,8 @@ struct welcome {
   version last;                          // the newest record held
   std::uint64_t commit = 0;              // the watermark that it knows
   std::uint8_t speaks = stream_version;  // newest version; after decoding: the newest that both know
+  /// From the tail to a learner or a spare of its epoch, since version 6.
+  std::optional<std::vector<branch_point>> branches{};
 
   friend bool operator==(const welcome&, const welcome&) = default;
 };

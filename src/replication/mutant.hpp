@@ -128,7 +128,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::early_before_adoption:
     case mutation::erases_unshared_data:
     case mutation::forced_knows_all_readers:
-    case mutation::grace_outlasts_lock:  // this and the next: tests/replication/lock_holder_test.cpp
+    case mutation::grace_outlasts_lock:
     case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
     case mutation::leaves_with_last_copy:

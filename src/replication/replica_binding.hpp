@@ -172,6 +172,7 @@ private:
   [[nodiscard]] chain_disk::events disk_events();
   void read_disk();
   [[nodiscard]] disk_problem open_disk(chain_disk& disk, store& objects);
+  [[nodiscard]] disk_problem report_saved_data();
   void disk_read(const disk_problem& problem);
   void close_disk();
   void raise_alarm(const std::string& folder);
@@ -273,6 +274,7 @@ private:
   std::vector<adoption> early_adoptions_;
   std::deque<copy_request> copies_;  // waiting for the store
   std::shared_ptr<backup_run> backup_;
+  version only_in_engine_;      // its newest record, if the log has none
   bool was_set_aside_ = false;  // the log in the directory was damaged
   view view_;
   std::optional<std::map<std::string, std::string>> tags_;  // see `replica::set_tags`

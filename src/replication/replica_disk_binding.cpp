@@ -100,11 +100,25 @@ disk_problem replica_binding::open_disk(chain_disk& disk, store& objects) {
     post_while_in_use(weak_from_this(),
                       [](replica_binding& self) { self.log(log_level::info, self.status().disk_remark); });
   };
-  for (const std::string& folder : saved_logs_in(options_.directory))
-    post_while_in_use(weak_from_this(), [folder](replica_binding& self) { self.raise_alarm(folder); });
   memory_store of_engine;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, engine_ == nullptr ? objects : of_engine,
-                   report, [&] { return join_engine(disk, of_engine); });
+                   report, [&] {
+                     disk_problem problem = report_saved_data();
+                     return problem ? problem : join_engine(disk, of_engine);
+                   });
+}
+
+/// Reports what earlier processes have saved. Runs on the thread that reads.
+disk_problem replica_binding::report_saved_data() {
+  const saved_paths saved = saved_in(options_.directory);
+  if (saved.error)
+    return {saved.error, "the replica's directory " + options_.directory +
+                             " cannot be listed: " + saved.error.message() + ". Check its disk"};
+  post_while_in_use(weak_from_this(), [saved](replica_binding& self) {
+    for (const std::string& folder : saved.logs) self.raise_alarm(folder);
+    for (const std::string& file : saved.unconfirmed) self.log(log_level::warning, unconfirmed_warning(file));
+  });
+  return {};
 }
 
 /// Ends the reading, or writes what waits. Afterwards the directory is unlocked, and the store is not filled any more.
@@ -133,6 +147,12 @@ void replica_binding::disk_read(const disk_problem& problem) {
     log(log_level::warning, "the directory " + options_.directory +
                                 " is in memory, not on a disk: a restart of the machine removes the data in it. Use a "
                                 "directory on a disk");
+  }
+  if (disk_->found().torn_bytes != 0) {
+    log(log_level::warning,
+        "the log in " + options_.directory +
+            " ends within a write, which is ignored. After a crash, that is normal. If the file was "
+            "cut short later, this replica lacks acknowledged writes: start the other replicas, too");
   }
   if (!is_in_use()) return;  // the log's sink may have ended this replica
   if (engine_ != nullptr) begin_engine();
@@ -178,6 +198,7 @@ void replica_binding::restore_records(std::vector<record> all, std::size_t next)
 void replica_binding::has_data() {
   percent_read_ = percent_max;
   if (!is_in_use()) return;
+  if (only_in_engine_.seq != 0) step([this](core& c, const step_context&) { c.found_in_engine(only_in_engine_); });
   if (const auto error = listen()) stop(error);
 }
 

@@ -57,12 +57,14 @@ disk_problem replica_binding::join_engine(chain_disk& disk, const memory_store& 
                                       ". Start with the directory that was used with this engine, or with an empty " +
                                       "engine to get a copy from the chain"};
     }
+    const std::uint64_t last = found.data.records.empty() ? found.data.base.seq : found.data.records.back().seq;
+    only_in_engine_ = last == 0 ? has : version{};
     if (engine_->resume(found.data)) return {};
-    if (found.data.in_engine) {
+    if (found.data.in_engine || found.data.base.seq == 0) {
       return {errc::damaged_data, "the storage engine and the log in " + where +
-                                      " do not belong together: the engine " + "ends with record " +
-                                      std::to_string(has.seq) + ", and the log begins after " + "record " +
-                                      std::to_string(found.data.base.seq)};
+                                      " do not belong together: the engine ends with record " +
+                                      std::to_string(has.seq) + ", and the log begins after record " +
+                                      std::to_string(found.data.base.seq) + " and ends with " + std::to_string(last)};
     }
     for (std::size_t part = 0; part < objects.parts() && !disk.is_closing(); ++part) {
       for (const object& each : objects.copy_part(part, static_cast<std::uint64_t>(-1))) {

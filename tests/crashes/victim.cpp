@@ -122,7 +122,7 @@ void save_logs(const std::string& folder) {
   using namespace replication;
   for (int i = 0; i <= rounds; ++i) {
     std::uint64_t count = 0;
-    for (const std::string& each : saved_logs_in(folder)) {
+    for (const std::string& each : saved_in(folder).logs) {
       stored_log saved;
       const disk_problem problem = saved.read(each, {});
       require(!problem, problem.explanation);

@@ -5,7 +5,6 @@
 
 #include "base/crc32c.hpp"
 #include "fuzz/datagrams.hpp"
-#include "replication/branch_history.hpp"
 #include "replication/checkpoint.hpp"
 #include "replication/message.hpp"
 #include "replication/model/query.hpp"
@@ -149,8 +148,6 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
       encoded_frame(epoch, peer_settings{.value_size_max = 300, .takes = {300, {{3, 4}, 5}}, .replicas_wanted = 3}));
   replication::frame out;
   encode_committed(out, epoch, seq);
-  all.push_back(joined(out));
-  encode(out, epoch, replication::branch_history{{{1, {}, true}, {epoch + 1, {epoch, seq}, false}}});
   all.push_back(joined(out));
   encode_durable(out, epoch, seq);
   all.push_back(joined(out));

@@ -96,7 +96,6 @@ void run_replication_frame(bytes_view data) {
                               [](const replication::view& what) { return encoded_view(frame_epoch, what); });
     case frame_kind::checkpoint:
       return run_kind(data, [](const bytes& frame) { return replication::decode_checkpoint(frame, value_size_max); });
-    case frame_kind::branches: return run_kind(data, replication::decode_branches);
     case frame_kind::position: return run_kind(data, replication::decode_position);
     case frame_kind::committed: return run_number(data, replication::decode_committed, replication::encode_committed);
     case frame_kind::durable: return run_number(data, replication::decode_durable, replication::encode_durable);
@@ -130,10 +129,12 @@ void run_replication_handshake(bytes_view data) {
 std::vector<input> replication_handshakes() {
   using namespace replication;
   const replica_id from{{3, 4}, 5};
-  return {encoded_frame(cluster, hello{link_role::client, 1, 0, {}}),
-          encoded_frame(cluster, hello{link_role::predecessor, 1, 2, from}),
-          encoded_frame(cluster, hello{link_role::learner, 1, 2, from, artillery::endpoint::v4(10, 0, 0, 3, 7000), 5}),
-          encoded_frame(cluster, welcome{reply_status::ok, 1, 2, from, {2, 9}, 8})};
+  return {
+      encoded_frame(cluster, hello{link_role::client, 1, 0, {}}),
+      encoded_frame(cluster, hello{link_role::predecessor, 1, 2, from}),
+      encoded_frame(cluster, hello{link_role::learner, 1, 2, from, artillery::endpoint::v4(10, 0, 0, 3, 7000), 5}),
+      encoded_frame(cluster, welcome{reply_status::ok, 1, 2, from, {2, 9}, 8}),
+      encoded_frame(cluster, welcome{.from = from, .last = {2, 9}, .branches = {{{1, {}, true}, {2, {1, 4}, false}}}})};
 }
 
 }  // namespace

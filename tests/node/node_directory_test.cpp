@@ -5,6 +5,7 @@
 #include <fstream>
 #include <string>
 
+#include "artillery/error.hpp"
 #include "catch.hpp"
 #include "net/no_descriptors.hpp"
 #include "tool/scratch_directory.hpp"
@@ -107,4 +108,24 @@ TEST_CASE("a new directory keeps the id that it was given, without a warning", "
   CHECK(made.warning().empty());
   CHECK_FALSE(made.keep_id());
   CHECK((node_directory{scratch.file("new"), {}}.id() == node_id{1, 2}));
+}
+
+TEST_CASE("of two nodes that start in one new directory, the second does not replace the id", "[node][directory]") {
+  const tests::scratch_directory scratch;
+  node_directory first{scratch.file("a"), {}};
+  node_directory second{scratch.file("a"), {}};
+  REQUIRE_FALSE(first.keep_id());
+  CHECK(second.keep_id() == std::errc::device_or_resource_busy);
+  first.release();
+  CHECK(second.keep_id() == artillery::errc::directory_in_use);
+  CHECK(node_directory{scratch.file("a"), {}}.id() == first.id());
+}
+
+TEST_CASE("a directory keeps the genesis and the cluster of its chain", "[node][directory]") {
+  const released_directory at;
+  const node_directory opened{at.path, {}};
+  CHECK(opened.joined() == artillery::detail::joined_chain{});
+  const artillery::detail::joined_chain chain{7, GENERATE(std::string{"shop"}, std::string(255, 'x'), "a\ncluster b")};
+  REQUIRE_FALSE(opened.store(chain));
+  CHECK(opened.joined() == chain);
 }

@@ -3,7 +3,9 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <variant>
@@ -96,6 +98,45 @@ TEST_CASE("a node with an engine that ended while it set its damaged log aside g
   watched& again = with.start(1);
   REQUIRE(with.of.all.until([&] { return again.node->status().replica.role == replication::role::tail; }));
   CHECK(with.of.read(again, "k49") == "v");
+}
+
+TEST_CASE("an engine whose log is damaged keeps the objects that a new chain lacks", "[node][engine]") {
+  engines with{2};
+  std::vector<watched*> two{&with.start(0), &with.start(1)};
+  with.of.put(*two[0], "k", "v");
+  REQUIRE(with.of.all.until([&] { return with.each[1]->last_applied().seq > 0; }));
+  for (watched* one : two) with.of.kill(*one);
+  for (const char* name : {"a", "b"}) with.of.damage(name);
+  with.each[0] = std::make_shared<map_engine>();
+  two = {&with.start(0), &with.start(1)};
+  REQUIRE(with.of.all.until([&] { return two[0]->node->status().chain == chain_state::conflict; }));
+  std::optional<std::error_code> restarted;
+  two[0]->node->async_change_chain(replication::view_change::restart(),
+                                   [&](std::error_code error) { restarted = error; });
+  REQUIRE(with.of.all.until([&] { return restarted.has_value(); }));
+  REQUIRE_FALSE(*restarted);
+  REQUIRE(with.of.all.until([&] { return !two[1]->node->status().replica.alarms.empty(); }));
+  CHECK(with.each[1]->fetch("k").value == bytes{"v"});
+}
+
+TEST_CASE("a node refuses a log that is shorter than what its engine has", "[node][engine]") {
+  engines with{1};
+  const auto write = [&with](const std::string& value) {
+    watched& only = with.start(0);
+    with.of.put(only, "k", value);
+    REQUIRE(with.of.all.until([&] { return with.each[0]->fetch("k").value == bytes{value}; }));
+    with.of.kill(only);
+  };
+  write("old");
+  const std::string log = with.of.folder("a") + "/alone";
+  std::filesystem::copy(log, log + ".old");
+  write("new");
+  std::filesystem::remove_all(log);
+  std::filesystem::rename(log + ".old", log);
+  watched& again = with.start(0);
+  REQUIRE(with.of.all.until([&] { return again.ended.has_value(); }));
+  CHECK(*again.ended == errc::damaged_data);
+  CHECK(with.each[0]->fetch("k").value == bytes{"new"});
 }
 
 TEST_CASE("a full disk of an engine, or a used-up quota, is reported once, and so is its end", "[node][engine]") {

@@ -90,6 +90,15 @@ TEST_CASE("a backup of a directory has all records of its log, and can be restor
   CHECK(content_of(scratch.file("new/restored")).first == std::vector<std::string>{"b=2"});
 }
 
+TEST_CASE("a restore fails if a node uses the directory meanwhile", "[node][backup]") {
+  const tests::scratch_directory scratch;
+  write_log(scratch.file("old"), three_writes());
+  REQUIRE_FALSE(back_up_directory(scratch.file("old"), scratch.file("b")).error);
+  const auto node_runs = [&](std::uint64_t, std::uint64_t) { fs::create_directories(scratch.file("new/alone")); };
+  CHECK(restore_backup(scratch.file("b"), scratch.file("new"), node_runs).error == errc::directory_in_use);
+  CHECK_FALSE(fs::exists(scratch.file("new/restored")));
+}
+
 TEST_CASE("the directories of a released commit become backups", "[node][backup]") {
   const tests::scratch_directory scratch;
   const std::string node = std::string{RELEASED_DATA "/054ca21f/data/"} + GENERATE("a", "b");

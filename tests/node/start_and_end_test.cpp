@@ -52,7 +52,7 @@ struct subject {
   std::function<std::unique_ptr<Object>(asio::io_context&)> make;
   std::function<bool(Object&)> has_started;
   std::vector<std::string> directories = {};
-  /// False: they are unlocked by the next handlers, or with the context.
+  /// False: if it is destroyed, they are unlocked by the next handlers, or with the context.
   bool unlocks_with_run = true;
 };
 
@@ -77,7 +77,7 @@ bool ends_early(const subject<Object>& of, std::size_t before, ending how, std::
     count = 0;
     REQUIRE(net::runs_until(*io, [&] { return count++ == after || ended; }));
     if (after != all_handlers) is_early = !ended;
-    for (const std::string& each : of.directories) CHECK((!ended || !of.unlocks_with_run || is_unlocked(each)));
+    for (const std::string& each : of.directories) CHECK((!ended || is_unlocked(each)));
   }
   object.reset();
   if (how != ending::abandon) {

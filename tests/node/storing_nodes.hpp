@@ -53,6 +53,7 @@ public:
     const auto is_free = [&] { return !artillery::net::locked_directory{}.open(data); };
     if (std::filesystem::exists(data)) REQUIRE(all.until(is_free));
   }
+  [[nodiscard]] std::string folder(const std::string& name) const { return scratch_.file(name); }
   /// Changes the first item after the header of a node's log.
   void damage(const std::string& name) const {
     constexpr std::streamoff place = 150;

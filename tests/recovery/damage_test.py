@@ -59,7 +59,8 @@ def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
     cut_short(head)
     cluster.start(*[node for node in cluster.nodes[:5] if node not in intact])
     head.put("after")
-    cluster.move_replicas_to(*intact)  # a spare compares its copy with the chain when it joins
+    cluster.wait_for_chain(head)
+    cluster.start(*intact)  # as spares
     for node in intact:
         alarm = wait_until(f"{node.name} has an alarm", lambda: node.advice(r"artillery backup FILE --dir ([^\s`]+)"))
         check(node.metric("replication.alarms") == 1, f"the metrics of {node.name} lack the alarm")
@@ -137,7 +138,7 @@ def test_the_directory_of_another_chain_is_explained_and_kept(cluster):
 
 
 def test_the_directory_of_another_cluster_is_explained_and_kept(cluster):
-    start_with_foreign_directory(cluster, "former", "another (cluster|chain)")
+    start_with_foreign_directory(cluster, "former", "another cluster, 'former'")
 
 
 def test_two_different_backups_found_no_chain(cluster):
@@ -159,3 +160,27 @@ def test_two_different_backups_found_no_chain(cluster):
     a.lose_directory()
     cluster.start(a, b, c)
     a.check_objects(2)
+
+
+def test_objects_that_other_options_leave_unused_are_named(cluster):
+    a = cluster.nodes[0]
+    cluster.start(a, expect=1)
+    a.put("key")
+    a.stop()
+    cluster.found()
+    check(a.advice(r"does not use the objects in \S+/alone"), "status does not name the unused objects")
+    cluster.cut_power()
+    a.launch("--in-memory")
+    a.wait_for_start()
+    wait_until("status names the log", lambda: a.advice(r"does not use the objects in \S+/chain"))
+
+
+def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):
+    a, b, c = cluster.found()
+    a.fill(20)
+    cluster.cut_power()
+    for node in (a, b, c):
+        log = node.logs()[-1]
+        log.write_bytes(log.read_bytes().replace(b"key/5", b"key/X"))
+    cluster.start(a, b, c)
+    wait_until("status names the folder", lambda: a.advice("folder `damaged-"))

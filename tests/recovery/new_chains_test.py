@@ -34,6 +34,36 @@ def test_the_only_copy_that_is_left_can_be_forced_though_it_is_older(cluster):
     a.put("key")
 
 
+def test_a_force_is_refused_where_another_agent_has_a_more_complete_copy(cluster):
+    a, _, c = cluster.found()
+    d = cluster.nodes[3]
+    cluster.start(d)
+    a.fill(10)
+    c.kill()  # it never learns that it is dropped
+    wait_until("the spare has the replica", lambda: d in cluster.replicas(a))
+    a.fill(30)
+    cluster.cut_power()
+    cluster.start(c, d)
+    wait_until("c knows d", lambda: c.status()["members"] == 2)
+    c.command("chain", "repair", "--force", "--yes", codes=(1,))
+    d.command("chain", "repair", "--force", "--yes")
+    d.check_objects(30)
+
+
+def test_a_replica_of_the_lost_chain_cannot_vote_in_the_forced_one(cluster):
+    voters = cluster.found()
+    d, e = cluster.nodes[3:5]
+    last = next(node for node in cluster.move_replicas_to(d, e) if node in voters)
+    d.fill(5)
+    cluster.cut_power(*[node for node in voters if node is not last])
+    last.command("chain", "repair", "--force", "--yes")
+    wait_until("status names both chains", lambda: last.advice("two chains"))
+    check(not last.advice("artillery chain replace"), "status advises a voter of another chain")
+    last.command("chain", "replace", "d", "d", codes=(1,))
+    cluster.cut_power(d, e)
+    last.check_objects(5)
+
+
 def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
     a, b, c = cluster.found()
     a.put("key", b"old")

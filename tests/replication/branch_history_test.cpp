@@ -45,18 +45,3 @@ TEST_CASE("a record that was left out stays so when the oldest branch points are
   CHECK(chain.includes({900, 901}, 1000));
   CHECK(chain.history_begins() >= 10);
 }
-
-TEST_CASE("branch points that are too many or out of order are malformed", "[replication][branches]") {
-  const auto decoded = [](const branch_history& sent) {
-    artillery::replication::frame out;
-    encode(out, 2, sent);
-    return artillery::replication::decode_branches(out.header);
-  };
-  std::vector<artillery::replication::branch_point> points;
-  while (points.size() < artillery::replication::branch_points_max)
-    points.push_back({points.size() + 1, {points.size(), 7}, points.empty()});
-  CHECK(decoded(branch_history{points}) == branch_history{points});
-  points.push_back({1000, {}, false});
-  CHECK(!decoded(branch_history{points}));
-  CHECK(!decoded(branch_history{{{2, {}, true}, {2, {}, false}}}));
-}

@@ -121,6 +121,18 @@ TEST_CASE("replicas that return too late set their committed data aside", "[repl
   CHECK(chain.read("k", 2) == (chain_goes_on ? "5" : "1"));
 }
 
+TEST_CASE("a spare sets its committed data aside without joining", "[replication][recovery]") {
+  chain_on_disks chain{2};
+  cut_the_head_short(chain);
+  chain.restart(0);
+  REQUIRE(chain.becomes({0}));
+  REQUIRE(!chain.change(0, artillery::replication::view_change::remove(chain.node(1)), 10s));
+  chain.restart(1);
+  chain.world.run_for(5s);
+  CHECK(chain.order() == std::vector<std::size_t>{0});
+  CHECK(chain.set_aside(1) == values{"2"});
+}
+
 TEST_CASE("a record that may have been acknowledged just before a power cut is saved without an alarm",
           "[replication][recovery]") {
   chain_on_disks chain{2};
@@ -147,6 +159,8 @@ TEST_CASE("a replica whose engine has data that the chain lacks keeps it, and st
   chain.write_and_rest({"2"});
   chain.disk(1).engine()->sync();
   chain.cut_power();
+  const bool loses_log = GENERATE(false, true);
+  if (loses_log) chain.disk(1).cut_short(chain.disk(1).size() - 1);
   chain.disk(0) = older;
   chain.disk(0).crash();
   chain.restart(0);

@@ -9,7 +9,6 @@
 #include "base/cursor.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "replication/branch_history.hpp"
 #include "replication/checkpoint.hpp"
 #include "replication/peer_settings.hpp"
 
@@ -114,8 +113,6 @@ void add_samples_of_learners(std::vector<sample>& all) {
   add("position", f, [](const bytes& b) { return decode_position(b).has_value(); });
   encode_committed(f, 2, 9);
   add("committed", f, [](const bytes& b) { return decode_committed(b).has_value(); });
-  encode(f, 2, branch_history{{{1, {}, true}, {2, {1, 9}, false}}});
-  add("branches", f, [](const bytes& b) { return decode_branches(b).has_value(); });
   encode_durable(f, 2, 9);
   add("durable", f, [](const bytes& b) { return decode_durable(b).has_value(); });
   encode(f, 2,
@@ -200,7 +197,6 @@ TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[
        "10000000020000000000000002000000000000000900000000000000040000000000000008000000000000"
        "00"},
       {"committed", "1100000002000000000000000900000000000000"},
-      {"branches", "170000000200000000000000020100000102010900"},
       {"durable", "1300000002000000000000000900000000000000"},
       {"settings",
        "1400000002000000000000000601038080400213ac020300000000000000040000000000000005030280080401"
@@ -244,6 +240,25 @@ TEST_CASE("a handshake with a peer of protocol version 1 has the byte layout of 
         "a701620000010203040101000100000000000000020000000000000003000000000000000400000000000000"
         "0500000000000000020000000000000009000000000000000800000000000000");
   CHECK(decode_welcome(f.header, cluster, error).value().speaks == 1);
+}
+
+TEST_CASE("the welcome of a tail ends with its branch points", "[replication][wire]") {
+  frame f;
+  std::error_code error;
+  const auto sent = [&](std::vector<branch_point> points) {
+    encode(f, cluster, welcome{.from = {}, .last = {}, .branches = std::move(points)});
+    return decode_welcome(f.header, cluster, error);
+  };
+  std::vector<branch_point> points{{1, {}, true}, {2, {1, 9}, false}};
+  CHECK(sent(points).value().branches == points);
+  CHECK(hex(whole(f)).ends_with("020100000102010900"));
+  CHECK(sent({}).value().branches == std::vector<branch_point>{});
+
+  CHECK_FALSE(sent({{2, {}, true}, {2, {}, false}}));
+  while (points.size() < branch_points_max) points.push_back({points.size() + 1, {points.size(), 7}, false});
+  CHECK(sent(points).value().branches == points);
+  points.push_back({1000, {}, false});
+  CHECK_FALSE(sent(points));
 }
 
 TEST_CASE("two peers use the newest protocol version that both support", "[replication][wire]") {

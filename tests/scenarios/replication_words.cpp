@@ -209,7 +209,6 @@ described replication_words::describe_of_chain(frame_kind kind, const utterance&
       return watermark ? described{"committed", "committed " + number(*watermark)} : unreadable;
     }
     case frame_kind::lapsed: return {"lapsed", "lapsed: nobody renews its lease"};
-    case frame_kind::branches: return {"hello", "branch points"};
     case frame_kind::settings: return {"hello", "settings"};
     case frame_kind::ping: return {"ping", "ping"};
     case frame_kind::pong: return {"ping", "pong"};

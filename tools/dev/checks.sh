@@ -6,7 +6,7 @@ check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
   "system         the system tier: installed package, released programs and data, networks, guides, crashes"
-  "seeds          the first quarter of the simulator's fixed seeds, and the runs that failed once"
+  "seeds          the first quarter of the simulator's fixed seeds, the runs that failed once, the mutants of nodes"
   "newer-headers  the files that depend most on a library, with conda-forge's newest version of it"
   "asan           the fast tier with clang++ and the address and undefined behaviour sanitizers"
   "tsan           the tests with threads under the thread sanitizer"
@@ -75,9 +75,10 @@ simulator=tests/sim/command/artillery_simulator
 
 check_seeds() {
   local kind status=0
-  ./dev build quick artillery_simulator
+  ./dev build quick artillery_simulator artillery_mutants
   for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 4)) || status=1; done
   "build/quick/$simulator" corpus || status=1
+  build/quick/tests/sim/command/artillery_mutants mutants nodes --seeds-max "$mutant_seeds_max" || status=1
   return "$status"
 }
 

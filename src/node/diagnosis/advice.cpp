@@ -5,6 +5,7 @@
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
 #include "node/keys_tag.hpp"
+#include "node/node_names.hpp"
 
 namespace artillery::detail {
 
@@ -54,10 +55,21 @@ std::string explain_waiting_nodes(const std::string& names, bool is_one) {
          (is_one ? "that node" : "these nodes");
 }
 
+std::string explain_equal_incarnations(const std::vector<std::string>& names) {
+  if (names.empty()) return {};
+  return listed(names) +
+         " started at the same time, and drew the same incarnation: stop all of these nodes and start them again";
+}
+
 std::string explain_other_chain(const std::string& names) {
   return "the directory of this node belongs to another chain than the one of " + names +
          ", so this node takes no part in that one; nothing was changed. To join it, stop this node, and start it with "
          "an empty directory. To keep its data, first run `artillery backup FILE --dir DIRECTORY`";
+}
+
+std::string explain_former_cluster(const std::string& name) {
+  return "the directory of this node is of another cluster, '" + name +
+         "'. If this node belongs there, start it with that name (artillery agent --cluster). Otherwise: ";
 }
 
 std::string describe_missing_votes(const node_step& step) {
@@ -95,6 +107,13 @@ std::string explain_silent_voters(const node_step& step) {
 }
 
 // --- lost data, and forced chains ---
+
+std::string explain_unused_log(const std::string& folder) {
+  return "this node does not use the objects in " + folder +
+         ", which it stored with another `expect` or `store_objects` (artillery agent --expect, --in-memory). To use "
+         "them, start it as before, or back that folder up: artillery backup FILE --dir FOLDER. If nobody needs them, "
+         "remove it before the next start";
+}
 
 std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
                             const chain_lives& lives) {

@@ -22,6 +22,10 @@ inline constexpr std::string_view earlier_vote_advice =
 [[nodiscard]] std::string explain_waiting_nodes(const std::string& names, bool is_one);
 /// For a node whose directory belongs to another chain than that of the nodes `names`.
 [[nodiscard]] std::string explain_other_chain(const std::string& names);
+/// Precedes the remark of a node that waits, if its directory was used in the cluster `name`.
+[[nodiscard]] std::string explain_former_cluster(const std::string& name);
+/// Empty if there are no such nodes.
+[[nodiscard]] std::string explain_equal_incarnations(const std::vector<std::string>& names);
 /// Returns the nodes whose votes the founding of the chain still needs, with their addresses.
 [[nodiscard]] std::string describe_missing_votes(const node_step& step);
 /// Says which voters of its chain a restarted node needs, and what to do if they are lost.
@@ -31,6 +35,10 @@ inline constexpr std::string_view earlier_vote_advice =
 
 // --- lost data, and forced chains ---
 
+inline constexpr std::string_view damaged_log_notice =
+    "the stored objects of this node were damaged, and moved to a folder `damaged-…` of its directory. The log names "
+    "the damage. Keep that folder until the chain serves with all its data";
+[[nodiscard]] std::string explain_unused_log(const std::string& folder);
 inline constexpr std::string_view empty_return_notice =
     "all nodes of the chain have restarted, and its objects were only in memory. The chain begins again, empty";
 /// Names the nodes that have an older copy, and those that have not said whether they do. For `explain_lost_data`.

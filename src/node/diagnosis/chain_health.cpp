@@ -96,6 +96,9 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
   const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives, counts_unseen);
   if (gone.empty() || needed_nodes(chain).size() - gone.size() > needed_nodes(chain).size() / 2) return {};
   const std::string unanswered = unanswered_without_majority(chain, lives);
+  if (chain.voters.empty() && explain_refusals(chain, lives).empty())
+    return "the only node with the data, " + lives.names_of(gone) +
+           ", is not available: start it again, or check the network";
   if (const std::string refusals = explain_refusals(chain, lives); !refusals.empty())
     return "this node reaches no majority of the chain's voters, so " + unanswered + " here: " + refusals +
            describe_failed_voters(chain, lives);

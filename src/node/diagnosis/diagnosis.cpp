@@ -37,6 +37,8 @@ void diagnosis::update(const findings& found, node_step& step) {
   report_other_expectations(found.bootstrap, step);
   step.settings.expect == 1 ? report_separate_data(step) : report_lost_majority(found.bootstrap, step);
   remark_ = remark_of(found, step);
+  if (found.bootstrap.waits_for_own_chain() && !found.former_cluster.empty())
+    remark_ = explain_former_cluster(found.former_cluster) + remark_;
   report_waiting(step);
 }
 

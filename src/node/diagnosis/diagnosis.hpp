@@ -12,6 +12,7 @@ namespace artillery::detail {
 /// What the procedures of a node have found in one update.
 struct findings {
   const chain_bootstrap& bootstrap;
+  const std::string& former_cluster;
   const std::optional<chain_conflict>& refused_founding;
   const std::optional<chain_conflict>& lost_data;
   const std::optional<chain_conflict>& shared_id;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/chain_role.hpp"
+#include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
 #include "node/diagnosis/write_remark.hpp"
@@ -91,11 +92,11 @@ void add_readmissions(node_status& status, const chain_lives& lives, time_point 
 
 /// Names a voter that is gone, or says that one is missing, and a spare node that could vote in its place.
 void add_lost_voters(const replication::view& chain, const chain_lives& lives, node_status& status) {
-  const auto spares = lives.voters();
+  const auto spares = lives.possible_voters(chain);
   const auto spare = std::find_if(spares.begin(), spares.end(), [&](const auto& one) {
     return lives.is_alive(one.node) && lives.keeps_vote(one.node) && !lists_node(chain.voters, one.node);
   });
-  if (spare == spares.end()) return;
+  if (spare == spares.end() || !has_majority(chain, lives)) return;
   for (const replication::member& each : chain.voters) {
     if (lives.is_present(each.id.node) || lives.is_own(each.id.node)) continue;
     // The command finds a member by the start of its id, and other nodes only by their complete one.
@@ -151,6 +152,8 @@ void add_warnings(node_status& status, const node_settings& settings, const node
   add_hint(status, missing_key.empty() ? explain_refusals(chain, lives) : missing_key);
   warn_of_full_memory(status, settings.store_bytes_max);
   warn(status.replica.disk_remark);
+  for (const std::string& each : facts.unused_logs) warn(explain_unused_log(each));
+  if (facts.had_damaged_log && !status.replica.has_copy) warn(std::string{damaged_log_notice});
   add_other_clusters(status, facts);
   if (settings.expect == 1) warn(explain_separate_data(lives));
   add_unreachable_learners(status, lives);

@@ -172,7 +172,7 @@ void action_runner::perform(action::force_from_copy& what) {
 }
 
 void action_runner::perform(action::store_genesis& what) {
-  if (const auto error = modules_.directory->store_genesis(what.genesis))
+  if (const auto error = modules_.directory->store({what.genesis, modules_.config.cluster}))
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +
                                          ": the file 'register/joined' cannot be written: " +
                                          explain_disk_error(error) + ". It is tried again after the next start");

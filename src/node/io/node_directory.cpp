@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "artillery/error.hpp"
 #include "artillery/fail_point.hpp"
 #include "base/entropy.hpp"
 #include "net/durable_file.hpp"
 #include "node/chain_tags.hpp"
-#include "node/procedures/formation.hpp"
 #include "replication/register/voter_directory_binding.hpp"
 #include "replication/register/voter_state.hpp"
 
@@ -24,6 +24,8 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::size_t id_digits = 32;
+constexpr std::size_t id_file_size_max = 256;
+constexpr std::string_view before_cluster = "\ncluster ";
 
 std::string_view first_word(std::string_view text) {
   constexpr std::string_view spaces = " \t\r\n";
@@ -104,9 +106,8 @@ void node_directory::make_given() {
 
 /// Returns false if there is no id, or none that can be used.
 bool node_directory::read_id(const std::string& file) {
-  constexpr std::size_t size_max = 256;
   std::vector<std::byte> content;
-  const std::error_code error = net::read_file(file, size_max, content);
+  const std::error_code error = net::read_file(file, id_file_size_max, content);
   if (error == std::errc::no_such_file_or_directory) return false;
   const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
   const auto kept = parse_node_id(first_word(text));
@@ -146,30 +147,44 @@ bool node_directory::belongs_to(const node_id& wanted) {
   return false;
 }
 
+/// The id was chosen without the lock. Another process may have stored its own since.
+bool node_directory::has_other_id() const {
+  std::vector<std::byte> content;
+  if (net::read_file(path_ + "/node", id_file_size_max, content)) return false;
+  const auto kept = parse_node_id(first_word(as_text(content)));
+  return kept && !kept->is_none() && *kept != id_;
+}
+
 /// If the id were lost and the vote beside it kept, a node with another id would have that vote.
 std::error_code node_directory::keep_id() {
   if (!is_temporary_ && !lock_.is_open()) {
     if (const std::error_code error = lock_.open(path_)) return error;
   }
   if (is_id_kept_) return {};
+  if (has_other_id()) return errc::directory_in_use;
   ARTILLERY_FAIL_POINT("node.keep_id", return {errno, std::system_category()});
   const std::error_code error = net::replace_file(path_ + "/node", to_string(id_) + "\n");
   is_id_kept_ = !error;
   return error;
 }
 
-std::uint64_t node_directory::stored_genesis() const {
-  constexpr std::size_t size_max = 256;
+joined_chain node_directory::joined() const {
+  constexpr std::size_t size_max = 1024;
   std::vector<std::byte> content;
   const std::error_code error = net::read_file(register_path() + "/joined", size_max, content);
-  if (error == std::errc::no_such_file_or_directory) return 0;
+  if (error == std::errc::no_such_file_or_directory) return {};
   const std::string_view text = as_text(content);
   const auto tag = parse_chain_tag(text.substr(0, text.find_first_of("\r\n")));
-  return !error && tag ? tag->genesis : unreadable_genesis;
+  if (error || !tag) return {unreadable_genesis, {}};
+  const std::size_t name_at = text.find(before_cluster);
+  if (name_at == std::string_view::npos) return {tag->genesis, {}};
+  const std::string_view name = text.substr(name_at + before_cluster.size());
+  return {tag->genesis, std::string{name.substr(0, name.find_last_not_of("\r\n") + 1)}};
 }
 
-std::error_code node_directory::store_genesis(std::uint64_t genesis) const {
-  return net::replace_file(register_path() + "/joined", to_string(chain_tag{{}, genesis}) + "\n");
+std::error_code node_directory::store(const joined_chain& chain) const {
+  const std::string text = to_string(chain_tag{{}, chain.genesis}) + std::string{before_cluster} + chain.cluster + "\n";
+  return net::replace_file(register_path() + "/joined", text);
 }
 
 }  // namespace artillery::detail

@@ -6,6 +6,7 @@
 
 #include "artillery/node_id.hpp"
 #include "net/locked_directory.hpp"
+#include "node/joined_chain.hpp"
 
 namespace artillery::detail {
 
@@ -24,13 +25,13 @@ public:
 
   /// Locks the directory against other processes, and stores the id unless it is stored. Fails while the disk is full
   /// or another process uses the directory, for example; call it again until it succeeds, before the id is used.
+  /// `errc::directory_in_use` is final: another process has stored its id meanwhile.
   [[nodiscard]] std::error_code keep_id();
   /// Unlocks the directory, so that another process can use it.
   void release() noexcept { lock_ = {}; }
 
-  /// Returns the genesis that was stored last; 0 if there is none. A damaged file gives `unreadable_genesis`.
-  [[nodiscard]] std::uint64_t stored_genesis() const;
-  [[nodiscard]] std::error_code store_genesis(std::uint64_t genesis) const;
+  [[nodiscard]] joined_chain joined() const;
+  [[nodiscard]] std::error_code store(const joined_chain& chain) const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
@@ -45,6 +46,7 @@ private:
   void make_given();
   [[nodiscard]] bool read_id(const std::string& file);
   [[nodiscard]] bool read_id_from_vote();
+  [[nodiscard]] bool has_other_id() const;
   [[nodiscard]] bool belongs_to(const node_id& wanted);
 
   std::string path_;

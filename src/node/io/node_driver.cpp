@@ -31,7 +31,8 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
                  [this](std::string text) { set_remark(text.empty() ? std::string{binding_remark} : std::move(text)); },
              .is_up = [this](std::optional<discovery::event> first) { come_up(std::move(first)); },
              .replica_ended = [this] { on_change(); },
-             .ended = [this](std::error_code why) { stop(why); }}},
+             .ended = [this](std::error_code why) { stop(why); },
+             .stopped = [this] { end_run(); }}},
       modules_{executor, on_strand_.strand(), std::move(config), std::move(clients_on)},
       runner_{modules_, life_, on_strand_,
               [this](node_reply reply) {
@@ -44,7 +45,7 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
 
 node_impl::~node_impl() {
   const std::error_code aborted = asio::error::operation_aborted;
-  if (run_done_) run_done_(aborted);
+  if (run_done_) run_done_(stopped_by_);
   asio::dispatch(executor(), [calls = modules_.calls, aborted] { calls->close(aborted); });
 }
 
@@ -77,12 +78,12 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   const node_config& config = modules_.config;
   const node_facts facts = modules_.facts();
   const endpoint membership_at = modules_.cluster->local_endpoint();
-  const std::uint64_t genesis = modules_.directory ? modules_.directory->stored_genesis() : 0;
-  if (genesis == unreadable_genesis)
+  const joined_chain joined = modules_.directory ? modules_.directory->joined() : joined_chain{};
+  if (joined.genesis == unreadable_genesis)
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +
                                          ": the file 'register/joined' cannot be read. This node founds no chain. It "
                                          "writes the file again when it has found its chain");
-  core_.emplace(settings_of(config), std::move(first_tags_), genesis, facts, random{entropy()});
+  core_.emplace(settings_of(config), std::move(first_tags_), joined, facts, random{entropy()});
   {
     const std::lock_guard lock{mutex_};
     snapshot_.membership = membership_at;
@@ -114,15 +115,20 @@ void node_impl::stop(std::error_code why) {
   on_strand_.stop();
   timer_.cancel();  // a pending timer would prevent the user's context from running out of work
   modules_.calls->close(errc::not_running);
-  life_.stop();
-  if (modules_.directory) modules_.directory->release();
   set_remark("not running");
   const std::error_code end = why ? why : make_error_code(asio::error::operation_aborted);
   events_.close(end);
   plain_calls_.close(end);
   force_calls_.close(errc::not_running);
   stop_checks_.close(errc::not_running);
-  run_done_(why);
+  stopped_by_ = why;
+  life_.stop();
+}
+
+/// From here on, another node can use the directory and the ports.
+void node_impl::end_run() {
+  if (modules_.directory) modules_.directory->release();
+  run_done_(stopped_by_);
 }
 
 // --- events of the modules ---
@@ -165,6 +171,7 @@ void node_impl::pull_membership() {
 void node_impl::pull_replication() {
   modules_.replica->async_next_event(on_strand_([this](std::error_code error, replication::event what) {
     if (error) return;
+    if (what.what == replication::event::kind::data_set_aside) modules_.note_damaged_log();
     if (what.what == replication::event::kind::listening) {
       life_.replica_is_up();
     } else {

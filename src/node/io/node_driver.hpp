@@ -1,5 +1,6 @@
 #pragma once
 
+#include <asio/error.hpp>
 #include <asio/steady_timer.hpp>
 #include <memory>
 #include <mutex>
@@ -63,6 +64,7 @@ private:
   void start();
   void come_up(std::optional<discovery::event> first_discovery);
   void stop(std::error_code why);
+  void end_run();
   void relay_votes();
   void pull_discovery();
   void pull_membership();
@@ -87,6 +89,7 @@ private:
   asio::steady_timer timer_;
   net::event_queue<node_event> events_;
   done run_done_;
+  std::error_code stopped_by_ = asio::error::operation_aborted;
   // The user's calls that the core completes. They share one range of ids.
   std::atomic<call_id> next_call_{1};
   waiting_list<done_signature> plain_calls_;

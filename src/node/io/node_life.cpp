@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "node/diagnosis/advice.hpp"
 #include "node/io/restored_data.hpp"
 #include "node/io/start_check.hpp"
 
@@ -17,6 +18,9 @@ namespace {
 constexpr duration start_interval = std::chrono::milliseconds{200};
 
 std::string explain_unusable(const node_directory& directory, std::error_code error) {
+  if (error == errc::directory_in_use)
+    return "another process has used the directory " + directory.path() +
+           " since this one started; nothing was changed. Start this one again, or give it its own directory";
   return "directory " + directory.path() +
          (error == std::errc::device_or_resource_busy
               ? " is in use by another process; nothing was changed. Stop that process, or give this one its own "
@@ -38,6 +42,7 @@ void node_life::start(node_modules& modules) {
   }
   if (modules.directory && !modules.directory->warning().empty())
     modules.log(log_level::warning, modules.directory->warning());
+  for (const std::string& each : modules.unused_logs) modules.log(log_level::warning, explain_unused_log(each));
   if (!config.keys && !config.bind.is_loopback())
     modules.log(log_level::warning, "this node has no keys, and is bound to " + to_string(config.bind) +
                                         ": anyone who can reach its ports can join, read and write. Make a key with "
@@ -58,7 +63,8 @@ void node_life::start_when_possible() {
   const std::error_code unkept = directory != nullptr ? directory->keep_id() : std::error_code{};
   if (unkept && (now >= waits_until_ || !can_pass(unkept))) {
     modules_->log(log_level::error, explain_unusable(*directory, unkept));
-    if (unkept == std::errc::device_or_resource_busy) return notify_.ended(errc::directory_in_use);
+    if (unkept == std::errc::device_or_resource_busy || unkept == errc::directory_in_use)
+      return notify_.ended(errc::directory_in_use);
     return notify_.ended(can_pass(unkept) ? unkept : errc::invalid_configuration);
   }
   const bool votes = directory != nullptr && modules_->authority != nullptr;
@@ -91,9 +97,9 @@ void node_life::start_modules() {
       start_membership();
     }));
   }
-  if (modules_->beacon) run(*modules_->beacon, stop_discovery_);
+  if (modules_->beacon) run(*modules_->beacon, stop_discovery_, notify_.ended);
   if (modules_->authority != nullptr) {
-    run(*modules_->authority, stop_register_);
+    run(*modules_->authority, stop_register_, notify_.ended);
     modules_->authority->async_ready(on_strand_([this](std::error_code error, const endpoint&) {
       is_register_up_ = !error;
       start_membership();
@@ -114,7 +120,7 @@ void node_life::start_membership() {
   const bool is_ready = is_register_up_ && is_replica_up_ && (!modules_->config.discover || first_discovery_);
   if (!is_ready || std::exchange(has_started_membership_, true)) return;
   membership_port_.reset();
-  run(*modules_->cluster, stop_membership_);
+  run(*modules_->cluster, stop_membership_, notify_.ended);
   modules_->cluster->async_ready(on_strand_([this](std::error_code error, const endpoint&) {
     if (!error) notify_.is_up(std::move(first_discovery_));
   }));
@@ -122,31 +128,38 @@ void node_life::start_membership() {
 
 /// If the replica's disk fails, the node goes on without the replica, unless that is the whole chain.
 void node_life::run_replica() {
-  const auto ended = [this](std::error_code error) {
-    if (error == asio::error::operation_aborted) return;
+  run(*modules_->replica, stop_replica_, [this](std::error_code error) {
     if (modules_->config.expect == 1 || !modules_->replica->status().disk_failed) return notify_.ended(error);
     notify_.replica_ended();
-  };
-  modules_->replica->async_run(asio::bind_cancellation_slot(stop_replica_.slot(), on_strand_(ended)));
+  });
 }
 
 void node_life::run_client(replication::client& client) {
-  run(client, stop_client_);
-}
-
-template <class Module>
-void node_life::run(Module& module, asio::cancellation_signal& cancellation) {
-  module.async_run(asio::bind_cancellation_slot(cancellation.slot(), on_strand_([this](std::error_code error) {
+  client.async_run(asio::bind_cancellation_slot(stop_client_.slot(), on_strand_([this](std::error_code error) {
                                                   if (error != asio::error::operation_aborted) notify_.ended(error);
                                                 })));
 }
 
+template <class Module>
+void node_life::run(Module& module, asio::cancellation_signal& cancellation,
+                    const std::function<void(std::error_code)>& failed) {
+  const auto ended = [this, failed](std::error_code error) {
+    --running_;
+    if (!is_stopping_ && error != asio::error::operation_aborted) return failed(error);
+    if (is_stopping_ && running_ == 0) notify_.stopped();
+  };
+  ++running_;
+  module.async_run(asio::bind_cancellation_slot(cancellation.slot(), on_strand_.even_if_stopped(ended)));
+}
+
 void node_life::stop() {
+  is_stopping_ = true;
   timer_.cancel();
   membership_port_.reset();
   for (asio::cancellation_signal* each :
        {&stop_discovery_, &stop_membership_, &stop_client_, &stop_replica_, &stop_register_})
     each->emit(asio::cancellation_type::all);
+  if (running_ == 0) notify_.stopped();
 }
 
 }  // namespace artillery::detail

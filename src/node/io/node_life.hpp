@@ -2,6 +2,7 @@
 
 #include <asio/cancellation_signal.hpp>
 #include <asio/steady_timer.hpp>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -22,6 +23,7 @@ public:
     std::function<void(std::optional<discovery::event>)> is_up;
     std::function<void()> replica_ended;         ///< since its disk failed; the node goes on without it
     std::function<void(std::error_code)> ended;  ///< the node cannot start, or a module has ended
+    std::function<void()> stopped;               ///< after `stop`: all modules have closed their files and sockets
   };
 
   node_life(const strand_handlers& on_strand, hooks notify);
@@ -39,13 +41,15 @@ private:
   void start_membership();
   void run_replica();
   template <class Module>
-  void run(Module& module, asio::cancellation_signal& cancellation);
+  void run(Module& module, asio::cancellation_signal& cancellation, const std::function<void(std::error_code)>& failed);
 
   const strand_handlers& on_strand_;
   hooks notify_;
   node_modules* modules_ = nullptr;
   asio::steady_timer timer_;  ///< for the next attempt to start
   time_point waits_until_{};
+  std::size_t running_ = 0;  ///< modules, without the client
+  bool is_stopping_ = false;
   bool has_waited_ = false;
   bool is_replica_up_ = false;
   bool is_register_up_ = false;

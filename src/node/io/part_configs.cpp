@@ -1,6 +1,7 @@
 #include "node/io/part_configs.hpp"
 
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -52,6 +53,16 @@ std::string objects_path_of(const node_config& node) {
   const bool has_any = !node.directory.empty() && node.store_objects && node.expect != 0;
   // The data of a node that was a chain of its own stays where it is when the node joins others, and the reverse.
   return has_any ? node.directory + (node.expect == 1 ? "/alone" : "/chain") : std::string{};
+}
+
+std::vector<std::string> unused_logs_of(const node_config& node) {
+  std::vector<std::string> found;
+  if (node.directory.empty()) return found;
+  for (const std::string& each : {node.directory + "/alone", node.directory + "/chain"}) {
+    std::error_code ignored;
+    if (each != objects_path_of(node) && std::filesystem::exists(each, ignored)) found.push_back(each);
+  }
+  return found;
 }
 
 replication::replica_options replica_options_of(const node_config& node) {

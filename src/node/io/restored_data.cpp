@@ -36,6 +36,15 @@ std::string data_in(const std::string& directory) {
   return {};
 }
 
+replication::disk_problem refusal_of(const std::string& directory) {
+  const std::string data = data_in(directory);
+  if (data.empty()) return {};
+  return {errc::directory_in_use,
+          "the directory " + directory + " already holds data of a node (" + data +
+              "); nothing was changed. Restore into a new directory. If nobody needs the data, remove the "
+              "directory first"};
+}
+
 /// Moves the files of a directory to another one. If that is interrupted, the next call moves the rest.
 std::error_code move_files(const std::string& from, const std::string& to) {
   std::error_code error;
@@ -85,8 +94,9 @@ replication::disk_problem restore(replication::backup_reader& backup, const std:
   }
   if (!problem) {
     error = node.keep_id();
-    if (!error) error = move_directory(work + "/log", directory + restored_name);
-    if (error) problem = failed(error);
+    problem = refusal_of(directory);  // a node may have used it meanwhile
+    if (!error && !problem) error = move_directory(work + "/log", directory + restored_name);
+    if (error && !problem) problem = failed(error);
   }
   std::error_code ignored;
   fs::remove_all(work, ignored);
@@ -101,12 +111,7 @@ replication::backup_result restore_backup(const std::string& path, const std::st
   const auto result = [&backup](replication::disk_problem problem) {
     return replication::backup_result{problem.code, std::move(problem.explanation), backup.info()};
   };
-  if (const std::string data = data_in(directory); !data.empty()) {
-    return result({errc::directory_in_use,
-                   "the directory " + directory + " already holds data of a node (" + data +
-                       "); nothing was changed. Restore into a new directory. If nobody needs the data, remove the "
-                       "directory first"});
-  }
+  if (replication::disk_problem problem = refusal_of(directory)) return result(std::move(problem));
   if (replication::disk_problem problem = backup.open()) return result(std::move(problem));
   const bool is_new = !exists(directory);
   replication::disk_problem problem = restore(backup, directory);

@@ -21,10 +21,17 @@ public:
 
   template <class Function>
   [[nodiscard]] auto operator()(Function function) const {
+    return even_if_stopped([this, function = std::move(function)](auto&&... results) mutable {
+      if (!is_stopped_) function(std::forward<decltype(results)>(results)...);
+    });
+  }
+  /// Makes a handler that runs until the node is destroyed.
+  template <class Function>
+  [[nodiscard]] auto even_if_stopped(Function function) const {
     return asio::bind_executor(asio::any_io_executor{strand_},
-                               [this, node = node_, function = std::move(function)](auto&&... results) mutable {
-                                 const auto alive = node.lock();
-                                 if (alive && !is_stopped_) function(std::forward<decltype(results)>(results)...);
+                               [node = node_, function = std::move(function)](auto&&... results) mutable {
+                                 if (const auto alive = node.lock())
+                                   function(std::forward<decltype(results)>(results)...);
                                });
   }
 

@@ -155,16 +155,22 @@ void chain_bootstrap::learn_one(const membership::member& other) {
   lives_.push_back(std::move(one));
 }
 
-/// Removes other nodes that share an incarnation, since a list could mean any of them. It does not happen by chance.
+/// Removes other nodes that share an incarnation, since a list could mean any of them. Of the nodes that start in the
+/// same microsecond, one pair in 4,096 does.
 void chain_bootstrap::drop_ambiguous_lives() {
   std::vector<std::uint64_t> seen;
   for (const life& one : lives_) seen.push_back(one.incarnation());
   std::sort(seen.begin(), seen.end());
   const std::size_t before = lives_.size();
-  std::erase_if(lives_, [&](const life& one) {
+  const auto is_ambiguous = [&](const life& one) {
     const auto [first, last] = std::equal_range(seen.begin(), seen.end(), one.incarnation());
-    return last - first > 1 && one.who.id != config_.self.id;
-  });
+    return last - first > 1;
+  };
+  ambiguous_.clear();
+  for (const life& one : lives_) {
+    if (one.present && is_ambiguous(one)) ambiguous_.push_back(name_with_id(one.name, one.who.id.node));
+  }
+  std::erase_if(lives_, [&](const life& one) { return is_ambiguous(one) && one.who.id != config_.self.id; });
   malformed_ += before - lives_.size();
 }
 
@@ -409,7 +415,7 @@ void chain_bootstrap::consider_proposing(time_point now) {
     remark_ = "waiting for " + std::to_string(config_.expect - known.size()) +
               " more: " + std::to_string(known.size()) + " of the expected " + std::to_string(config_.expect) +
               " nodes are known";
-    for (const std::string& why : {other_expectations(), out_of_reach()}) {
+    for (const std::string& why : {other_expectations(), out_of_reach(), explain_equal_incarnations(ambiguous_)}) {
       if (!why.empty()) remark_ += "; " + why;
     }
     return;

@@ -208,6 +208,7 @@ private:
   std::optional<time_point> deadline_;
   std::string remark_;
   std::size_t malformed_ = 0;
+  std::vector<std::string> ambiguous_;  ///< names of the present nodes that share an incarnation
 };
 
 }  // namespace artillery::detail

@@ -44,8 +44,10 @@ bootstrap_config bootstrap_config_of(const node_step& step, std::uint64_t stored
 
 }  // namespace
 
-formation::formation(const node_step& step, std::uint64_t stored_genesis)
-    : bootstrap_{bootstrap_config_of(step, stored_genesis)}, stored_genesis_{stored_genesis} {}
+formation::formation(const node_step& step, const joined_chain& joined)
+    : bootstrap_{bootstrap_config_of(step, joined.genesis)},
+      former_cluster_{joined.cluster == step.settings.cluster ? std::string{} : joined.cluster},
+      stored_genesis_{former_cluster_.empty() ? joined.genesis : 0} {}
 
 void formation::update(node_step& step) {
   if (step.settings.expect == 1) return;

@@ -2,21 +2,19 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
+#include "node/joined_chain.hpp"
 #include "node/node_step.hpp"
 #include "node/procedures/chain_bootstrap.hpp"
 
 namespace artillery::detail {
 
-/// Stands for a stored genesis that cannot be read.
-inline constexpr std::uint64_t unreadable_genesis = ~std::uint64_t{0};
-
 /// Determines the chain of a node: founds one, finds one, or returns to the one that its directory was part of.
 /// `chain_bootstrap` has the rules. This class connects them to the register and to the node's directory.
 class formation {
 public:
-  /// `stored_genesis`: as last passed to `action::store_genesis`; 0: none.
-  formation(const node_step& step, std::uint64_t stored_genesis);
+  formation(const node_step& step, const joined_chain& joined);
 
   void update(node_step& step);
   void on_reply(const node_reply& reply) noexcept { founding_result_ = reply.error; }
@@ -32,6 +30,8 @@ public:
   [[nodiscard]] membership::tag_map tags(const node_step& step) const;
   [[nodiscard]] const chain_bootstrap& bootstrap() const noexcept { return bootstrap_; }
   [[nodiscard]] bool has_begun_founding() const noexcept { return has_begun_founding_; }
+  /// Returns the cluster in which the directory was used last, if that is another one.
+  [[nodiscard]] const std::string& former_cluster() const noexcept { return former_cluster_; }
   /// Returns why the voters have refused the founding.
   [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
 
@@ -42,7 +42,8 @@ private:
   void store_genesis(node_step& step);
 
   chain_bootstrap bootstrap_;
-  std::uint64_t stored_genesis_;
+  std::string former_cluster_;
+  std::uint64_t stored_genesis_;  ///< under the name of this cluster
   bool has_begun_founding_ = false;
   bool has_reached_ = false;  ///< any chain, in this run
   std::optional<std::error_code> founding_result_;

@@ -16,7 +16,7 @@ constexpr duration adoption_max = std::chrono::seconds{5};
 /// Returns where this node votes, or would vote. No value if it is not present, or has no replica of the chain.
 std::optional<replication::voter_address> voter_of(const node_id& who, const node_step& step) {
   if (who == step.settings.id) return {{who, step.published(step.facts.voter_at)}};
-  const auto all = step.lives.voters();
+  const auto all = step.lives.possible_voters(step.newest_view());
   const auto found = std::find_if(all.begin(), all.end(), [&who](const auto& one) { return one.node == who; });
   return found == all.end() ? std::nullopt : std::optional{*found};
 }

@@ -140,7 +140,9 @@ disk_problem log_reader::replay_segment(const segment& from, std::uint64_t ends_
   if (!is_newest || has_later_group(content, at, mark, end_.position))
     return describe(log_fault::damaged, place(from.number, at));
   const auto proof = group_at(content, at, mark);
-  torn_ = content.size() - (proof && proof->items.empty() ? proof->end : at);
+  const auto rest = content.subspan(proof && proof->items.empty() ? proof->end : at);
+  const bool is_free_space = std::all_of(rest.begin(), rest.end(), [](std::byte each) { return each == std::byte{0}; });
+  torn_ = is_free_space ? 0 : rest.size();
   const auto last = content.subspan(end_.last_at, at - end_.last_at);
   end_.last.assign(last.begin(), last.end());
   return {};

@@ -4,6 +4,8 @@ namespace artillery::replication {
 namespace {
 
 constexpr std::string_view saved_log_prefix = "aside-";
+constexpr std::string_view unconfirmed_prefix = "unconfirmed-";
+constexpr std::string_view unconfirmed_suffix = ".backup";
 
 std::string numbers_of(const version& of) {
   return std::to_string(of.epoch) + "-" + std::to_string(of.seq);
@@ -30,7 +32,11 @@ bool is_aside_name(std::string_view name) noexcept {
 }
 
 std::string unconfirmed_name(const version& last) {
-  return "unconfirmed-" + numbers_of(last) + ".backup";
+  return std::string{unconfirmed_prefix} + numbers_of(last) + std::string{unconfirmed_suffix};
+}
+
+bool is_unconfirmed_name(std::string_view name) noexcept {
+  return name.starts_with(unconfirmed_prefix) && name.ends_with(unconfirmed_suffix);
 }
 
 std::string aside_alarm(const std::string& path) {

@@ -19,6 +19,7 @@ namespace artillery::replication {
 [[nodiscard]] bool is_aside_name(std::string_view name) noexcept;
 /// Returns the name of the backup file for unconfirmed records.
 [[nodiscard]] std::string unconfirmed_name(const version& last);
+[[nodiscard]] bool is_unconfirmed_name(std::string_view name) noexcept;
 
 /// Return the texts for operators about the folder or file at `path`.
 [[nodiscard]] std::string aside_alarm(const std::string& path);

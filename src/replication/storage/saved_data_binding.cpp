@@ -68,14 +68,16 @@ std::string full_path(const std::string& directory, const std::string& name) {
   return (error ? given : full).string();
 }
 
-std::vector<std::string> saved_logs_in(const std::string& directory) {
-  std::vector<std::string> found;
-  std::error_code error;
+saved_paths saved_in(const std::string& directory) {
+  saved_paths found;
+  std::error_code& error = found.error;
   for (std::filesystem::directory_iterator each{directory, error}, end; !error && each != end; each.increment(error)) {
     const std::string name = each->path().filename().string();
-    if (is_aside_name(name)) found.push_back(full_path(directory, name));
+    if (is_aside_name(name)) found.logs.push_back(full_path(directory, name));
+    if (is_unconfirmed_name(name)) found.unconfirmed.push_back(full_path(directory, name));
   }
-  std::sort(found.begin(), found.end());
+  std::sort(found.logs.begin(), found.logs.end());
+  std::sort(found.unconfirmed.begin(), found.unconfirmed.end());
   return found;
 }
 

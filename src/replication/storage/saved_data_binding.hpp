@@ -22,8 +22,13 @@ namespace artillery::replication {
 
 /// Returns the absolute path of something in a directory.
 [[nodiscard]] std::string full_path(const std::string& directory, const std::string& name);
-/// Returns the absolute paths of the folders with saved logs, sorted.
-[[nodiscard]] std::vector<std::string> saved_logs_in(const std::string& directory);
+/// The absolute paths of the saved data in a directory, sorted.
+struct saved_paths {
+  std::vector<std::string> logs;
+  std::vector<std::string> unconfirmed;
+  std::error_code error;  ///< the lists may be incomplete
+};
+[[nodiscard]] saved_paths saved_in(const std::string& directory);
 /// Returns those of the paths that certainly do not exist.
 [[nodiscard]] std::vector<std::string> missing_paths(const std::vector<std::string>& paths);
 

@@ -36,7 +36,7 @@ disk_problem for_backup(disk_problem problem, const std::string& path) {
 
 disk_problem without_data(const std::string& path, const std::string& why) {
   std::string text = "the directory " + path + " " + why + use_another;
-  for (const std::string& each : saved_logs_in(path)) text += ". An earlier log of this replica is in " + each;
+  for (const std::string& each : saved_in(path).logs) text += ". An earlier log of this replica is in " + each;
   return {std::make_error_code(std::errc::no_such_file_or_directory), text};
 }
 

@@ -135,9 +135,11 @@ void replica_program::restore(time_point now, network_effects& out) {
   chain_store of_engine;
   restored found = callers_.disk->read_back(engine_ ? of_engine : *objects_);
   if (engine_) engine_->resume(found);
+  const bool has_no_log = found.base.seq == 0 && found.records.empty();
   step(now, out, [&](const step_context& at) {
     core_.restore(std::move(found), at);
     core_.end_restore(at);
+    if (engine_ && has_no_log) core_.found_in_engine(callers_.disk->engine()->last_applied());
   });
 }
 

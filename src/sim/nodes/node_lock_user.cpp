@@ -47,8 +47,33 @@ void node_lock_user::try_lock() {
     token_ = answer.write.version;
     holder_.emplace(bytes{lock_key}, token_, session_, lock_grace);
     checks_.on_work(token_, true);
-    schedule(world_.now() + std::chrono::seconds{random_.between(1, 20)}, [this] { end_turn(); });
+    schedule(world_.now() + std::chrono::seconds{random_.between(1, 20)},
+             [this] { random_.chance(1, 2) ? end_turn() : break_lock(); });
     advance();
+  });
+}
+
+/// Erases the lock's object, as an operator may. The session goes on, so only the holder's observer can notice it.
+void node_lock_user::break_lock() {
+  checks_.on_work(token_, false);
+  replication::transaction breaking;
+  breaking.if_version(bytes{lock_key}, token_).erase(bytes{lock_key});
+  execute(breaking, lock_call_timeout,
+          [this](const call_answer& answer) { answer.error ? end_turn() : await_notice(0); });
+}
+
+/// The holder cannot notice a loss while strong reads fail. `reads`: how many in a row have shown the loss.
+void node_lock_user::await_notice(int reads) {
+  constexpr int reads_max = 5;
+  if (holder_->loss()) return;
+  if (reads == reads_max)
+    return checks_.fail("the holder at " + machine_.config.name + " does not notice the loss of its lock");
+  const auto send = [](client_program& client, replication::request_id id, time_point now, network_effects& out) {
+    client.read(id, bytes{lock_key}, replication::strong, {}, {}, now + lock_call_timeout, now, out);
+  };
+  call(send, lock_call_timeout, [this, reads](const call_answer& answer) {
+    if (!answer.error && answer.read.version == token_) return end_turn();  // another history lacks the erasure
+    schedule(world_.now() + lock_call_timeout, [this, next = answer.error ? 0 : reads + 1] { await_notice(next); });
   });
 }
 

@@ -23,6 +23,8 @@ public:
 private:
   void begin_turn();
   void try_lock();
+  void break_lock();
+  void await_notice(int reads);
   void advance();
   void end_turn();
 

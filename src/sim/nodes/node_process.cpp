@@ -37,7 +37,7 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
                     },
                 .on_alarm = [this](const std::string& text) { notify_.on_log(text); }}},
       settings_{detail::settings_of(modules_.config())},
-      core_{settings_, {}, on.directory.genesis, modules_.facts(), random.fork("core")} {
+      core_{settings_, {}, {on.directory.genesis, {}}, modules_.facts(), random.fork("core")} {
   update_soon();
 }
 

@@ -52,7 +52,7 @@ TEST_CASE("a log is saved with all its segments before it is erased", "[replicat
   CHECK(live_with(path, {kept_record{put(1, "a", "1")}, kept_copy{{1, 1}, {}}, kept_record{put(2, "b", "2")},
                          kept_aside{{1, 2}}, kept_nothing{}, kept_record{put(1, "c", "3", 5)}}) ==
         file_names{"aside-1-2"});
-  CHECK(saved_logs_in(path) == file_names{path + "/aside-1-2"});
+  CHECK(saved_in(path).logs == file_names{path + "/aside-1-2"});
   CHECK(backup_of_log(path + "/aside-1-2").last == version{1, 2});
   CHECK(backup_of_log(path + "/aside-1-2").objects == 2);
   CHECK(backup_of_log(path).last == version{5, 1});
@@ -68,7 +68,7 @@ TEST_CASE("a saved log stays as it is if the replica crashes before it erases th
   SECTION("and saves it again") {
     CHECK(live_with(path, {kept_mark{}, kept_aside{{1, 1}}, kept_nothing{}}) == file_names{"aside-1-1"});
   }
-  CHECK(saved_logs_in(path).size() == 1);
+  CHECK(saved_in(path).logs.size() == 1);
   CHECK(backup_of_log(path + "/aside-1-1").last == version{1, 1});
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("two logs that end with the same version are both saved", "[replicatio
   CHECK(live_with(path, {kept_record{put(1, "a", "1")}, kept_aside{{1, 1}}, kept_nothing{},
                          kept_record{put(1, "b", "2")}, kept_aside{{1, 1}}, kept_nothing{}}) ==
         file_names{"aside-1-1", "aside-1-1-2"});
-  CHECK(saved_logs_in(path).size() == 2);
+  CHECK(saved_in(path).logs.size() == 2);
   CHECK_FALSE(std::filesystem::exists(path + "/aside-1-1.new"));
 }
 
@@ -115,7 +115,7 @@ TEST_CASE("unconfirmed records are saved as a backup, and the log goes on", "[re
   const backup_result saved = check_backup(path + "/unconfirmed-2-9.backup");
   CHECK(saved.explanation == "");
   CHECK(saved.info.last == version{2, 9});
-  CHECK(saved_logs_in(path).empty());
+  CHECK(saved_in(path).logs.empty());
   CHECK(backup_of_log(path).last == version{1, 2});
 }
 

@@ -135,8 +135,8 @@ Before: stop all other agents that were voters or replicas of the lost chain, fo
 After: start them again only with empty directories (remove the directory of --dir). Then they join and get a copy
 of the data.
 The new chain has one voter, this agent: while the agent is down, the chain cannot change. Start it with --dir.
-Nothing is done while a majority of the voters answers. A copy that the chain has removed is used only if no other
-agent answers that it has a more complete one. Agents that are down may have one: start those that you can first.
+Nothing is done while a majority of the voters answers, or if another agent answers that it has a more complete copy.
+Agents that are down may have one: start those that you can first.
 )";
 
 /// Longer than the agent waits for the voters before it forces a chain, so that the command receives the outcome.
@@ -176,9 +176,17 @@ struct known_copies {
 };
 
 known_copies find_copies(const chain_options& options) {
+  kept_copy other = fullest_copy(options);  // first, since writes may go on
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
-  return {here.value("commit", std::uint64_t{0}), here.value("last", std::uint64_t{0}), fullest_copy(options)};
+  return {here.value("commit", std::uint64_t{0}), here.value("last", std::uint64_t{0}), std::move(other)};
+}
+
+void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {
+  if (other.commit <= own) return;
+  throw failure{exit_code::failed,
+                "nothing was done, because " + output::printable(other.holder) +
+                    " has a more complete copy: run this command at that agent (--name), or stop it first"};
 }
 
 std::string text_of(const known_copies& copies) {
@@ -193,15 +201,14 @@ std::string text_of(const known_copies& copies) {
 exit_code force(const chain_options& options) {
   const known_copies copies = find_copies(options);
   std::fprintf(stderr, "%s\n%s\n", force_warning, text_of(copies).c_str());
+  refuse_if_more_complete(copies.other, copies.own_last);
   if (!options.confirmed) {
     std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
     return exit_code::not_confirmed;
   }
   control::client client{options.common.socket_path()};
-  const json request{{"op", "chain"},
-                     {"change", "force"},
-                     {"other_clusters", options.other_clusters},
-                     {"older_copy", copies.own_last >= copies.other.commit}};
+  const json request{
+      {"op", "chain"}, {"change", "force"}, {"other_clusters", options.other_clusters}, {"older_copy", true}};
   const json forced =
       client.request(request, std::max<artillery::duration>(options.common.timeout, force_wait_min)).head;
   output::listing listing;
@@ -234,10 +241,7 @@ themselves.
 exit_code restart(const chain_options& options) {
   const known_copies copies = find_copies(options);
   std::fprintf(stderr, "%s\n%s\n", restart_warning, text_of(copies).c_str());
-  if (copies.other.commit > copies.own)
-    throw failure{exit_code::failed,
-                  "nothing was done, because " + copies.other.holder +
-                      " has a more complete copy: run this command at that agent (--name), or stop it first"};
+  refuse_if_more_complete(copies.other, copies.own_last);
   if (!options.confirmed) {
     std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
     return exit_code::not_confirmed;
