@@ -29,8 +29,7 @@ public:
   /// Returns `errc::invalid_configuration` if the configuration is invalid.
   [[nodiscard]] static std::error_code check(const replica_config& config) noexcept;
 
-  /// Puts a view in force that never changes. Its lease lasts for `lease` from `asked_at`; `duration::max()` is
-  /// endless.
+  /// Puts a view in force that never changes. Its lease lasts for `lease` from `asked_at`; `duration::max()`: endless.
   void adopt(const view& chosen, duration lease, time_point asked_at, const step_context& at);
 
   /// Takes the view from the authority from now on, and manages leases, gates and repair. `listens_at`: the address of
@@ -152,8 +151,8 @@ public:
   /// what it has, since the log on disk still relies on it.
   [[nodiscard]] std::optional<std::uint64_t> engine_may_have() const noexcept;
   [[nodiscard]] bool is_passive() const noexcept { return passive_; }
-  /// Epoch that was in force before the restart; 0 if this replica did not restart from its disk.
-  [[nodiscard]] std::uint64_t epoch_before() const noexcept { return kept_epoch_; }
+  /// Returns the view to `adopt` in place of `alone`. With a disk, no epoch is used twice.
+  [[nodiscard]] view fit_to_disk(view alone) const;
 
 private:
   static constexpr std::size_t nowhere = static_cast<std::size_t>(-1);

@@ -77,7 +77,12 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
 
 /// Notes what an answer to a hello shows, whatever its status is.
 void core::note_answer(const welcome& peer, const step_context& at) {
-  if (replication::is_replica(view_, peer.from)) replica_answered_at_ = at.now;
+  const auto is_reading = [&](const member& m) {
+    return peer.status == reply_status::busy && m.id.node == peer.from.node;
+  };
+  if (replication::is_replica(view_, peer.from) ||
+      std::any_of(view_.replicas.begin(), view_.replicas.end(), is_reading))
+    replica_answered_at_ = at.now;
   if (peer.from.node == config_.self.node) {
     if (rival_at_) return end_rivalry(peer.from.incarnation != config_.self.incarnation, at);
     // Another process of this node answered, so it is alive. It is not replaced while it holds the only copy.

@@ -172,6 +172,15 @@ void core::end_restore(const step_context& at) {
   if (mutant(mutation::trusts_what_it_read)) disk_.synced(1);
 }
 
+view core::fit_to_disk(view alone) const {
+  if (!disk_.on_disk()) return alone;
+  alone.storage = storage_mode::disk;
+  // The mark of a restore is the same for each restore of a backup, and no epoch of a view.
+  const bool is_new = is_epoch_of_restored(kept_epoch_) && alone.epoch > log_.last().epoch;
+  if (!is_new) alone.epoch = std::max(alone.epoch, kept_epoch_ + 1);
+  return alone;
+}
+
 /// Whether the view in force is the one that this process proposed for its restart.
 bool core::is_own_restart() const noexcept {
   const bool is_proposed = alone_epoch_ == view_.epoch || mutant(mutation::takes_former_restart);

@@ -345,15 +345,19 @@ void core::tend_promotion(const step_context& at) {
     return;
   }
   if (at.now < promote_at_ || at.now < propose_at_) return;
+  const learner_feed* best = nullptr;
   for (const learner_feed& feed : feeds_) {
     const bool is_complete = feed.parts_taken == feed.parts_sent || mutant(mutation::checkpoint_counts_early);
     const bool is_near = feed.is_fed() && is_complete && feed.position + lag_max > log_.last_seq();
     if (!feed.is_reached || (!is_near && !mutant(mutation::learner_not_caught_up))) continue;
-    opening_.freeze(log_.last_seq(), at.now);
-    promoting_ = feed.id;
-    ++counters_.freezes;
-    return tend_promotion(at);
+    // A learner whose disk is full would never catch up.
+    if (best == nullptr || (waits_for_disks() && feed.synced > best->synced)) best = &feed;
   }
+  if (best == nullptr) return;
+  opening_.freeze(log_.last_seq(), at.now);
+  promoting_ = best->id;
+  ++counters_.freezes;
+  tend_promotion(at);
 }
 
 // --- as a learner ---

@@ -166,11 +166,13 @@ bool replica_binding::gathers_writes(time_point now) {
 }
 
 void replica_binding::core_receive(const connection& from, const bytes& message, time_point now) {
-  with_core(now, [&](core& c, const step_context& at) { c.receive(from, message, at); });
+  with_core(now, [&](core& c, const step_context& at) {
+    reading_ ? reading_->receive(from, message, percent_read_, now, at.out) : c.receive(from, message, at);
+  });
 }
 
 void replica_binding::core_link(const connection& which, link_state became, time_point now) {
-  with_core(now, [&](core& c, const step_context& at) { c.link(which, became, at); });
+  if (!reading_) with_core(now, [&](core& c, const step_context& at) { c.link(which, became, at); });
 }
 
 void replica_binding::core_not_opened(const connection& which, std::error_code why, time_point now) {
@@ -215,12 +217,15 @@ std::error_code replica_binding::on_start() {
   if (fault_) return fault_;
   if (const auto error = begin_store()) return error;
   if (!has_disk()) return listen();
+  // After an error, `listen` tries again, and reports it.
+  if (has_authority_ && !listen_streams(options_.listen)) reading_.emplace(config_, clock::now());
   read_disk();
   return {};
 }
 
 std::error_code replica_binding::listen() {
-  if (const auto error = listen_streams(options_.listen)) return error;
+  if (const auto error = reading_ ? std::error_code{} : listen_streams(options_.listen)) return error;
+  reading_.reset();
   {
     const std::lock_guard guard{mutex_};
     bound_ = streams_bound();
@@ -283,11 +288,7 @@ std::error_code replica_binding::put_in_force(const view& chosen) {
     log(log_level::error, "`directory` needs an authority that changes views, unless this replica is the whole chain");
     return errc::invalid_configuration;
   }
-  view_ = chosen;
-  if (has_disk()) {
-    view_.storage = storage_mode::disk;
-    view_.epoch = std::max(view_.epoch, core_.epoch_before() + 1);  // no epoch is used twice
-  }
+  view_ = core_.fit_to_disk(chosen);
   const time_point asked_at = clock::now();
   const bool begun = step([&](core& c, const step_context& at) { c.adopt(view_, duration::max(), asked_at, at); });
   return begun ? std::error_code{} : stopped();

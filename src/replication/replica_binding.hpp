@@ -33,6 +33,7 @@
 #include "replication/pause_watch.hpp"
 #include "replication/pending_binding.hpp"
 #include "replication/reader_stripe_binding.hpp"
+#include "replication/reading_replica.hpp"
 #include "replication/shared_lead_binding.hpp"
 #include "replication/storage/chain_disk_binding.hpp"
 #include "replication/storage/saved_data.hpp"
@@ -274,8 +275,9 @@ private:
   std::vector<adoption> early_adoptions_;
   std::deque<copy_request> copies_;  // waiting for the store
   std::shared_ptr<backup_run> backup_;
-  version only_in_engine_;      // its newest record, if the log has none
-  bool was_set_aside_ = false;  // the log in the directory was damaged
+  std::optional<reading_replica> reading_;  // answers in place of the core, until the disk is read
+  version only_in_engine_;                  // its newest record, if the log has none
+  bool was_set_aside_ = false;              // the log in the directory was damaged
   view view_;
   std::optional<std::map<std::string, std::string>> tags_;  // see `replica::set_tags`
   endpoint advertised_;                                     // see `replica::change_address`

@@ -39,10 +39,12 @@ void restart_election::answered(const welcome& answer, time_point now) {
                                  [&](const peer& each) { return each.who.id.node == answer.from.node; });
   if (from == peers_.end()) return;
   const bool is_listed = from->who.id == answer.from;
-  // A process that knows no view may still be reading its disk, and then it does not know its name yet.
-  if (!is_listed && answer.epoch != epoch_) return;
+  const bool is_reading = answer.status == reply_status::busy;
+  if (!is_listed && answer.epoch != epoch_ && !is_reading) return;
   if (asked_ == static_cast<std::size_t>(from - peers_.begin())) asked_.reset();
   from->is_awaited = false;
+  from->is_reading = is_reading;
+  if (is_reading) return;
   from->answers = true;
   from->last = is_listed && !mutant(mutation::shorter_log_restarts) ? answer.last : version{};
   const bool is_older = answer.speaks < stream_version_with_branches;
@@ -55,6 +57,7 @@ void restart_election::attempt_ended(time_point now) {
   peer& silent = peers_[*std::exchange(asked_, std::nullopt)];
   silent.is_awaited = false;
   silent.answers = false;
+  silent.is_reading = false;
   not_before_ = std::max(not_before_, now + duration{1});  // this step has no further look at the restart
 }
 
@@ -74,7 +77,7 @@ bool restart_election::is_higher(const version& last) const noexcept {
 std::optional<time_point> restart_election::restarts_at() const noexcept {
   bool wins = true;
   for (const peer& each : peers_) {
-    if (each.is_awaited || (each.answers && is_higher(each.last))) return std::nullopt;
+    if (each.is_awaited || each.is_reading || (each.answers && is_higher(each.last))) return std::nullopt;
     const bool wins_tie = each.is_before && each.last == last_;
     const bool goes_first = each.is_before && mutant(mutation::shorter_log_restarts);
     wins = wins && each.is_compared && !is_higher(each.last) && !wins_tie && !goes_first;
@@ -93,7 +96,7 @@ bool restart_election::proves_damage(const welcome& answer) const noexcept {
 void restart_election::hash(detail::state_hash& into, time_point now) const {
   into.add(patient_until_, now).add(not_before_, now).add(turn_).add(asked_.value_or(peers_.size()));
   for (const peer& each : peers_) {
-    into.add(each.is_awaited).add(each.has_greeted).add(each.is_compared).add(each.answers);
+    into.add(each.is_awaited).add(each.has_greeted).add(each.is_compared).add(each.answers).add(each.is_reading);
     into.add(each.last.epoch).add(each.last.seq);
   }
 }

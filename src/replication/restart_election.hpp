@@ -52,6 +52,7 @@ private:
     bool has_greeted = false;  // so it is passive
     bool is_compared = false;  // it does not serve, and `last` is all that it can offer
     bool answers = false;      // it answered the latest attempt
+    bool is_reading = false;   // its disk, by its answer to the latest attempt
     version last{};
   };
 

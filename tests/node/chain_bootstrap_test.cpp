@@ -371,7 +371,8 @@ TEST_CASE("malformed tags of other members are counted and ignored", "[node][boo
                  {"chain", "0000000000000044,0000000000000045"}});          // a list without the node itself
   all.show_tags(a, 10, {{"replica", "127.0.0.1:1 00000000000003e8 2 5"}});  // the incarnation of a
   CHECK(all[a].malformed() == 4);
-  CHECK(all[a].remark() == "waiting for 1 more: 1 of the expected 2 nodes are known");
+  CHECK_THAT(all[a].remark(), Catch::StartsWith("waiting for 1 more: 1 of the expected 2 nodes are known; "));
+  CHECK_THAT(all[a].remark(), Catch::Contains("drew the same incarnation"));
   all.meet({a, b});
   CHECK(all.chain_of(a) == ids({1, 2}));
 }

@@ -184,3 +184,26 @@ def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):
         log.write_bytes(log.read_bytes().replace(b"key/5", b"key/X"))
     cluster.start(a, b, c)
     wait_until("status names the folder", lambda: a.advice("folder `damaged-"))
+
+
+def test_no_agent_can_be_stopped_while_a_voter_lacks_its_vote(cluster):
+    a, _, c = cluster.found()
+    a.fill(5)
+    c.kill()
+    shutil.rmtree(c.directory / "register")
+    cluster.start(c)
+    wait_until("c has a replica", lambda: c.status()["chain"].get("role") == "tail")
+    advice = wait_until("status names the vote", lambda: a.advice(r"lost its vote.*artillery (chain replace \w+ \w+)"))
+    check(not a.ask("can_stop")["can_stop"], "can-stop counts the lost vote")
+    a.command(*advice[1].split())
+    cluster.wait_for_chain(a)
+
+
+def test_an_agent_that_has_kept_only_its_log_finds_its_id_there(cluster):
+    a = cluster.nodes[0]
+    cluster.start(a, expect=1)
+    a.fill(5)
+    a.kill()
+    (a.directory / "node").unlink()
+    cluster.start(a, expect=1)
+    a.check_objects(5)

@@ -110,6 +110,24 @@ def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):
         cluster.found()
 
 
+def test_versions_rise_each_time_a_backup_is_restored_at_a_single_agent(cluster):
+    a = cluster.nodes[0]
+    backup = str(cluster.folder / "backup")
+    versions = []
+    for is_restored in (False, True, True, False):
+        if is_restored:
+            cluster.run("restore", backup, "--dir", a.directory)
+        cluster.start(a, expect=1)
+        versions.append(numbers(a.put("key")))
+        is_first = len(versions) == 1
+        if is_first:
+            a.command("backup", backup)
+        # A restore begins at least three steps of the clock after its backup.
+        end_chain(cluster, time.monotonic() + (3 * RESOLUTION if is_first else 0))
+        a.lose_directory()
+    check(all(one < later for one, later in zip(versions, versions[1:])), f"the versions do not rise: {versions}")
+
+
 def test_a_position_of_a_former_chain_is_refused_as_compacted(cluster):
     positions = []
     for is_last in (False, False, True):

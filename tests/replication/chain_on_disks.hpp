@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "replication/epoch_layout.hpp"
@@ -14,10 +15,10 @@ public:
   using engines = artillery::sim::replica_disk::engines;
   using version = artillery::replication::version;
 
-  explicit chain_on_disks(std::size_t length, engines with_engines = engines::never)
+  explicit chain_on_disks(std::size_t length, engines with_engines = engines::never, decltype(setup::adapt) adapt = {})
       : simulated_healing_chain{setup{.length = length,
                                       .sync_takes_max = std::chrono::milliseconds{2},
-
+                                      .adapt = std::move(adapt),
                                       .engines = with_engines}},
         length_{length} {}
 

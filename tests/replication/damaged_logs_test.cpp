@@ -98,6 +98,48 @@ TEST_CASE("a replica waits for as long as one with a longer log answers", "[repl
   CHECK(chain.read("k", 0) == "2");
 }
 
+TEST_CASE("a short log waits for replicas that still read their disks, unless these hang", "[replication][recovery]") {
+  const artillery::duration reading_takes = GENERATE(20s, 100s);
+  const auto read_slowly = [&](std::size_t node, auto&, auto& driving) {
+    if (node != 0) driving.reading_takes = reading_takes;
+  };
+  chain_on_disks chain{3, chain_on_disks::engines::never, read_slowly};
+  cut_the_head_short(chain);
+  const std::uint64_t epoch = chain.newest().epoch;
+  for (std::size_t i = 0; i < 3; ++i) chain.restart(i);
+  chain.world.run_for(19s);
+  CHECK(chain.newest().epoch == epoch);
+  chain.world.run_for(19s);
+  CHECK(chain.read("k", 0) == (reading_takes == 20s ? "2" : "1"));
+}
+
+TEST_CASE("an operator cannot restart a chain whose replica still reads its disk", "[replication][recovery]") {
+  const auto read_slowly = [](std::size_t node, auto&, auto& driving) {
+    if (node == 0) driving.reading_takes = 20s;
+  };
+  chain_on_disks chain{2, chain_on_disks::engines::never, read_slowly};
+  chain.write_and_rest({"1"});
+  chain.crash(1);
+  REQUIRE(chain.becomes({0}));
+  chain.crash(0);
+  for (std::size_t i = 0; i < 2; ++i) chain.restart(i);
+  chain.world.run_for(1s);
+  CHECK(chain.change(1, artillery::replication::view_change::restart(), 10s) == errc::chain_in_use);
+}
+
+TEST_CASE("a learner whose disk takes nothing does not keep another one out", "[replication][recovery]") {
+  const std::size_t full = GENERATE(1U, 2U);
+  chain_on_disks chain{3};
+  chain.write_and_rest({"1"});
+  chain.cut_power();
+  chain.restart(0);
+  REQUIRE(chain.becomes({0}));
+  chain.write_and_rest({"2"});
+  for (const std::size_t i : {1U, 2U}) chain.restart(i);
+  chain.hold_back(full, true);
+  CHECK(chain.world.run_until([&] { return chain.order() == std::vector<std::size_t>{0, 3 - full}; }, 5s));
+}
+
 // --- R15 ---
 
 TEST_CASE("replicas that return too late set their committed data aside", "[replication][recovery]") {

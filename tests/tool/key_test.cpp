@@ -1,5 +1,6 @@
 #include <signal.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -79,9 +80,12 @@ struct two_agents {
   std::string next = key_file(files, "next.key", "02");
   std::string old_id = ids_in(files, key_a).front();
   std::string next_id = ids_in(files, next).front();
-  running_agent a{{"--name", "a", "--preset", "lan", "--key", key_a}};
+  /// Its own: an agent of another test may still contact a port that one of these gets.
+  static inline const std::string name = "keys-" + std::to_string(::getpid());
+  running_agent a{{"--name", "a", "--cluster", name, "--preset", "lan", "--key", key_a}};
   std::string seed = json::parse(a.ready()).at("membership");
-  running_agent b{{"--name", "b", "--preset", "lan", "--key", key_b, "--seed", seed, "--dir", files.file("b")}};
+  running_agent b{
+      {"--name", "b", "--cluster", name, "--preset", "lan", "--key", key_b, "--seed", seed, "--dir", files.file("b")}};
 };
 
 }  // namespace
@@ -164,7 +168,8 @@ TEST_CASE("a member that left does not block the change of a key, and neither do
           "[tool][key]") {
   two_agents cluster;
   const std::string key_c = key_file(cluster.files, "c.key", "01");
-  running_agent c{{"--name", "c", "--preset", "lan", "--key", key_c, "--seed", cluster.seed, "--expect", "0"}};
+  running_agent c{{"--name", "c", "--cluster", two_agents::name, "--preset", "lan", "--key", key_c, "--seed",
+                   cluster.seed, "--expect", "0"}};
   await_state(cluster.a, "c", "alive");
   REQUIRE(cluster.a.command({"key", "install", cluster.next}).code == 0);
   c.process().signal(SIGKILL);
@@ -181,7 +186,8 @@ TEST_CASE("a member that left does not block the change of a key, and neither do
 TEST_CASE("a member that returned as another node does not block the change of a key", "[tool][key]") {
   two_agents cluster;
   const std::string key_c = key_file(cluster.files, "c.key", "01");
-  running_agent c{{"--name", "c", "--preset", "lan", "--key", key_c, "--seed", cluster.seed}};
+  running_agent c{
+      {"--name", "c", "--cluster", two_agents::name, "--preset", "lan", "--key", key_c, "--seed", cluster.seed}};
   await_keys(cluster.a, "c", {cluster.old_id});
   REQUIRE(c.command({"leave"}).code == 0);
   (void)c.process().wait();

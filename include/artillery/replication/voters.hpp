@@ -41,6 +41,8 @@ struct quorum_status {
   /// True if this node's voter has accepted a view after the chain's first one, or belongs to a forced chain. Such a
   /// chain may hold data.
   bool has_served = false;
+  /// Voters whose nodes answer, but have lost the vote with their directory. A later view may no longer list them.
+  std::vector<replica_id> lost = {};
 };
 
 /// A voter does not behave as configured. Each alarm is reported once for each voter and reason, and also logged as an

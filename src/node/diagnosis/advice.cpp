@@ -136,7 +136,8 @@ std::string explain_lost_data(const lost_copies& lost, const replication::view& 
   if (const std::string refusals = explain_refusals(chain, lives); !away.empty() && !refusals.empty())
     return text + ". But " + refusals;
   if (!away.empty())
-    text += is_on_disk ? " (start it again with its directory, or reconnect it)" : " (reconnect any that still runs)";
+    text += is_on_disk ? " (start it again with its directory, wait while it reads that, or reconnect it)"
+                       : " (reconnect any that still runs)";
   text += copies;
   if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
   text +=

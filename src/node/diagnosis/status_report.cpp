@@ -90,6 +90,27 @@ void add_readmissions(node_status& status, const chain_lives& lives, time_point 
   }
 }
 
+/// Names the voters that run without their votes. Returns why no other node can be stopped then, or nothing.
+std::string add_lost_votes(const replication::view& chain, const node_facts& facts, const chain_lives& lives,
+                           node_status& status) {
+  const auto& lost = facts.votes.lost;
+  std::size_t voting = 0;
+  std::string text;
+  for (const replication::member& each : chain.voters) {
+    if (!lives.is_alive(each.id.node)) continue;
+    if (std::find(lost.begin(), lost.end(), each.id) == lost.end()) {
+      ++voting;
+      continue;
+    }
+    const std::string id = to_short_string(each.id.node);
+    text = "the voter " + lives.name_of(each.id.node) +
+           " has lost its vote with its directory. Once it has a replica, let it vote again: artillery chain replace " +
+           id + " " + id;
+    status.warnings.push_back(text);
+  }
+  return voting > chain.voters.size() / 2 + 1 ? std::string{} : text;
+}
+
 /// Names a voter that is gone, or says that one is missing, and a spare node that could vote in its place.
 void add_lost_voters(const replication::view& chain, const chain_lives& lives, node_status& status) {
   const auto spares = lives.possible_voters(chain);
@@ -152,6 +173,8 @@ void add_warnings(node_status& status, const node_settings& settings, const node
   add_hint(status, missing_key.empty() ? explain_refusals(chain, lives) : missing_key);
   warn_of_full_memory(status, settings.store_bytes_max);
   warn(status.replica.disk_remark);
+  if (facts.votes.voted_genesis != 0 && !facts.votes.votes)
+    add_hint(status, "this node cannot vote, since it cannot write to its directory: free space there, or see the log");
   for (const std::string& each : facts.unused_logs) warn(explain_unused_log(each));
   if (facts.had_damaged_log && !status.replica.has_copy) warn(std::string{damaged_log_notice});
   add_other_clusters(status, facts);
@@ -191,6 +214,8 @@ node_status status_of(const node_settings& settings, const node_report& report, 
     status.stop_remark = "no chain is in force" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);
   else
     status.stop_remark = why_not_to_stop(chain, settings.expect, lives);
+  if (std::string text = add_lost_votes(chain, facts, lives, status); status.stop_remark.empty())
+    status.stop_remark = std::move(text);
   add_nodes_without_storage(status, lives);
   status.vote_remark = explain_votes_without_directory(chain, lives);
   const auto client = report.is_serving ? std::optional{facts.client} : std::nullopt;

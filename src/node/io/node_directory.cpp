@@ -16,6 +16,7 @@
 #include "node/chain_tags.hpp"
 #include "replication/register/voter_directory_binding.hpp"
 #include "replication/register/voter_state.hpp"
+#include "replication/storage/stored_log_binding.hpp"
 
 namespace artillery::detail {
 
@@ -73,6 +74,9 @@ node_directory::node_directory(std::string path, const node_id& wanted) : path_{
   if (read_id_from_vote()) {
     if (!belongs_to(wanted)) return;
     warning_ = "directory " + path_ + ": the file 'node' was lost; the node's id was restored from its vote";
+  } else if (problem_.empty() && read_id_from_log()) {
+    if (!belongs_to(wanted)) return;
+    warning_ = "directory " + path_ + ": the file 'node' was lost; the node's id was restored from its log";
   } else if (problem_.empty()) {
     id_ = wanted.is_none() ? draw_node_id() : wanted;
     if (!warning_.empty()) warning_ += "; the node has never voted, and continues with the id " + to_string(id_);
@@ -138,6 +142,14 @@ bool node_directory::read_id_from_vote() {
   }
   id_ = vote.state.self.node;
   return true;
+}
+
+/// Returns false if there is no log, or none that can be read. The replica reports the latter.
+bool node_directory::read_id_from_log() {
+  for (const char* folder : {"/chain", "/alone", "/restored"}) {
+    if (id_.is_none()) id_ = replication::owner_of_log(path_ + folder);
+  }
+  return !id_.is_none();
 }
 
 bool node_directory::belongs_to(const node_id& wanted) {

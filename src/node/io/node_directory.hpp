@@ -46,6 +46,7 @@ private:
   void make_given();
   [[nodiscard]] bool read_id(const std::string& file);
   [[nodiscard]] bool read_id_from_vote();
+  [[nodiscard]] bool read_id_from_log();
   [[nodiscard]] bool has_other_id() const;
   [[nodiscard]] bool belongs_to(const node_id& wanted);
 

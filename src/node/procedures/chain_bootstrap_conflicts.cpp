@@ -64,7 +64,8 @@ std::optional<chain_conflict> chain_bootstrap::find_conflict() const {
   explanation +=
       ", and each has data of its own: either their nodes could not reach each other when the chains were founded, or "
       "one chain was forced as a replacement of the other, and nodes of the old one still run; keep the chain whose "
-      "data you need, stop the nodes of the other one, and start them again with no directory or an empty one";
+      "data you need, stop the nodes of the other one, and start them again with no directory or an empty one. "
+      "To keep their data, first run `artillery backup FILE --dir DIRECTORY`";
   return chain_conflict{chain_conflict::reason::two_chains,
                         present_nodes([](const life& one) { return one.genesis != 0; }), std::move(explanation)};
 }

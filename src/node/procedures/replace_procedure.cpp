@@ -63,7 +63,10 @@ void replace_procedure::replace_vote(replacement& one, node_step& step) {
   const std::size_t copies = chain.replicas.size() - (lists_node(chain.replicas, gone) ? 1 : 0);
   const bool has_place = copies < step.settings.expect || lists_node(chain.replicas, by);
   // Only nodes that belong to the chain publish where they vote. This one is about to.
-  if (!voter && has_place && step.lives.is_present(by) && !step.has_reached(one.until)) return;
+  const std::vector<node_id> bound = step.lives.of_a_chain();
+  const bool may_join =
+      has_place && step.lives.is_present(by) && std::find(bound.begin(), bound.end(), by) == bound.end();
+  if (!voter && may_join && !step.has_reached(one.until)) return;
   if (!voter) return end(one, errc::unknown_member, step);
   const bool votes = lists_node(chain.voters, gone);
   // A forced chain begins with one voter, and gets the others one by one.

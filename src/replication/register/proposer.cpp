@@ -127,6 +127,9 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
     const auto tell = [&](voter_alarm::kind what) { alarm(what, *voter, answer->voter, answer->genesis, out); };
     if (answer->verdict == voter_verdict::other_genesis) tell(voter_alarm::kind::other_genesis);
     if (answer->verdict == voter_verdict::other_voter) tell(voter_alarm::kind::lost);
+    std::erase_if(lost_,
+                  [&](const replica_id& each) { return each.node == expected.id.node || !voters_.find(each.node); });
+    if (answer->verdict == voter_verdict::other_voter) lost_.push_back(expected.id);
     if (answer->verdict == voter_verdict::no && answer->at.round + 1 == 0) tell(voter_alarm::kind::out_of_rounds);
     const bool is_behind =
         answer->verdict == voter_verdict::not_founded || answer->verdict == voter_verdict::earlier_term;

@@ -108,6 +108,8 @@ public:
   [[nodiscard]] std::uint64_t genesis() const noexcept { return voters_.genesis(); }
   /// During a founding: the voters that have not answered yet.
   [[nodiscard]] std::vector<member> missing() const;
+  /// Voters whose nodes have answered last that they do not have that vote.
+  [[nodiscard]] const std::vector<replica_id>& lost() const noexcept { return lost_; }
   /// The newest view that voters reported when they were last asked, chosen or not; epoch 0: none.
   [[nodiscard]] const view& newest_told() const noexcept { return newest_told_; }
   [[nodiscard]] const proposer_counters& counters() const noexcept { return counters_; }
@@ -234,6 +236,7 @@ private:
   epoch_polls polls_;
   std::optional<voter_survey> survey_;
   tally alarmed_;
+  std::vector<replica_id> lost_;  // only for the status
   proposer_counters counters_;
 };
 

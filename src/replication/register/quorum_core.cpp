@@ -298,6 +298,7 @@ quorum_status quorum_core::status() const {
   now.is_running = true;
   now.genesis = register_.proposer().genesis();
   for (const member& one : register_.proposer().missing()) now.missing.push_back(one.id.node);
+  now.lost = register_.proposer().lost();
   const acceptor* const voter = register_.voter();
   if (voter == nullptr) return now;
   const voter_state& vote = voter->state();

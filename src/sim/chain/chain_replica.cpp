@@ -77,7 +77,7 @@ storage storage_of(const replica_callers& callers) noexcept {
 replica_program::replica_program(const replica_config& config, const view& chain, std::uint64_t seed,
                                  const replica_driving& driving, replica_callers callers)
     : core_{config, detail::random{seed}.fork("core"), storage_of(callers)},
-      value_size_max_{config.value_size_max},
+      config_{config},
       chain_{chain},
       random_{detail::random{seed}.fork("driving")},
       driving_{driving},
@@ -123,7 +123,14 @@ void replica_program::step(time_point now, network_effects& out, Function&& func
 
 void replica_program::start(time_point now, network_effects& out) {
   if (callers_.seat) {
-    if (callers_.disk && callers_.disk->was_used()) restore(now, out);
+    const bool restarts = callers_.disk && callers_.disk->was_used();
+    if (restarts && driving_.reading_takes != duration{0} && !std::exchange(read_at_, std::nullopt)) {
+      read_at_ = now + driving_.reading_takes;
+      reading_.emplace(config_, now);
+      return;
+    }
+    reading_.reset();
+    if (restarts) restore(now, out);
     step(now, out, [&](const step_context& at) { core_.start(callers_.seat->listens_at, at); });
     return after_input(now, out);
   }
@@ -160,8 +167,9 @@ bool replica_program::needs_no_message(std::string_view key, time_point now) {
 }
 
 void replica_program::receive(const connection& from, const bytes& came, time_point now, network_effects& out) {
+  if (reading_) return step(now, out, [&](const step_context& at) { reading_->receive(from, came, 0, now, at.out); });
   const bytes message = driving_.is_older ? as_older_release(came) : came;
-  if (driving_.is_older && older_release_refuses(message, value_size_max_)) {
+  if (driving_.is_older && older_release_refuses(message, config_.value_size_max)) {
     out.close(from.number);
     return link(from, link_state::down, now, out);
   }
@@ -178,6 +186,7 @@ void replica_program::receive(const connection& from, const bytes& came, time_po
 }
 
 void replica_program::link(const connection& which, link_state state, time_point now, network_effects& out) {
+  if (reading_) return;
   step(now, out, [&](const step_context& at) { core_.link(which, state, at); });
   after_input(now, out);
 }
@@ -195,6 +204,7 @@ void replica_program::transfer(const connection& which, artillery::transfer what
 }
 
 void replica_program::expire(time_point now, network_effects& out) {
+  if (read_at_ && *read_at_ <= now) start(now, out);
   step_reads(now);
   if (callers_.disk) step_disk(now, out);
   step_copies(now, out);
@@ -379,7 +389,7 @@ void replica_program::after_input(time_point now, network_effects& out) {
 
 std::optional<time_point> replica_program::next_deadline() const {
   std::optional<time_point> next = core_.next_deadline();
-  for (const auto& other : {adopt_at_, flush_at_, local_reads_.next_deadline()}) {
+  for (const auto& other : {adopt_at_, read_at_, flush_at_, local_reads_.next_deadline()}) {
     if (other) next = next ? std::min(*next, *other) : other;
   }
   for (const copied_part& part : copies_) next = next ? std::min(*next, part.ends) : part.ends;

@@ -13,6 +13,7 @@
 #include "base/random.hpp"
 #include "replication/core.hpp"
 #include "replication/local_read.hpp"
+#include "replication/reading_replica.hpp"
 #include "sim/chain/chain_local_reads.hpp"
 #include "sim/chain/chain_store.hpp"
 #include "sim/chain/doubtful_store.hpp"
@@ -35,6 +36,7 @@ struct replica_driving {
   store_doubts store{};           ///< failures of its store
   bool gathers_writes = false;    ///< the head sometimes waits for more writes before it passes them on
   bool is_older = false;          ///< behaves like a release whose streams support version 1 only
+  duration reading_takes{};       ///< at a restart from its disk, if views change
 };
 
 /// Connects a replica to its authority, if views change.
@@ -152,7 +154,7 @@ private:
   };
 
   replication::core core_;
-  std::size_t value_size_max_;
+  replication::replica_config config_;
   replication::view chain_;
   detail::random random_;
   replica_driving driving_;
@@ -169,6 +171,8 @@ private:
   std::unique_ptr<replication::published> published_ = std::make_unique<replication::published>();
   local_reads local_reads_;
   std::optional<time_point> adopt_at_;
+  std::optional<time_point> read_at_;  ///< when the disk is read
+  std::optional<replication::reading_replica> reading_;
   std::optional<time_point> flush_at_;
   bool is_direct_ = false;     // the core uses `objects_` as a direct store
   bool has_gathered_ = false;  // at the last flush

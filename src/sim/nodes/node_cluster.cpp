@@ -122,6 +122,15 @@ void node_cluster::lose_directory(machine& at) {
   replace_directory("directories_lost", at, {});
 }
 
+void node_cluster::lose_vote(machine& at) {
+  kill(at, false);
+  simulated_directory damaged = at.directory.snapshot();
+  damaged.vote.reset();
+  damaged.genesis = 0;
+  damaged.was_in_chain = damaged.was_in_chain && damaged.log != nullptr && damaged.log->last().seq != 0;
+  replace_directory("votes_lost", at, std::move(damaged));
+}
+
 void node_cluster::cut_log_short(machine& at, std::size_t items) {
   kill(at, false);
   simulated_directory damaged = at.directory.snapshot();

@@ -33,6 +33,8 @@ public:
 
   // --- directories; the node is killed first ---
   void lose_directory(machine& at);
+  /// Removes the folder `register`, and keeps the id and the log.
+  void lose_vote(machine& at);
   void cut_log_short(machine& at, std::size_t items);
   void put_back(machine& at, const simulated_directory& older);
   /// Replaces the directory by one with the data of `source`, as `artillery backup --dir` and `artillery restore` do.

@@ -207,10 +207,8 @@ void node_process::perform(const action::cancel_retire& /*what*/) {
 
 void node_process::perform(const action::adopt_view& what) {
   const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
-  replication::view alone = what.alone;
-  if (settings_.stores_objects) alone.storage = replication::storage_mode::disk;
-  modules_.with_replica([this, id, alone](replication::core& replica, const step_context& step) {
-    replica.adopt(alone, duration::max(), step.now, step);
+  modules_.with_replica([this, id, alone = what.alone](replication::core& replica, const step_context& step) {
+    replica.adopt(replica.fit_to_disk(alone), duration::max(), step.now, step);
     modules_.reply(id, {});
   });
 }

@@ -22,9 +22,9 @@ constexpr duration return_patience = 60s;
 constexpr duration advice_patience = 25s;
 constexpr int advice_rounds_max = 8;
 constexpr std::array counted_steps{
-    "starts",           "leaves",         "power_failures",       "partitions", "addresses_changed",
-    "directories_lost", "logs_cut_short", "directories_put_back", "restores",   "forces",
-    "chain_restarts",   "voters_replaced"};
+    "starts",           "leaves",         "power_failures", "partitions",           "addresses_changed",
+    "directories_lost", "votes_lost",     "logs_cut_short", "directories_put_back", "restores",
+    "forces",           "chain_restarts", "voters_replaced"};
 
 class nodes_run {
 public:

@@ -119,12 +119,14 @@ void node_year::copy_directory() {
 void node_year::damage(machine& at) {
   if (!options_.has(fault_family::disk) || !at.has_directory()) return;
   const bool was_up = at.process != nullptr;
-  const std::uint64_t kind = random_.below(4);
+  const std::uint64_t kind = random_.below(5);
   const auto older = copies_.find(at.index);
   if (kind == 0) {
     cluster_.lose_directory(at);
   } else if (kind == 1 && older != copies_.end()) {
     cluster_.put_back(at, older->second);
+  } else if (kind == 4) {
+    cluster_.lose_vote(at);
   } else {
     cluster_.cut_log_short(at, static_cast<std::size_t>(random_.between(1, 40)));
   }

@@ -125,15 +125,15 @@ constexpr const char* force_warning =
 The new chain begins with the data that this agent holds, and nothing else. What may be lost:
 - Acknowledged writes that this agent does not hold. An agent that was a replica until the end holds all of them.
   One that the chain had removed before may lack many, and may not know that it was removed. So choose an agent that
-  was a replica until the end. `artillery chain status` shows the last view that this agent knows, and its records.
+  was a replica until the end. The last line below says how far the copies of the running agents reach.
 - Writes that other agents of the lost chain accept from now on. If they still run, cut off by a network failure,
   they continue as a chain of their own, and clients there read and write its data.
 
 First make sure that the other agents do not merely lack the cluster's key. `artillery status` shows that, and
 `artillery key install FILE` corrects it: then nothing is lost.
 Before: stop all other agents that were voters or replicas of the lost chain, for good.
-After: start them again only with empty directories (remove the directory of --dir). Then they join and get a copy
-of the data.
+After: start them again only with empty directories (move the directory of --dir away). Then they join and get a copy
+of the data. `artillery backup FILE --dir DIRECTORY` rescues what an old directory holds.
 The new chain has one voter, this agent: while the agent is down, the chain cannot change. Start it with --dir.
 Nothing is done while a majority of the voters answers, or if another agent answers that it has a more complete copy.
 Agents that are down may have one: start those that you can first.
@@ -170,8 +170,8 @@ kept_copy fullest_copy(const chain_options& options) {
 
 /// Which agents hold copies of the chain's data.
 struct known_copies {
-  std::uint64_t own = 0;       ///< last committed record; 0: no copy
-  std::uint64_t own_last = 0;  ///< after a power cut, a log may not show that its last records were committed
+  /// The last record; 0: no copy. After a power cut, a log may not show that its last records were committed.
+  std::uint64_t own = 0;
   kept_copy other;
 };
 
@@ -179,7 +179,7 @@ known_copies find_copies(const chain_options& options) {
   kept_copy other = fullest_copy(options);  // first, since writes may go on
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
-  return {here.value("commit", std::uint64_t{0}), here.value("last", std::uint64_t{0}), std::move(other)};
+  return {here.value("last", std::uint64_t{0}), std::move(other)};
 }
 
 void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {
@@ -201,7 +201,7 @@ std::string text_of(const known_copies& copies) {
 exit_code force(const chain_options& options) {
   const known_copies copies = find_copies(options);
   std::fprintf(stderr, "%s\n%s\n", force_warning, text_of(copies).c_str());
-  refuse_if_more_complete(copies.other, copies.own_last);
+  refuse_if_more_complete(copies.other, copies.own);
   if (!options.confirmed) {
     std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
     return exit_code::not_confirmed;
@@ -241,7 +241,7 @@ themselves.
 exit_code restart(const chain_options& options) {
   const known_copies copies = find_copies(options);
   std::fprintf(stderr, "%s\n%s\n", restart_warning, text_of(copies).c_str());
-  refuse_if_more_complete(copies.other, copies.own_last);
+  refuse_if_more_complete(copies.other, copies.own);
   if (!options.confirmed) {
     std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
     return exit_code::not_confirmed;
