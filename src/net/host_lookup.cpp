@@ -1,5 +1,6 @@
 #include "net/host_lookup.hpp"
 
+#include <arpa/inet.h>
 #include <arpa/nameser.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -10,6 +11,7 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/address.hpp>
 #include <asio/ip/udp.hpp>
+#include <cctype>
 #include <charconv>
 #include <span>
 
@@ -33,6 +35,24 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   const bool is_port = error == std::errc{} && end == text.data() + text.size() && value > 0;
   return is_port ? std::optional{value} : std::nullopt;
+}
+
+/// Returns false for texts that can never have an address, and for those that the resolver would take for another
+/// address than people do: it reads 127.0.0.010 as octal, and 10.1 as 10.0.0.1.
+bool is_host(std::string_view host) {
+  if (host.find(':') != std::string_view::npos)
+    return parse_endpoint('[' + std::string{host.substr(0, host.find('%'))} + "]:0").has_value();
+  if (parse_endpoint(std::string{host} + ":0")) return true;
+  if (in_addr ignored{}; ::inet_aton(std::string{host}.c_str(), &ignored) != 0) return false;
+  if (host.ends_with('.')) host.remove_suffix(1);
+  const auto is_allowed = [](unsigned char c) {
+    return c >= 0x80 || std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  };
+  if (host.empty() || host.starts_with('.') || host.find("..") != std::string_view::npos) return false;
+  const std::size_t dot = host.rfind('.');
+  const bool ends_with_number =
+      dot != std::string_view::npos && host.find_first_not_of("0123456789", dot + 1) == std::string_view::npos;
+  return !ends_with_number && std::all_of(host.begin(), host.end(), is_allowed);
 }
 
 /// Returns true for "_service._protocol.domain".
@@ -153,7 +173,7 @@ std::optional<host_name> parse_host_name(std::string_view text, std::uint16_t de
       port = text.substr(colon);
     }
   }
-  if (host.empty() || host.size() > host_size_max) return std::nullopt;
+  if (host.size() > host_size_max || !is_host(host)) return std::nullopt;
   host_name result{std::string{host}, default_port, is_marked || is_service_name(host)};
   if (port.empty()) return result;
   const auto given = port.starts_with(':') ? parse_port(port.substr(1)) : std::nullopt;

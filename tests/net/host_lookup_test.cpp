@@ -54,6 +54,13 @@ TEST_CASE("a name is a host, a host and a port, or a service", "[net][dns]") {
     CAPTURE(bad);
     CHECK(as_written(bad) == "invalid");
   }
+  for (const char* host : {"10.0.0.2", "db_1.example.", "3f2a", "1.example", "fe80::1%eth0"})
+    CHECK(as_written(host) == std::string{host} + " 7946");
+  for (const char* never : {"127.000.000.010", "10.1", "0x7f000001", "7946", "10.0.0.256", "10.0.0.2.7946",
+                            "10.0.0.2/24", "a;b", "a,b", "a b", "root@db", "${SEED}", "a..b", ".", "a:b:c"}) {
+    CAPTURE(never);
+    CHECK(as_written(never) == "invalid");
+  }
   CHECK(as_written(std::string(254, 'x')) == "invalid");
 }
 
