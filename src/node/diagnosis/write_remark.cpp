@@ -31,7 +31,9 @@ std::string why_stopped(const std::vector<node_id>& missing, const chain_lives& 
   if (missing.empty())
     return "a neighbour in the chain does not answer this node, though it is alive: either its disk is full, slow or "
            "hanging (see the status of each replica), or TCP does not pass between the replicas";
-  return lives.names_of(missing) + " cannot be reached, and the chain has not continued without: start or reconnect it";
+  const std::string them = missing.size() == 1 ? "it" : "them";
+  return lives.names_of(missing) + " cannot be reached, and the chain has not continued without " + them +
+         ": start or reconnect " + them;
 }
 
 }  // namespace
@@ -60,10 +62,10 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
   if (facts.chain.replicas.empty()) return {};
   const replication::member& head = facts.chain.replicas.front();
   if (is_cut_off)
-    return with_remark("this node reaches neither the head, " + lives.name_of(head.id.node) + " at " +
-                           to_string(head.at) +
-                           ", nor another replica that passes writes on: check the network between",
-                       node);
+    return with_remark(
+        "this node reaches neither the head, " + lives.name_of(head.id.node) + " at " + to_string(head.at) +
+            ", nor another replica that passes writes on: check the network between this node and the replicas",
+        node);
   const auto since = facts.client->unanswered_since;
   if (!since || facts.now - *since < usual_wait) return {};
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.now - *since).count();
