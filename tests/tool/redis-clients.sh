@@ -25,6 +25,7 @@ cli=("$clients/bin/redis-cli" -p "$port")
 expect OK "${cli[@]}" set greeting hello
 expect hello "${cli[@]}" -3 get greeting
 expect role:master "${cli[@]}" info
+expect 'SELECT has failed' "${cli[@]}" -n 1 flushdb
 expect hello "$artillery" get greeting --raw
 printf 'set a 1\r\nset b 2\r\n' >"$scratch/requests"
 expect 'errors: 0, replies: 2' "${cli[@]}" --pipe <"$scratch/requests"

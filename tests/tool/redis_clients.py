@@ -62,6 +62,18 @@ def transactions(client):
     check(client.mget("from", "to", "hits", "plain") == [b"-200", b"200", b"200", b"200"], "no update is lost")
 
 
+def figures(client):
+    client.flushdb()
+    check("db0" not in client.info("keyspace"), "an empty database has no line in INFO")
+    client.pipeline().mset({f"f{i}": i for i in range(99)}).set("brief", 1, ex=1000).execute()
+    shown = client.info()
+    check(shown["db0"] == {"keys": 100, "expires": 1, "avg_ttl": 0}, "INFO counts the keys")
+    check(shown["used_memory"] > 0 and shown["total_commands_processed"] > 4, "INFO counts memory and commands")
+    with greeted() as other:
+        check("%s:%d" % other.getsockname() in [each["addr"] for each in client.client_list()], "CLIENT LIST")
+    client.flushdb()
+
+
 def scans(client):
     client.mset({f"s{i}": i for i in range(200)})
     seen = []
@@ -135,6 +147,7 @@ def greeted():
 
 
 user = redis.Redis(port=port, socket_timeout=30)
+figures(user)
 objects(user)
 transactions(user)
 scans(user)

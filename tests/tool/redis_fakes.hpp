@@ -82,7 +82,8 @@ public:
   }
   void end_watch() override { watcher = {}; }
   [[nodiscard]] std::size_t further_copies() const override { return 2; }
-  [[nodiscard]] std::string info() const override { return "role:master\r\n"; }
+  [[nodiscard]] std::string info() const override { return "# Server\r\na:1\r\n\r\n# Replication\r\nrole:master\r\n"; }
+  void keyspace_info(std::function<void(const std::string&)> done) override { done("db0:keys=1\r\n"); }
 
   [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
   void answer_next(std::size_t place = 0) {
@@ -180,7 +181,7 @@ public:
   conversation& talk() { return *talk_; }
 
 private:
-  std::shared_ptr<conversation> talk_ = std::make_shared<conversation>(chain, 7, [] {});
+  std::shared_ptr<conversation> talk_ = std::make_shared<conversation>(chain, 7, "addr=a laddr=b", [] {});
 };
 
 }  // namespace redis_fakes

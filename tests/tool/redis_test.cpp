@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -6,7 +7,9 @@
 
 #include "artillery/error.hpp"
 #include "catch.hpp"
+#include "redis/commands.hpp"
 #include "redis/request_reader.hpp"
+#include "redis/workspace.hpp"
 #include "redis_fakes.hpp"
 
 using artillery::errc;
@@ -59,6 +62,8 @@ TEST_CASE("requests of Redis clients are read, in whatever pieces they arrive", 
       {"*x\r\n", "invalid multibulk length"},
       {"*2000000\r\n", "invalid multibulk length"},
       {"*1\r\n$-1\r\n", "invalid bulk length"},
+      {"*1\r\n$536870913\r\n", "invalid bulk length"},
+      {"*1\r\n$536870912\r\n", "[too large]"},
       {"*1\r\n$1\r\nabc\r\n", "an argument is longer than its announced length"},
       {"get 'a\r\n", "unbalanced quotes in request"},
       {"get 'a'b\r\n", "unbalanced quotes in request"},
@@ -215,7 +220,7 @@ TEST_CASE("Redis clients choose the version of the protocol", "[redis]") {
   CHECK(one.say("HELLO 3 SETNAME me").starts_with("%7\r\n"));
   CHECK(one.say("CLIENT GETNAME") == "$2\r\nme\r\n");
   CHECK(one.say("GET a") == "_\r\n");
-  CHECK(one.say("INFO") == "=17\r\ntxt:role:master\r\n\r\n");
+  CHECK(one.say("INFO replication") == "=32\r\ntxt:# Replication\r\nrole:master\r\n\r\n");
   CHECK(one.say("RESET") == "+RESET\r\n");
   CHECK(one.say("GET a") == "$-1\r\n");
 }
@@ -234,6 +239,64 @@ TEST_CASE("a Redis client learns which commands exist", "[redis]") {
   CHECK(one.say("WAIT 2 100") == ":2\r\n");
   CHECK(one.say("CONFIG GET save") == "*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
   CHECK(one.say("CONFIG GET dir") == "*0\r\n");
+}
+
+TEST_CASE("a Redis client whose SELECT has failed reaches no object until it selects database 0", "[redis]") {
+  client one;
+  one.say("SET a 1");
+  CHECK(one.say(GENERATE("SELECT 1", "SELECT ''", "SELECT", "SELECT 0 1")).starts_with("-ERR"));
+  for (const char* line : {"FLUSHDB", "FLUSHALL", "SET a 2", "DEL a", "GET a", "DBSIZE", "KEYS *", "SCAN 0", "WATCH a"})
+    CHECK(one.say(line).starts_with("-ERR SELECT has failed"));
+  CHECK(one.say("PING") == "+PONG\r\n");
+  for (const char* line : {"MULTI", "SET a 2"}) one.say(line);
+  CHECK(one.say("EXEC").starts_with("-EXECABORT"));
+  one.say(GENERATE("SELECT 0", "RESET"));
+  CHECK(one.say("GET a") == "$1\r\n1\r\n");
+}
+
+TEST_CASE("a transaction of a Redis client that selects another database changes nothing", "[redis]") {
+  client one;
+  for (const char* line : {"MULTI", "SET a 1", "SELECT 1", "SET b 1"}) one.say(line);
+  CHECK(one.say("EXEC").starts_with("-EXECABORT"));
+  CHECK(client{one.chain}.say("DBSIZE") == ":0\r\n");
+}
+
+TEST_CASE("INFO returns the sections that it names, and CLIENT LIST all connections", "[redis]") {
+  client one;
+  CHECK(one.say("INFO KEYSPACE server") == "$41\r\n# Server\r\na:1\r\n\r\n# Keyspace\r\ndb0:keys=1\r\n\r\n");
+  CHECK(one.say("INFO") == one.say("INFO all"));
+  CHECK(one.say("INFO nothing") == "$0\r\n\r\n");
+  {
+    client other{one.chain};
+    other.say("HELLO 3 SETNAME other");
+    CHECK_THAT(one.say("CLIENT LIST"), Catch::Contains("id=7 addr=a laddr=b name=other age=") &&
+                                           Catch::Contains("cmd=hello user=default resp=3\n") &&
+                                           Catch::Contains("cmd=client"));
+  }
+  CHECK_THAT(one.say("CLIENT LIST"), !Catch::Contains("other"));
+  CHECK(one.chain.shared().clients.since_start().connections == 2);
+  CHECK(one.chain.shared().clients.since_start().commands == 7);
+}
+
+TEST_CASE("the Unix time that an object already has is neither earlier nor later", "[redis]") {
+  using namespace std::chrono;
+  const auto at = floor<seconds>(system_clock::now()) + 1000s;
+  const auto reply = [&](const char* name, auto wanted, const char* option) {
+    // The write of the object took 20 ms.
+    const std::vector<artillery::replication::entry> snapshot{
+        {.key = "a", .value = "1", .expires_in = at + 20ms - system_clock::now()}};
+    tool::redis::workspace objects{snapshot};
+    const std::string number = std::to_string(wanted.time_since_epoch().count());
+    std::string text;
+    tool::redis::expire_step({name, "a", number, option}).run(objects, {text, tool::redis::protocol::resp2});
+    return text;
+  };
+  CHECK(reply("EXPIREAT", at, "LT") == ":0\r\n");
+  CHECK(reply("EXPIREAT", at, "GT") == ":0\r\n");
+  CHECK(reply("PEXPIREAT", at + 0ms, "LT") == ":0\r\n");
+  CHECK(reply("EXPIREAT", at - 1s, "LT") == ":1\r\n");
+  CHECK(reply("EXPIREAT", at + 1s, "GT") == ":1\r\n");
+  CHECK(reply("PEXPIREAT", at - 100ms, "LT") == ":1\r\n");
 }
 
 TEST_CASE("a web page cannot send requests to the port for Redis clients", "[redis]") {

@@ -75,6 +75,7 @@ add_library(artillery_command STATIC
   output/screen.cpp
   output/table.cpp
   providers.cpp
+  redis/client_table.cpp
   redis/commands.cpp
   redis/connection_commands.cpp
   redis/conversation.cpp

@@ -23,7 +23,11 @@ redis_server::redis_server(const std::vector<asio::any_io_executor>& threads, co
       acceptor_{listen_at(threads.front(), options.redis.value(), options.start_timeout, "clients of Redis", "--redis"),
                 "clients of Redis", log, [this](tcp::socket socket) { welcome(std::move(socket)); }},
       bound_{artillery::from_asio(acceptor_.bound())} {
-  for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, bound_.port(), clients_, shared_);
+  const redis_service::agent_facts facts{.port = bound_.port(),
+                                         .clients_max = clients_max,
+                                         .memory_max = options.memory_max,
+                                         .started = artillery::clock::now()};
+  for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, facts, clients_, shared_);
 }
 
 redis_server::~redis_server() {

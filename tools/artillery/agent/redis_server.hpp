@@ -34,9 +34,9 @@ public:
 private:
   /// What only one thread uses.
   struct thread {
-    thread(artillery::node& node, const asio::any_io_executor& executor, std::uint16_t port,
+    thread(artillery::node& node, const asio::any_io_executor& executor, const redis_service::agent_facts& facts,
            std::atomic<std::size_t>& clients, redis::shared_state& shared)
-        : service{node, executor, port, clients, shared} {}
+        : service{node, executor, facts, clients, shared} {}
 
     redis_service service;
     std::vector<std::weak_ptr<redis_session>> sessions;

@@ -5,6 +5,8 @@
 #include <asio/write.hpp>
 #include <utility>
 
+#include "artillery/asio_endpoint.hpp"
+
 namespace tool::agent {
 namespace {
 
@@ -23,7 +25,9 @@ void redis_session::start(std::uint64_t number) {
   socket_.set_option(asio::ip::tcp::no_delay{true}, ignored);
   socket_.set_option(asio::socket_base::keep_alive{true}, ignored);  // notices clients whose machine has failed
   socket_.non_blocking(true, ignored);
-  talk_ = std::make_shared<redis::conversation>(service_, number, [weak = weak_from_this()] {
+  std::string addresses = "addr=" + artillery::to_string(artillery::from_asio(socket_.remote_endpoint(ignored))) +
+                          " laddr=" + artillery::to_string(artillery::from_asio(socket_.local_endpoint(ignored)));
+  talk_ = std::make_shared<redis::conversation>(service_, number, std::move(addresses), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->proceed_soon();
   });
   read();

@@ -13,7 +13,7 @@ constexpr std::array commands{
     command{"append", 3, "write denyoom fast", 1, 1, "string", "2.0.0", "Appends to a value", nullptr, append_step},
     command{"auth", -2, "noscript fast", 0, 0, "connection", "1.0.0", "Refuses passwords, since the agent has none",
             authenticate},
-    command{"client", -2, "noscript", 0, 0, "connection", "2.4.0", "Names this connection, or describes it", client},
+    command{"client", -2, "noscript", 0, 0, "connection", "2.4.0", "Names or lists connections", client},
     command{"command", -1, "loading stale", 0, 0, "server", "2.8.13", "Describes the commands", describe},
     command{"config", -2, "admin noscript", 0, 0, "server", "2.0.0", "Reads or sets notify-keyspace-events", config},
     command{"dbsize", 1, "readonly fast", 0, 0, "server", "1.0.0", "Counts all objects", count_keys},
@@ -133,6 +133,10 @@ bool command::is_never_queued() const noexcept {
 
 bool command::is_for_listeners() const noexcept {
   return handle == subscribe || handle == unsubscribe || handle == ping || handle == quit || handle == reset;
+}
+
+bool command::uses_objects() const noexcept {
+  return first_key != 0 || flags.starts_with("write") || flags.starts_with("readonly");
 }
 
 const command* find_command(std::string_view name) noexcept {

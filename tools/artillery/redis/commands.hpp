@@ -31,6 +31,8 @@ struct command {
   [[nodiscard]] bool is_never_queued() const noexcept;
   /// Whether a connection with subscriptions may use the command in RESP2.
   [[nodiscard]] bool is_for_listeners() const noexcept;
+  /// Whether the command reads or writes objects.
+  [[nodiscard]] bool uses_objects() const noexcept;
   [[nodiscard]] bool takes(std::size_t words) const noexcept {
     return arity < 0 ? words >= static_cast<std::size_t>(-arity) : words == static_cast<std::size_t>(arity);
   }

@@ -2,6 +2,7 @@
 #include <charconv>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,12 +21,14 @@ void reply_error(conversation& in, const std::string& text) {
 
 /// A client prints names in lists, where a space would end them.
 bool is_name(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
+  constexpr std::size_t size_max = 1024;
+  return text.size() <= size_max && std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
 }
 
 constexpr const char* no_passwords =
     "ERR this agent has no passwords: connect without one. Whoever reaches its port can read and write";
-constexpr const char* bad_name = "ERR the name of a connection cannot contain spaces or special characters";
+constexpr const char* bad_name =
+    "ERR the name of a connection cannot contain spaces or special characters, or have more than 1024 bytes";
 
 /// Reads what follows the version in HELLO. Returns an error, or an empty text.
 std::string take_hello_options(conversation& in, const arguments& request) {
@@ -33,22 +36,47 @@ std::string take_hello_options(conversation& in, const arguments& request) {
     if (is_word(request[i], "auth")) return no_passwords;
     if (!is_word(request[i], "setname") || i + 1 == request.size()) return "ERR syntax error in HELLO";
     if (!is_name(request[++i])) return bad_name;
-    in.rename(request[i]);
+    in.record().rename(request[i]);
   }
   return {};
 }
 
-void require_database_0(std::string_view word) {
-  if (word != "0") throw command_error{"ERR DB index is out of range: artillery has only database 0"};
-}
+/// Which sections a request for INFO names.
+class info_sections {
+public:
+  explicit info_sections(const arguments& request) {
+    for (std::size_t i = 1; i < request.size(); ++i) names_.insert(lowered(request[i]));
+    if (names_.contains("all") || names_.contains("default") || names_.contains("everything")) names_.clear();
+  }
+
+  [[nodiscard]] bool has(std::string_view name) const { return names_.empty() || names_.contains(lowered(name)); }
+
+  /// Returns these sections of `text`. Each begins with `# Name`, and empty lines separate them.
+  [[nodiscard]] std::string of(std::string_view text) const {
+    std::string chosen;
+    while (!text.empty()) {
+      const std::size_t gap = text.find("\r\n\r\n");
+      const std::string_view section = gap == std::string_view::npos ? text : text.substr(0, gap + 2);
+      text.remove_prefix(std::min(section.size() + 2, text.size()));
+      if (has(section.substr(2, section.find('\r') - 2))) chosen.append(chosen.empty() ? "" : "\r\n").append(section);
+    }
+    return chosen;
+  }
+
+private:
+  std::set<std::string> names_;
+};
 
 constexpr std::string_view events_setting = "notify-keyspace-events";
 
 void get_settings(conversation& in, const arguments& request) {
   if (request.size() < 3) throw command_error{wrong_arity("config|get")};
-  // redis-benchmark asks for the last two.
+  // redis-benchmark and the exporter for Prometheus ask for the last three.
   std::vector<std::pair<std::string_view, std::string>> settings{
-      {events_setting, in.chain().shared().notified.load().text()}, {"save", ""}, {"appendonly", ""}};
+      {events_setting, in.chain().shared().notified.load().text()},
+      {"save", ""},
+      {"appendonly", ""},
+      {"databases", "1"}};
   std::erase_if(settings, [&](const auto& each) {
     return std::none_of(request.begin() + 2, request.end(),
                         [&](std::string_view pattern) { return glob_matches(lowered(pattern), each.first); });
@@ -101,18 +129,18 @@ void hello(conversation& in, const arguments& request) {
   in.reply([&](reply_writer to) {
     to.map(7).text("server").text("artillery").text("version").text(artillery::version_text);
     to.text("proto").number(static_cast<std::int64_t>(in.spoken()));
-    to.text("id").number(static_cast<std::int64_t>(in.number()));
+    to.text("id").number(static_cast<std::int64_t>(in.record().id()));
     to.text("mode").text("standalone").text("role").text("master").text("modules").list(0);
   });
 }
 
-void select(conversation& in, const arguments& request) {
-  require_database_0(request[1]);
+// The conversation has refused other databases.
+void select(conversation& in, const arguments& /*request*/) {
+  in.select_database_0();
   in.reply_ok();
 }
 
-step select_step(const arguments& request) {
-  require_database_0(request[1]);
+step select_step(const arguments& /*request*/) {
   return {.run = [](workspace&, reply_writer to) { to.simple("OK"); }, .only_reads = true};
 }
 
@@ -122,21 +150,23 @@ void authenticate(conversation& in, const arguments& /*request*/) {
 
 void client(conversation& in, const arguments& request) {
   const std::string_view what = request[1];
-  if (is_word(what, "id")) return in.reply([&](reply_writer to) { to.number(static_cast<std::int64_t>(in.number())); });
-  if (is_word(what, "getname"))
-    return in.reply([&](reply_writer to) { in.name().empty() ? to.none() : to.text(in.name()); });
+  if (is_word(what, "id"))
+    return in.reply([&](reply_writer to) { to.number(static_cast<std::int64_t>(in.record().id())); });
+  if (is_word(what, "getname")) {
+    const std::string name = in.record().name();
+    return in.reply([&](reply_writer to) { name.empty() ? to.none() : to.text(name); });
+  }
   if (is_word(what, "setname") && request.size() == 3) {
     if (!is_name(request[2])) return reply_error(in, bad_name);
-    in.rename(request[2]);
+    in.record().rename(request[2]);
     return in.reply_ok();
   }
   // Client libraries send these at their start, and need no effect.
   if (is_word(what, "setinfo") || is_word(what, "no-evict") || is_word(what, "no-touch")) return in.reply_ok();
-  if (is_word(what, "info") || is_word(what, "list")) {
-    return in.reply([&](reply_writer to) {
-      to.plain_text("id=" + std::to_string(in.number()) + " name=" + in.name() +
-                    " db=0 resp=" + std::to_string(static_cast<int>(in.spoken())) + "\n");
-    });
+  if (is_word(what, "info")) return in.reply([&](reply_writer to) { to.plain_text(in.record().line()); });
+  if (is_word(what, "list")) {
+    if (request.size() > 2) return reply_error(in, "ERR CLIENT LIST has no filters here: send it without TYPE or ID");
+    return in.reply([&](reply_writer to) { to.plain_text(in.chain().shared().clients.lines()); });
   }
   reply_error(in, "ERR unknown subcommand '" + std::string{what} +
                       "': CLIENT supports GETNAME, ID, INFO, LIST, NO-EVICT, NO-TOUCH, SETINFO and SETNAME");
@@ -149,7 +179,8 @@ void quit(conversation& in, const arguments& /*request*/) {
 
 void reset(conversation& in, const arguments& /*request*/) {
   in.speak(protocol::resp2);
-  in.rename({});
+  in.record().rename({});
+  in.select_database_0();
   in.transaction() = {};
   in.chain().notifications().remove_all(in);
   in.reply([](reply_writer to) { to.simple("RESET"); });
@@ -168,8 +199,14 @@ void wait_for_replicas(conversation& in, const arguments& request) {
   });
 }
 
-void info(conversation& in, const arguments& /*request*/) {
-  in.reply([&](reply_writer to) { to.plain_text(in.chain().info()); });
+void info(conversation& in, const arguments& request) {
+  const info_sections wanted{request};
+  if (!wanted.has("keyspace")) return in.reply([&](reply_writer to) { to.plain_text(wanted.of(in.chain().info())); });
+  in.run(conversation::effect::reads, {}, [&of = in.chain(), wanted](const conversation::finish& finish) {
+    of.keyspace_info([&of, wanted, finish](const std::string& lines) {
+      finish([&](reply_writer to) { to.plain_text(wanted.of(of.info() + "\r\n# Keyspace\r\n" + lines)); });
+    });
+  });
 }
 
 void config(conversation& in, const arguments& request) {

@@ -28,6 +28,16 @@ void conversation::handle(const arguments& request) {
 void conversation::dispatch(const arguments& request) {
   const command* const found = find_command(request.front());
   if (found == nullptr) return refuse_request(unknown_command(request.front()));
+  record_->note_command(found->name);
+  // Some clients go on after a failed SELECT. What they mean for another database must not reach this one.
+  if (found->handle == select && (request.size() != 2 || request[1] != "0")) {
+    has_failed_select_ = true;
+    if (request.size() == 2) return refuse_request("ERR DB index is out of range: artillery has only database 0");
+  }
+  if (has_failed_select_ && found->uses_objects())
+    return refuse_request(
+        "ERR SELECT has failed on this connection, since artillery has only database 0: connect "
+        "without a database, or send SELECT 0");
   if (!found->takes(request.size())) {
     if (found->handle != exec) return refuse_request(wrong_arity(found->name));
     transaction_ = {};
@@ -60,6 +70,7 @@ void conversation::refuse_large() {
 
 void conversation::close() {
   is_closed_ = true;
+  service_.shared().clients.remove(record_);
   if (may_be_subscribed_) service_.notifications().remove_all(*this);
 }
 

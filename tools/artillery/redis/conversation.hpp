@@ -24,9 +24,10 @@ namespace tool::redis {
 /// ones. Consecutive reads run at the same time, and so do consecutive writes of different objects.
 class conversation : public std::enable_shared_from_this<conversation> {
 public:
-  /// `on_reply` is called when `take_replies` has something new that no call of `handle` caused.
-  conversation(service& of, std::uint64_t number, std::function<void()> on_reply)
-      : service_{of}, number_{number}, on_reply_{std::move(on_reply)} {}
+  /// `on_reply` is called when `take_replies` has something new that no call of `handle` caused. `addresses`: see
+  /// `client_record`.
+  conversation(service& of, std::uint64_t number, std::string addresses, std::function<void()> on_reply)
+      : service_{of}, record_{of.shared().clients.add(number, std::move(addresses))}, on_reply_{std::move(on_reply)} {}
 
   void handle(const arguments& request);
   /// A request above a limit came.
@@ -81,11 +82,14 @@ public:
   // --- for the commands ---
 
   [[nodiscard]] service& chain() const noexcept { return service_; }
-  [[nodiscard]] std::uint64_t number() const noexcept { return number_; }
+  [[nodiscard]] client_record& record() const noexcept { return *record_; }
   [[nodiscard]] protocol spoken() const noexcept { return spoken_; }
-  void speak(protocol wanted) noexcept { spoken_ = wanted; }
-  [[nodiscard]] const std::string& name() const noexcept { return name_; }
-  void rename(std::string_view name) { name_ = name; }
+  void speak(protocol wanted) noexcept {
+    spoken_ = wanted;
+    record_->note_protocol(wanted);
+  }
+  /// Ends the refusal of commands that follows a failed SELECT.
+  void select_database_0() noexcept { has_failed_select_ = false; }
   void end() noexcept { is_over_ = true; }
   [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
   [[nodiscard]] transaction_state& transaction() noexcept { return transaction_; }
@@ -193,10 +197,9 @@ private:
   void ended(std::uint64_t number);
 
   service& service_;
-  std::uint64_t number_;
+  std::shared_ptr<client_record> record_;
   std::function<void()> on_reply_;
   protocol spoken_ = protocol::resp2;
-  std::string name_;
   transaction_state transaction_;
   std::string warning_;
   std::string ready_;              ///< replies that can be sent
@@ -209,6 +212,7 @@ private:
   std::size_t size_ = 0;   ///< of the request that is being handled
   std::size_t held_ = 0;   ///< size of the requests that wait or run
   bool is_alone_ = false;  ///< a task with both effects runs
+  bool has_failed_select_ = false;
   bool is_beginning_ = false;
   bool is_paused_ = false;  ///< until all tasks have ended
   bool may_be_subscribed_ = false;

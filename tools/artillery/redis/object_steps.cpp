@@ -126,9 +126,10 @@ struct expire_options {
   bool lt = false;
 
   /// An object that does not expire counts as one with an infinite time.
-  [[nodiscard]] bool permit(std::optional<std::chrono::milliseconds> now, std::chrono::milliseconds wanted) const {
+  [[nodiscard]] bool permit(std::optional<std::chrono::milliseconds> now, const expiry& ends) const {
     if (!now) return !xx && !gt;
-    return !nx && (!gt || wanted > *now) && (!lt || wanted < *now);
+    const auto wanted = ends.remaining();
+    return !nx && (!gt || wanted > *now) && (!lt || wanted + ends.tolerance() < *now);
   }
 };
 
@@ -287,9 +288,8 @@ step expire_step(const arguments& request) {
   const expiry ends{request[2], unit, name};
   const bytes key{request[1]};
   step made{.run = [key, options, ends](workspace& objects, reply_writer to) {
-    const auto remaining = ends.remaining();
-    const bool is_set = objects.exists(key) && options.permit(objects.expires_in(key), remaining);
-    if (is_set) expire_object(objects, key, remaining);
+    const bool is_set = objects.exists(key) && options.permit(objects.expires_in(key), ends);
+    if (is_set) expire_object(objects, key, ends.remaining());
     to.number(is_set ? 1 : 0);
   }};
   if (request.size() > 3 || !is_valid_key(key.text())) return made;

@@ -31,18 +31,23 @@ std::span<char> request_reader::room() {
 }
 
 request_reader::outcome request_reader::next() {
-  while (missing_ == 0) {
-    forget_request();
-    if (at_ == end_) return outcome::incomplete;
-    if (buffer_[at_] != '*') {
-      if (const auto line = take_line()) return *line;
-    } else if (!begin_request()) {
-      return outcome::incomplete;
+  do {
+    while (missing_ == 0) {
+      forget_request();
+      if (at_ == end_) return outcome::incomplete;
+      if (buffer_[at_] != '*') {
+        if (const auto line = take_line()) return *line;
+      } else if (!begin_request()) {
+        return outcome::incomplete;
+      }
     }
-  }
-  while (missing_ != 0) {
-    if (!take_argument()) return outcome::incomplete;
-  }
+    while (missing_ != 0) {
+      const bool was_too_large = is_too_large_;
+      const bool is_taken = take_argument();
+      if (is_too_large_ && !was_too_large) return outcome::too_large;
+      if (!is_taken) return outcome::incomplete;
+    }
+  } while (is_too_large_);
   return finish_request();
 }
 
@@ -84,7 +89,7 @@ bool request_reader::take_argument() {
     if (buffer_[at_] != '$') throw protocol_error{std::string{"expected '$', got '"} + buffer_[at_] + "'"};
     const auto size = take_number("bulk");
     if (!size) return false;
-    if (*size < 0) throw protocol_error{"invalid bulk length"};
+    if (*size < 0 || *size > announced_size_max) throw protocol_error{"invalid bulk length"};
     size_ = static_cast<std::size_t>(*size);
     if (*size_ > allowed_.argument_size_max || at_ - first_ > allowed_.request_size_max - *size_) is_too_large_ = true;
   }
@@ -118,7 +123,6 @@ bool request_reader::skip_argument() noexcept {
 }
 
 request_reader::outcome request_reader::finish_request() {
-  if (is_too_large_) return outcome::too_large;
   for (const auto& [offset, size] : places_) request_.emplace_back(buffer_.data() + first_ + offset, size);
   return outcome::whole;
 }

@@ -27,6 +27,8 @@ public:
     std::size_t request_size_max;  ///< of all arguments together
   };
   static constexpr std::size_t arguments_max = std::size_t{1} << 20U;
+  /// As in Redis, a larger argument is an error of the protocol.
+  static constexpr std::int64_t announced_size_max = std::int64_t{512} << 20U;
   static constexpr std::size_t line_size_max = std::size_t{64} << 10U;
 
   explicit request_reader(const limits& allowed) noexcept : allowed_{allowed} {}
@@ -42,7 +44,7 @@ public:
   enum class outcome : std::uint8_t {
     incomplete,
     whole,     ///< `request` has it
-    too_large  ///< a request above a limit has arrived, and was dropped
+    too_large  ///< a request is above a limit. The rest of it is dropped as it arrives
   };
   /// Reads on until a request ends. Throws `protocol_error`, after which the rest cannot be read.
   outcome next();

@@ -12,6 +12,7 @@
 #include "artillery/replication/queries.hpp"
 #include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
+#include "redis/client_table.hpp"
 #include "redis/cursor_table.hpp"
 #include "redis/key_turns.hpp"
 #include "redis/notifier.hpp"
@@ -20,6 +21,7 @@ namespace tool::redis {
 
 /// What the conversations of all threads of an agent share.
 struct shared_state {
+  client_table clients;
   cursor_table cursors;
   std::atomic<event_classes> notified{};  ///< the setting notify-keyspace-events
 };
@@ -60,8 +62,10 @@ public:
 
   /// Number of replicas that hold each acknowledged write, besides the first.
   [[nodiscard]] virtual std::size_t further_copies() const = 0;
-  /// The state of the agent, in the format of the command INFO.
+  /// The state of the agent, in the format of the command INFO. The section Keyspace is not part of it.
   [[nodiscard]] virtual std::string info() const = 0;
+  /// Passes on the lines of the section Keyspace, even if the chain does not answer.
+  virtual void keyspace_info(std::function<void(const std::string&)> done) = 0;
 
   [[nodiscard]] shared_state& shared() const noexcept { return shared_; }
   [[nodiscard]] key_turns& turns() noexcept { return turns_; }

@@ -73,9 +73,10 @@ std::string float_text(long double value) {
 }
 
 expiry::expiry(std::string_view word, unit given, std::string_view command)
-    : milliseconds_{integer_of(word)}, is_absolute_{given == unit::exat || given == unit::pxat} {
-  const bool is_in_seconds = given == unit::ex || given == unit::exat;
-  if (is_in_seconds && __builtin_mul_overflow(milliseconds_, 1000, &milliseconds_)) refuse_expiry(command);
+    : milliseconds_{integer_of(word)},
+      is_absolute_{given == unit::exat || given == unit::pxat},
+      is_in_seconds_{given == unit::ex || given == unit::exat} {
+  if (is_in_seconds_ && __builtin_mul_overflow(milliseconds_, 1000, &milliseconds_)) refuse_expiry(command);
   std::int64_t end = 0;
   if (!is_absolute_ && __builtin_add_overflow(milliseconds_, milliseconds_since_1970(), &end)) refuse_expiry(command);
 }
@@ -91,6 +92,11 @@ std::chrono::milliseconds expiry::remaining() const {
       std::chrono::duration_cast<std::chrono::milliseconds>(artillery::replication::lifetime::time_max);
   const std::int64_t start = is_absolute_ ? milliseconds_since_1970() : 0;
   return std::min(std::chrono::milliseconds{std::max(milliseconds_, start) - start}, longest);
+}
+
+std::chrono::milliseconds expiry::tolerance() const {
+  if (!is_absolute_ || remaining().count() == 0) return {};
+  return std::chrono::milliseconds{is_in_seconds_ ? 500 : 100};
 }
 
 }  // namespace tool::redis

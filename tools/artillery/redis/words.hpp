@@ -47,10 +47,14 @@ public:
 
   /// Returns the time from now on: 0 if it is over, and at most `lifetime::time_max`.
   [[nodiscard]] std::chrono::milliseconds remaining() const;
+  /// Returns by how much `remaining` may be below that of an object that got this same expiry earlier. The chain keeps
+  /// durations, so the deadline of an object is later than a Unix time by the time that its write took.
+  [[nodiscard]] std::chrono::milliseconds tolerance() const;
 
 private:
   std::int64_t milliseconds_;
   bool is_absolute_;
+  bool is_in_seconds_;
 };
 
 }  // namespace tool::redis
