@@ -159,6 +159,8 @@ TEST_CASE("an interface that does not exist yet is accepted with --insecure, a m
   require_refused({
       {{"agent", "--bind", "late0"}, "--bind", "lo"},
       {{"agent", "--bind", "10.0.0.300:7946", "--insecure"}, "--bind", "a numeric address"},
+      {{"agent", "--bind", "10.0.0.x", "--insecure"}, "--bind", "a numeric address"},
+      {{"agent", "--bind", "${IP}", "--insecure"}, "--bind", "a numeric address"},
       {{"agent", "--bind", "fd00::1:x", "--insecure"}, "--bind", "a numeric address"},
       {{"agent", "--bind", "fd00::1:7946", "--insecure"}, "--bind", "[::1]:7946"},
       {{"agent", "--seed", "fd00::1:7946"}, "--seed", "An IPv6 address with a port needs brackets"},
@@ -193,7 +195,7 @@ TEST_CASE("a bind address other than loopback needs a key or --insecure, and sel
 
 TEST_CASE("an invalid agent option is rejected with its name and the allowed values", "[tool][command line]") {
   require_refused({
-      {{"agent", "--bind", "localhost"}, "--bind", "a numeric address"},
+      {{"agent", "--bind", "db1.example"}, "--bind", "a numeric address"},
       {{"agent", "--bind", "127.0.0.1:99999"}, "--bind", "a numeric address"},
       {{"agent", "--advertise", "me"}, "--advertise", "a numeric address"},
       {{"agent", "--seed", "10.0.0.1:0"}, "--seed", "expected a host"},
@@ -320,7 +322,7 @@ TEST_CASE("options of get, put, cas and del are parsed", "[tool][command line]")
 
 TEST_CASE("words that look like lists or separators stay as they are", "[tool][command line]") {
   for (const std::string word :
-       {"[a,b]", "[]", "[[]]", "[[aabb]]", "[[1,2],[3]]", "{}", "%%", "++", "a\x1f", "\"a\""}) {
+       {"[a,b]", "[]", "[[]]", "[[aabb]]", "[[1,2],[3]]", "{}", "[::1]", "a,b", "%%", "++", "a\x1f", "\"a\""}) {
     INFO(word);
     CHECK(parse<tool::write_options>({"put", word, word}).key == word);
     CHECK(parse<tool::write_options>({"put", word, word}).value == word);
@@ -328,11 +330,67 @@ TEST_CASE("words that look like lists or separators stay as they are", "[tool][c
     CHECK(parse<tool::get_options>({"get", "k", "--output=" + word}).output == word);
     CHECK(parse<tool::event_options>({"event", "t", word}).payload == word);
     CHECK(parse<tool::lock_options>({"lock", "k", "--", word, word}).program == std::vector<std::string>{word, word});
-    CHECK(parse<tool::announce_options>({"announce", "t", "--port", "1", "--", word}).command ==
-          std::vector<std::string>{word});
+    CHECK(parse<tool::announce_options>({"announce", "t", "--port", "1", "--", word, "", word}).command ==
+          std::vector<std::string>{word, "", word});
   }
   CHECK(parse<tool::event_options>({"event", "t", ""}).payload == "");
   CHECK_THAT(refusal_of({"del", "k", "[a]"}), Catch::Contains("[a]\n"));
+}
+
+TEST_CASE("an empty value is refused, unless it is data", "[tool][command line]") {
+  std::optional<tool::command> unused;
+  const auto program = tool::make_command_line(unused);
+  for (const CLI::Option* option : program->get_subcommand("agent")->get_options()) {
+    if (option->get_name() == "--help") continue;
+    CHECK_THAT(refusal_of({"agent", option->get_name() + '=', "--in-memory"}), Catch::Contains(option->get_name()));
+  }
+  require_refused({
+      {{"agent", "--dir", ""}, "--dir", "the value is empty: expected DIR"},
+      {{"agent", "--dir", "--no-discovery"}, "--dir", "the value is missing before --no-discovery"},
+      {{"leave", "--socket", ""}, "--socket", "empty"},
+      {{"members", "--named", ""}, "--named", "empty"},
+      {{"query", "t", "--named", ""}, "--named", "empty"},
+      {{"get", "k", "--output", ""}, "--output", "empty"},
+      {{"backup", "f", "--dir", ""}, "--dir", "empty"},
+      {{"restore", "f", "--dir", ""}, "--dir", "empty"},
+      {{"chain", "replace", "a", ""}, "BY", "empty"},
+      {{"chain", "restart", "--yes="}, "--yes", ""},
+      {{"seek", "db", "--interface", ""}, "--interface", "empty"},
+  });
+  for (const std::vector<std::string>& words :
+       std::vector<std::vector<std::string>>{{"append", "k", ""},
+                                             {"txn", "--put", "k", "", "--append", "l", "--x="},
+                                             {"scan", "", "--cursor", ""},
+                                             {"lock", "k", "--value", "", "--", "echo", ""},
+                                             {"leave", "--reason", ""}})
+    CHECK(refusal_of(words) == "it was accepted");
+}
+
+TEST_CASE("a key that is given twice is refused, since one of its values would be lost", "[tool][command line]") {
+  require_refused({
+      {{"agent", "--tag", "a=1", "--tag", "a=2"}, "--tag", "'a=1' and 'a=2' have the same key"},
+      {{"query", "t", "--tag", "a=1", "--tag", "a=2"}, "--tag", "the same key"},
+      {{"members", "--tag", "a=1", "--tag", "a"}, "--tag", "the same key"},
+      {{"tags", "a=1", "a=2"}, "TAG", "the same key"},
+      {{"tags", "a=1", "--remove", "a"}, "--remove", "also set"},
+      {{"tags", "--remove", "a", "b=1"}, "--remove", "before --remove"},
+      {{"announce", "t", "--port", "1", "--txt", "a=1", "--txt", "a=2"}, "--txt", "the same key"},
+  });
+  CHECK(parse<tool::agent_options>({"agent", "--tag", "a=1", "--tag", "a=1"}).tags.size() == 1);
+}
+
+TEST_CASE("levels and other words may have capitals, and localhost is an address", "[tool][command line]") {
+  const auto options =
+      parse<tool::agent_options>({"agent", "--log-level", "INFO", "--preset", "WAN", "-o", "JSON", "--bind",
+                                  "localhost", "--redis", "localhost", "--http", "LOCALHOST:80"});
+  CHECK(options.log_level == artillery::log_level::info);
+  CHECK(options.preset == artillery::timing_preset::wan);
+  CHECK(options.bind_interface.empty());
+  CHECK(options.redis == artillery::endpoint::v4(127, 0, 0, 1, 6379));
+  CHECK(options.http == artillery::endpoint::v4(127, 0, 0, 1, 80));
+  CHECK(parse<tool::monitor_options>({"monitor", "--log-level", "Warn"}).level == artillery::log_level::warning);
+  CHECK(parse<tool::members_options>({"members", "--state", "Failed"}).state == "failed");
+  CHECK(parse<tool::write_options>({"put", "k", "text"}).value == "text");
 }
 
 TEST_CASE("options of send, query, answer, leave, watch and reachability are parsed", "[tool][command line]") {

@@ -108,6 +108,8 @@ TEST_CASE("a mistake in a configuration file is refused with file, line and reme
       {"\nbind = 192.0.2.1", ":2: --bind: 192.0.2.1:0 is not a loopback address"},
       {"key =", "key has no value"},
       {"key = ''", "expected the path of a key file"},
+      {"\ndir = ''", ":2: dir: the value is empty"},
+      {"tag = a=1\ntag = a=2", ":2: tag: 'a=1' and 'a=2' have the same key"},
       {"dir", "expected dir = DIR"},
       {"dir = ~/data", "write the full path"},
       {"name = a b", "write quotes"},

@@ -9,10 +9,16 @@
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a duration is parsed as a whole number with a unit, anything else is rejected", "[tool][notation]") {
+TEST_CASE("a duration is parsed as numbers with units, anything else is rejected", "[tool][notation]") {
   CHECK(tool::parse_duration("50ms") == artillery::duration{50ms});
   CHECK(tool::parse_duration("24h") == artillery::duration{24h});
-  for (const char* wrong : {"", "5", "ms", "-5ms", "5 ms", "1.5s", "5x", "25h", "99999999999999999999s"}) {
+  CHECK(tool::parse_duration("0") == 0s);
+  for (const char* text : {"90s", "90 s", "1.5m", "1m30s", "1min 30sec", "0.025h", "90_000ms", "90000000µs"}) {
+    INFO(text);
+    CHECK(tool::parse_duration(text) == 90s);
+  }
+  for (const char* wrong : {"", "5", "ms", "-5ms", "1,5s", "1.s", ".5s", "1m30", "30s1m", "1s1s", "5M", "5x", "25h",
+                            "24h1ns", "99999999999999999999s"}) {
     INFO(wrong);
     CHECK_FALSE(tool::parse_duration(wrong));
   }
@@ -48,8 +54,16 @@ TEST_CASE("sizes are parsed and formatted in binary units", "[tool][notation]") 
   CHECK(tool::parse_size("64K") == 65536U);
   CHECK(tool::parse_size("1MiB") == 1048576U);
   CHECK(tool::parse_size("2G") == 2147483648U);
-  CHECK_FALSE(tool::parse_size("1T"));
-  CHECK_FALSE(tool::parse_size("99999999999999999999"));
+  CHECK(tool::parse_size("1T") == std::size_t{1} << 40U);
+  for (const char* text : {"512M", "512m", "512MB", "512 mb", "512Mi", "512MiB", "0.5G", "536_870_912", "536870912B"}) {
+    INFO(text);
+    CHECK(tool::parse_size(text) == std::size_t{512} << 20U);
+  }
+  for (const char* wrong : {"", "M", "1.000", "1.5B", "1,5G", "-1M", "1X", "1MM", "1G512M", "1_", "1e6", "16777216T",
+                            "99999999999999999999"}) {
+    INFO(wrong);
+    CHECK_FALSE(tool::parse_size(wrong));
+  }
   CHECK(tool::to_size_text(512) == "512 B");
   CHECK(tool::to_size_text(17'920) == "17.5 KiB");
   CHECK(tool::to_size_text(std::uint64_t{1} << 20U) == "1.0 MiB");

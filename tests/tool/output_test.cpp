@@ -1,5 +1,6 @@
 #include <string>
 
+#include "byte_json.hpp"
 #include "catch.hpp"
 #include "nlohmann/json.hpp"
 #include "output/event_text.hpp"
@@ -33,6 +34,12 @@ TEST_CASE("control characters and invalid UTF-8 are escaped before printing", "[
                   "1m") == "\\xc2\\x9b1m");
   CHECK(printable(std::string{"a\0\x7f\xff", 4}) == "a\\x00\\x7f\\xff");
   CHECK(printable("naïve 😀") == "naïve 😀");
+}
+
+TEST_CASE("JSON has no characters that control a terminal, and keeps its value", "[tool][output]") {
+  const nlohmann::json name = "a\x1b\x7f\xc2\x9b ä \xe2\x81\xa9€";
+  CHECK(tool::to_line(name) == R"("a\u001b\u007f\u009b ä \u2069€")");
+  CHECK(nlohmann::json::parse(tool::to_line(name)) == name);
 }
 
 TEST_CASE("a long text is truncated at a character boundary", "[tool][output]") {

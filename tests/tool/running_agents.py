@@ -1,4 +1,4 @@
-"""Reload, event scripts and the live log of real agents.
+"""Reload, event scripts, the live log and unusual input of real agents.
 
 Arguments: the command, the command of release 27cdf93, and the classes of tests to run.
 """
@@ -281,6 +281,28 @@ class Monitor(WithAgents):
         self.assertGreater(lost, 0)
         self.assertIn(received + lost - sent, range(5))  # the node may have logged, too
         self.assertEqual(agent.connect()[0](op="monitor", level=3)["error"]["code"], "bad_request")
+
+
+class Input(WithAgents):
+    def test_config_check_refuses_what_the_agent_cannot_use(self):
+        file = self.scratch / "agent.toml"
+        for wrong in ("dir = ''", f"dir = '{file}'", f"dir = '{file}/a'", "seed = '127.000.000.010'", "seed = 'a;b'",
+                      "seed = '${SEED}'", "seed = '224.0.0.1'", "redis = 'localhost:7'\nhttp = '127.0.0.1:7'"):
+            file.write_text(wrong)
+            for words in (["config", "check"], ["agent", "--no-discovery", "--socket", self.scratch / "s", "--config"]):
+                done = subprocess.run([ARTILLERY, *words, file], capture_output=True, text=True, timeout=PATIENCE)
+                self.assert_fails(done, 2, f"{file}:")
+
+    def test_the_name_of_a_member_cannot_control_the_terminal(self):
+        agent = Agent(self, "a", "--expect", "3")
+        for name in ("b", "c\x1b[31m\u009b\nline"):
+            Agent(self, name, "--expect", "3", "--seed", agent.address)
+        agent.ask("status", "--wait", "--timeout", f"{PATIENCE}s")
+        self.assertIn(r"c\x1b[31m\xc2\x9b\x0aline", agent.run("can-stop", "--wait", "--timeout", f"{PATIENCE}s").stdout)
+        for words in (["members"], ["members", "-o", "json"], ["status"], ["chain", "status"], ["reachability"],
+                      ["can-stop", "-o", "jsonl"], ["send", "d\x1b\nline", "topic"], ["--\x1b"]):
+            done = agent.run(*words)
+            self.assertNotRegex(done.stdout + done.stderr, "[\x1b\u009b]|\nline", words)
 
 
 class OlderAgent(WithAgents):

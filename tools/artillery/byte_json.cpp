@@ -95,8 +95,37 @@ std::optional<std::string> bytes_from_json(const nlohmann::json& value) {
   return from_base64(encoded->get_ref<const std::string&>());
 }
 
+std::size_t control_size(std::string_view text) noexcept {
+  const std::uint8_t first = byte_at(text, 0);
+  if (first < 0x20 || first == 0x7f) return 1;
+  // U+0080 to U+009F, which some terminals treat like escape sequences.
+  if (first == 0xc2) return text.size() >= 2 && byte_at(text, 1) < 0xa0 ? 2 : 0;
+  if (first != 0xe2 || text.size() < 3) return 0;
+  // U+202A to U+202E and U+2066 to U+2069 set the direction of all text that follows in the line.
+  const std::uint8_t last = byte_at(text, 2);
+  const bool sets_direction = (byte_at(text, 1) == 0x80 && last >= 0xaa && last <= 0xae) ||
+                              (byte_at(text, 1) == 0x81 && last >= 0xa6 && last <= 0xa9);
+  return sets_direction ? 3 : 0;
+}
+
+std::string to_json_text(const nlohmann::json& value, int indent) {
+  std::string text = value.dump(indent, ' ', false, nlohmann::json::error_handler_t::replace);
+  // The library has escaped the characters below U+0020 in strings.
+  std::string escaped;
+  std::size_t copied = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const std::size_t size = byte_at(text, at) < 0x7f ? 0 : control_size(std::string_view{text}.substr(at));
+    if (size == 0) continue;
+    const std::string quoted = nlohmann::json(text.substr(at, size)).dump(-1, ' ', true);
+    escaped.append(text, copied, at - copied).append(quoted, 1, quoted.size() - 2);
+    copied = at + size;
+  }
+  if (copied == 0) return text;
+  return escaped + text.substr(copied);
+}
+
 std::string to_line(const nlohmann::json& value) {
-  return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return to_json_text(value, -1);
 }
 
 }  // namespace tool

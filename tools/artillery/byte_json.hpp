@@ -23,4 +23,10 @@ namespace tool {
 /// Writes JSON on one line. Invalid UTF-8, for example in the name of a peer, becomes replacement characters.
 [[nodiscard]] std::string to_line(const nlohmann::json& value);
 
+/// Returns the size of the first character of `text` if it can control a terminal, else 0. `text` must not be empty.
+[[nodiscard]] std::size_t control_size(std::string_view text) noexcept;
+
+/// Writes JSON in which all such characters are escaped. With an `indent` of -1, it is one line.
+[[nodiscard]] std::string to_json_text(const nlohmann::json& value, int indent);
+
 }  // namespace tool

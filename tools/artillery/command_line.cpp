@@ -7,6 +7,7 @@
 #include <CLI/Formatter.hpp>
 #include <algorithm>
 #include <array>
+#include <map>
 #include <memory>
 
 #include "artillery/version.hpp"
@@ -214,12 +215,21 @@ void add_stream_options(CLI::App& app, stream_options& options, CLI::Option* fla
 CLI::Option* add_words(CLI::App& app, const std::string& name, const std::string& description) {
   // CLI11 takes words, also after `--`, until it has the minimum number, which `take_all` does not enforce.
   constexpr int words_max = 1 << 20;
-  return app.add_option(name)
+  return allow_any_text(app.add_option(name))
       ->description(description)
       ->type_name("TEXT")
       ->take_all()
       ->expected(words_max, -1)
       ->allow_extra_args(false);
+}
+
+void require_one_value_per_key(const std::string& option, const std::vector<std::string>& texts) {
+  std::map<std::string, std::string> first_of_key;
+  for (const std::string& text : texts) {
+    const std::string& first = first_of_key.emplace(text.substr(0, text.find('=')), text).first->second;
+    if (first != text)
+      throw CLI::ValidationError(option, "'" + first + "' and '" + text + "' have the same key: give each key once");
+  }
 }
 
 CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& description) {
@@ -231,6 +241,7 @@ CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& 
       tags.emplace_back(text.substr(0, equals),
                         equals == std::string::npos ? std::nullopt : std::optional{text.substr(equals + 1)});
     }
+    require_one_value_per_key("--tag", texts);
   };
   return app.add_option_function<std::vector<std::string>>("--tag", take, description)
       ->type_name("KEY[=VALUE]")

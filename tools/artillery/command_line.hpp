@@ -71,6 +71,8 @@ void add_query_timeout_option(CLI::App& app, common_options& options);
 void add_stream_options(CLI::App& app, stream_options& options, CLI::Option* flag);
 /// Adds an argument that takes all remaining words as they are. They are the `results` of the option.
 CLI::Option* add_words(CLI::App& app, const std::string& name, const std::string& description);
+/// Throws `CLI::ValidationError` if two different texts of the form KEY or KEY=VALUE have the same key.
+void require_one_value_per_key(const std::string& option, const std::vector<std::string>& texts);
 /// Adds --tag KEY[=VALUE], which may be given several times.
 CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& description);
 

@@ -175,7 +175,9 @@ void add_finding(CLI::App& app, agent_options& options) {
            for (const std::string& text : texts) {
              auto tag = parse_tag(text);
              if (!tag) throw CLI::ValidationError("--tag", "invalid tag '" + text + "': expected key=value");
-             options.tags.insert_or_assign(std::move(tag->first), std::move(tag->second));
+             // A configuration file passes its values one by one.
+             const auto& [key, value] = *options.tags.insert(std::move(*tag)).first;
+             require_one_value_per_key("--tag", {key + '=' + value, text});
            }
          },
          "Tag of this agent, which all members see; may be given several times")

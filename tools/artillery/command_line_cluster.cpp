@@ -1,9 +1,11 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 
 #include "command_line.hpp"
 #include "local_address.hpp"
 #include "notation.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -51,12 +53,21 @@ Examples:
               if (!tag) throw CLI::ValidationError("TAG", "invalid tag '" + text + "': expected key=value");
               options->set.push_back(std::move(*tag));
             }
+            require_one_value_per_key("TAG", texts);
           },
           "Tag to set")
       ->type_name("KEY=VALUE");
   tags->add_option("--remove", options->removed, "Tag to remove; may be given several times")->type_name("KEY");
   add_common_options(*tags, options->common);
-  tags->callback([options, &chosen] { chosen = *options; });
+  tags->callback([options, &chosen] {
+    for (const std::string& key : options->removed) {
+      if (key.find('=') != std::string::npos)
+        throw CLI::ValidationError("--remove", "invalid key '" + key + "': write the tags to set before --remove");
+      if (std::any_of(options->set.begin(), options->set.end(), [&](const auto& tag) { return tag.first == key; }))
+        throw CLI::ValidationError("--remove", "the tag '" + key + "' is also set: give each key once");
+    }
+    chosen = *options;
+  });
 }
 
 void add_join(CLI::App& app, std::optional<command>& chosen) {
@@ -128,7 +139,7 @@ Examples:
   artillery leave --force           at once; the data is lost if no other agent has a complete copy
   artillery leave --reason upgrade
   artillery leave --name b --timeout 30s)");
-  leave->add_option("--reason", options->reason, "Reason that the other members see, at most 64 bytes")
+  allow_any_text(leave->add_option("--reason", options->reason, "Reason that the other members see, at most 64 bytes"))
       ->type_name("TEXT")
       ->check(CLI::Validator(
           [](const std::string& text) {

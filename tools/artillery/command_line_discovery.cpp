@@ -124,6 +124,7 @@ void add_service_options(CLI::App& app, discovery::service& what) {
   app.add_option_function<std::vector<std::string>>(
          "--txt",
          [&what](const std::vector<std::string>& texts) {
+           require_one_value_per_key("--txt", texts);
            for (const std::string& text : texts) {
              const std::size_t equals = std::min(text.find('='), text.size());
              what.txt.push_back({text.substr(0, equals), text.substr(std::min(equals + 1, text.size()))});
@@ -169,11 +170,11 @@ Examples:
   announce->add_option("TYPE", options->what.type, "Type of the service, such as printer")
       ->type_name("TEXT")
       ->required();
-  announce->add_option("COMMAND", options->command, "Program to run, and its arguments; write -- before it")
-      ->type_name("TEXT");
+  CLI::Option* program = add_words(*announce, "COMMAND", "Program to run, and its arguments; write -- before it");
   add_service_options(*announce, options->what);
   add_discovery_options(*announce, options->common, "--discovery-port");
-  announce->callback([options, &chosen] {
+  announce->callback([options, program, &chosen] {
+    options->command = program->results();
     discovery::service& what = options->what;
     if (!can_announce(options->common.providers))
       throw CLI::ValidationError("--provider",

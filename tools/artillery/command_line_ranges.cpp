@@ -4,6 +4,7 @@
 #include "command_line.hpp"
 #include "notation.hpp"
 #include "object_options.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -22,9 +23,8 @@ Examples:
   artillery scan --from log/2026-01 --to log/2026-02 --count
   artillery scan log/ --reverse --limit 10
   artillery scan --keys-only -o jsonl)");
-  const auto take_prefix = [words](const std::string& text) { words->prefix = text; };
-  words->add_to(*scan, scan->add_option_function<std::string>("PREFIX", take_prefix, "As --prefix; by default all keys")
-                           ->type_name("TEXT"));
+  words->add_to(
+      *scan, add_optional_text(*scan, "PREFIX", words->prefix, "As --prefix; by default all keys")->type_name("TEXT"));
   const auto parse_limit = [](const std::string& text) {
     const auto number = parse_number(text);
     return number && *number > 0 ? number : std::nullopt;
@@ -37,8 +37,10 @@ Examples:
   add_parsed_option(*scan, "--limit", options->limit, parse_limit, "a whole number, at least 1", "End after N objects")
       ->type_name("N")
       ->excludes(count);
-  add_parsed_option(*scan, "--cursor", options->cursor, parse_cursor, "the cursor that an earlier scan printed",
-                    "Continue an earlier scan of the same range and order")
+  // A loop of a script begins with an empty cursor.
+  allow_any_text(add_parsed_option(*scan, "--cursor", options->cursor, parse_cursor,
+                                   "the cursor that an earlier scan printed",
+                                   "Continue an earlier scan of the same range and order"))
       ->type_name("TEXT")
       ->excludes(count);
   scan->add_flag("--reverse", options->reverse, "Begin with the last key")->excludes(count);

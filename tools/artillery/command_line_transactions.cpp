@@ -8,6 +8,7 @@
 #include "notation.hpp"
 #include "object_options.hpp"
 #include "output/table.hpp"
+#include "verbatim_words.hpp"
 
 namespace tool {
 
@@ -124,7 +125,11 @@ void add_txn(CLI::App& app, std::optional<command>& chosen) {
   CLI::App* txn = app.add_subcommand("txn", "Change several objects together, if conditions hold (transaction)");
   txn->footer(txn_footer);
   for (const txn_option& one : txn_options)
-    txn->add_option(one.name)->description(one.description)->type_name(one.arguments)->type_size(one.count)->take_all();
+    allow_any_text(txn->add_option(one.name))
+        ->description(one.description)
+        ->type_name(one.arguments)
+        ->type_size(one.count)
+        ->take_all();
   txn->add_flag("--else")->description("The following operations are applied if a condition does not hold");
   add_write_options(*txn, *options);
   txn->callback([options, txn, &chosen] {
@@ -168,7 +173,7 @@ void add_append(CLI::App& app, std::optional<command>& chosen) {
 Examples:
   artillery append visitors "anna,")");
   add_object_key(*append, *key)->required();
-  append->add_option("VALUE", *value, "The bytes to append")->type_name("TEXT")->required();
+  allow_any_text(append->add_option("VALUE", *value, "The bytes to append"))->type_name("TEXT")->required();
   add_write_options(*append, *options);
   append->callback([options, key, value, &chosen] {
     options->what.append(*key, *value);
@@ -204,7 +209,8 @@ Examples:
   add_parsed_option(*lock, "--wait", options->wait, parse_duration, "0s to 24h, such as 0s, 30s, 5m",
                     "How long to wait for another holder; by default there is no limit")
       ->type_name("DURATION");
-  lock->add_option("--value", options->value, "Value of the object; by default the host's name and the process id")
+  allow_any_text(
+      lock->add_option("--value", options->value, "Value of the object; by default the host's name and the process id"))
       ->type_name("TEXT");
   add_timeout_option(*lock, options->common);
   add_common_options(*lock, options->common);

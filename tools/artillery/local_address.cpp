@@ -24,6 +24,19 @@ std::string with_scope_number(const std::string& text) {
   return number == 0 ? text : text.substr(0, percent + 1) + std::to_string(number) + text.substr(end);
 }
 
+bool is_localhost(std::string_view text) {
+  return is_spelling_of(text.substr(0, text.find(':')), "localhost");
+}
+
+/// Whether an interface that does not exist yet may get this name. `10.0.0.x` and `${IP}` are mistakes.
+bool is_usual_interface_name(const std::string& name) {
+  const auto is_letter = [](unsigned char c) { return std::isalpha(c) != 0; };
+  const auto is_usual = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.'; };
+  const std::string first_part = name.substr(0, name.find('.'));
+  return name.size() < IFNAMSIZ && std::any_of(first_part.begin(), first_part.end(), is_letter) &&
+         std::all_of(name.begin(), name.end(), is_usual);
+}
+
 }  // namespace
 
 bool lacks_brackets(const std::string& text) {
@@ -36,7 +49,8 @@ bool lacks_brackets(const std::string& text) {
 
 std::optional<artillery::endpoint> parse_address(const std::string& text) {
   if (lacks_brackets(text)) return std::nullopt;
-  const std::string numeric = with_scope_number(text);
+  const std::string numeric =
+      is_localhost(text) ? "127.0.0.1" + text.substr(std::min(text.find(':'), text.size())) : with_scope_number(text);
   if (auto whole = artillery::parse_endpoint(numeric)) return whole;
   if (auto without_port = artillery::parse_endpoint(numeric + ":0")) return without_port;
   return artillery::parse_endpoint("[" + numeric + "]:0");
@@ -46,8 +60,8 @@ std::optional<std::pair<std::string, std::uint16_t>> parse_interface(const std::
   const std::size_t colon = text.rfind(':');
   const auto port = colon == std::string::npos ? std::optional<std::uint64_t>{0} : parse_number(text.substr(colon + 1));
   const std::string name = text.substr(0, colon);
-  const bool has_letter = std::any_of(name.begin(), name.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
-  const bool is_name = has_letter && name.size() < IFNAMSIZ && name.find_first_of(":/ \t[]") == std::string::npos;
+  const bool exists = name.find(':') == std::string::npos && is_interface(name);
+  const bool is_name = !is_localhost(name) && (is_usual_interface_name(name) || exists);
   if (!port || *port > 65535 || !is_name) return std::nullopt;
   return std::pair{name, static_cast<std::uint16_t>(*port)};
 }

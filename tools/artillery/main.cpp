@@ -11,6 +11,7 @@
 #include "command_line.hpp"
 #include "commands/commands.hpp"
 #include "exit_code.hpp"
+#include "output/print.hpp"
 
 namespace {
 
@@ -23,7 +24,7 @@ void open_standard_descriptors() {
 }
 
 int report(tool::exit_code code, const char* text) {
-  std::fprintf(stderr, "artillery: %s\n", text);
+  tool::output::print_to_error("artillery: " + std::string{text} + '\n');
   return static_cast<int>(code);
 }
 

@@ -31,17 +31,94 @@ constexpr std::array<unit, 6> units{{{"h", 3'600'000'000'000},
                                      {"ns", 1}}};
 constexpr std::uint64_t duration_max = 24 * units[0].nanoseconds;
 
-std::pair<std::string_view, std::string_view> split_number(std::string_view text) noexcept {
-  std::size_t digits = text.find_first_not_of("0123456789");
-  if (digits == std::string_view::npos) digits = text.size();
-  return {text.substr(0, digits), text.substr(digits)};
+/// Further names of units, which are only read.
+constexpr std::array<unit, 4> other_units{
+    {{"d", duration_max}, {"min", 60'000'000'000}, {"sec", 1'000'000'000}, {"µs", 1'000}}};
+
+constexpr std::string_view decimal_digits = "0123456789";
+
+/// A number with a unit: `1.5s`, `500 MB`, `1_000_000`.
+struct quantity {
+  std::string_view whole;     ///< digits, possibly with underscores between them
+  std::string_view fraction;  ///< digits
+  std::string_view unit;
+
+  /// Returns the number times `factor`, rounded down. Returns nothing if that is above `most`.
+  [[nodiscard]] std::optional<std::uint64_t> times(std::uint64_t factor, std::uint64_t most) const noexcept {
+    std::uint64_t value = 0;
+    for (const char digit : whole) {
+      if (digit == '_') continue;
+      if (__builtin_mul_overflow(value, 10, &value) || __builtin_add_overflow(value, digit - '0', &value))
+        return std::nullopt;
+    }
+    std::uint64_t part = 0;
+    for (std::size_t i = fraction.size(); i-- > 0;)
+      part = (part + static_cast<std::uint64_t>(fraction[i] - '0') * factor) / 10;
+    if (__builtin_mul_overflow(value, factor, &value) || __builtin_add_overflow(value, part, &value) || value > most)
+      return std::nullopt;
+    return value;
+  }
+};
+
+/// Removes a quantity, and a space after it, from the start of `text`.
+std::optional<quantity> take_quantity(std::string_view& text) noexcept {
+  const auto take = [&text](std::size_t size) {
+    const std::string_view taken = text.substr(0, size);
+    text.remove_prefix(taken.size());
+    return taken;
+  };
+  const auto skip = [&](char mark) { return !take(text.starts_with(mark) ? 1 : 0).empty(); };
+  quantity made;
+  made.whole = take(text.find_first_not_of("0123456789_"));
+  if (made.whole.empty() || made.whole.starts_with('_') || made.whole.ends_with('_')) return std::nullopt;
+  if (skip('.')) {
+    made.fraction = take(text.find_first_not_of(decimal_digits));
+    if (made.fraction.empty()) return std::nullopt;
+  }
+  skip(' ');
+  made.unit = take(text.find_first_of("0123456789 "));
+  skip(' ');
+  return made;
 }
 
-std::optional<artillery::duration> parse_in_unit(std::string_view text, const unit& in, std::uint64_t most) noexcept {
-  const auto [digits, name] = split_number(text);
-  const auto number = parse_number(digits);
-  if (!number || name != in.name || *number > most / in.nanoseconds) return std::nullopt;
-  return artillery::duration{static_cast<artillery::duration::rep>(*number * in.nanoseconds)};
+/// Returns 0 for an unknown unit.
+std::uint64_t nanoseconds_of(std::string_view name) noexcept {
+  const auto in = [name](const auto& table) -> std::uint64_t {
+    for (const unit& one : table) {
+      if (one.name == name) return one.nanoseconds;
+    }
+    return 0;
+  };
+  return std::max(in(units), in(other_units));
+}
+
+std::optional<artillery::duration> parse_time(std::string_view text, std::uint64_t most) noexcept {
+  if (text == "0") return artillery::duration{0};
+  std::uint64_t sum = 0;
+  std::uint64_t previous_unit = std::numeric_limits<std::uint64_t>::max();
+  do {
+    const auto next = take_quantity(text);
+    if (!next) return std::nullopt;
+    const std::uint64_t factor = nanoseconds_of(next->unit);
+    const auto value = next->times(factor, most - sum);
+    if (!value || factor == 0 || factor >= std::exchange(previous_unit, factor)) return std::nullopt;
+    sum += *value;
+  } while (!text.empty());
+  return artillery::duration{static_cast<artillery::duration::rep>(sum)};
+}
+
+/// Returns 0 for an unknown unit.
+std::uint64_t bytes_of_unit(std::string_view name) noexcept {
+  if (name.empty() || is_spelling_of(name, "b")) return 1;
+  const std::string_view rest = name.substr(1);
+  if (!rest.empty() && !is_spelling_of(rest, "b") && !is_spelling_of(rest, "i") && !is_spelling_of(rest, "ib"))
+    return 0;
+  std::uint64_t factor = 1;
+  for (const std::string_view prefix : {"k", "m", "g", "t"}) {
+    factor *= kib;
+    if (is_spelling_of(name.substr(0, 1), prefix)) return factor;
+  }
+  return 0;
 }
 
 /// `tenths` as a number with one decimal.
@@ -50,6 +127,11 @@ std::string with_one_decimal(std::uint64_t tenths) {
 }
 
 }  // namespace
+
+bool is_spelling_of(std::string_view given, std::string_view word) noexcept {
+  return std::equal(given.begin(), given.end(), word.begin(), word.end(),
+                    [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
+}
 
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept {
   std::uint64_t value = 0;
@@ -66,18 +148,12 @@ std::optional<std::int64_t> parse_amount(std::string_view text) noexcept {
 }
 
 std::optional<artillery::duration> parse_duration(std::string_view text) noexcept {
-  for (const unit& one : units) {
-    if (const auto value = parse_in_unit(text, one, duration_max)) return value;
-  }
-  return std::nullopt;
+  return parse_time(text, duration_max);
 }
 
 std::optional<artillery::duration> parse_lifetime(std::string_view text) noexcept {
   constexpr auto most = static_cast<std::uint64_t>(artillery::replication::lifetime::time_max.count());
-  auto value = parse_in_unit(text, {"d", 24 * units[0].nanoseconds}, most);
-  for (const unit& one : units) {
-    if (!value) value = parse_in_unit(text, one, most);
-  }
+  const auto value = parse_time(text, most);
   return value && *value >= std::chrono::milliseconds{1} ? value : std::nullopt;
 }
 
@@ -126,15 +202,12 @@ std::string time_text() {
 }
 
 std::optional<std::size_t> parse_size(std::string_view text) noexcept {
-  auto [digits, name] = split_number(text);
-  auto number = parse_number(digits);
-  std::uint64_t factor = 0;
-  if (name.empty() || name == "B") factor = 1;
-  if (name == "K" || name == "KiB") factor = kib;
-  if (name == "M" || name == "MiB") factor = mib;
-  if (name == "G" || name == "GiB") factor = kib * mib;
-  if (!number || factor == 0 || *number > std::numeric_limits<std::size_t>::max() / factor) return std::nullopt;
-  return static_cast<std::size_t>(*number * factor);
+  const auto size = take_quantity(text);
+  if (!size || !text.empty()) return std::nullopt;
+  const std::uint64_t factor = bytes_of_unit(size->unit);
+  // In many countries, 1.000 is a thousand.
+  if (factor == 0 || (factor == 1 && !size->fraction.empty())) return std::nullopt;
+  return size->times(factor, std::numeric_limits<std::size_t>::max());
 }
 
 std::string to_size_text(std::uint64_t bytes) {
@@ -177,8 +250,8 @@ std::optional<artillery::replication::consistency> parse_consistency(std::string
   if (text == "eventual") return artillery::replication::eventual;
   if (!text.starts_with(bounded)) return std::nullopt;
   text.remove_prefix(bounded.size());
-  if (auto age = parse_duration(text)) return artillery::replication::bounded(*age);
-  auto records = parse_number(text);
+  const auto records = parse_number(text);
+  if (const auto age = parse_duration(text); age && !records) return artillery::replication::bounded(*age);
   if (!records || *records > std::numeric_limits<std::uint32_t>::max()) return std::nullopt;
   return artillery::replication::bounded(static_cast<std::uint32_t>(*records));
 }
@@ -196,8 +269,10 @@ std::string to_text(const artillery::replication::consistency& value) {
 
 std::optional<artillery::log_level> parse_log_level(std::string_view text) noexcept {
   using artillery::log_level;
+  if (is_spelling_of(text, "warn")) return log_level::warning;
+  if (is_spelling_of(text, "err")) return log_level::error;
   for (log_level level : {log_level::debug, log_level::info, log_level::warning, log_level::error}) {
-    if (artillery::to_string(level) == text) return level;
+    if (is_spelling_of(text, artillery::to_string(level))) return level;
   }
   return std::nullopt;
 }

@@ -15,15 +15,19 @@
 /// Notation of values on the command line, in JSON and in tables.
 namespace tool {
 
+/// Whether `given` is `word` with any of its letters in capitals. `word` has only small letters.
+[[nodiscard]] bool is_spelling_of(std::string_view given, std::string_view word) noexcept;
+
 /// Parses a decimal number without sign. Returns nothing for other texts, or if the number does not fit.
 [[nodiscard]] std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
 /// Parses a signed 64-bit number in decimal digits.
 [[nodiscard]] std::optional<std::int64_t> parse_amount(std::string_view text) noexcept;
 
-/// Parses a whole number with a unit: `50ms`, `2s`, `5m`, `1h`, `250us`. At most 24 hours.
+/// Parses numbers with units, largest first: `50ms`, `1.5s`, `1m30s`, `250us`. Only `0` needs no unit. At most 24
+/// hours.
 [[nodiscard]] std::optional<artillery::duration> parse_duration(std::string_view text) noexcept;
-/// Parses the time until an object expires: a duration from 1 ms to 100 years, also in days (`30d`).
+/// Parses the time until an object expires: a duration from 1 ms to 100 years, such as `30d`.
 [[nodiscard]] std::optional<artillery::duration> parse_lifetime(std::string_view text) noexcept;
 /// Writes a duration for `parse_duration`, in the largest unit that is exact.
 [[nodiscard]] std::string to_text(artillery::duration value);
@@ -37,7 +41,8 @@ namespace tool {
 /// Writes a UTC time in whole seconds, as in RFC 3339.
 [[nodiscard]] std::string time_text(std::chrono::sys_seconds at);
 
-/// Parses a whole number of bytes, KiB, MiB or GiB: `4096`, `64K`, `8M`, `2G`.
+/// Parses a size: `4096`, `64K`, `500MB`, `512Mi`, `1.5 GiB`. All units are powers of 1,024, and capitals do not
+/// matter.
 [[nodiscard]] std::optional<std::size_t> parse_size(std::string_view text) noexcept;
 /// Writes a size: `512 B`, `17.5 KiB`, `1.0 MiB`.
 [[nodiscard]] std::string to_size_text(std::uint64_t bytes);
@@ -56,7 +61,7 @@ namespace tool {
 [[nodiscard]] std::optional<artillery::replication::consistency> parse_consistency(std::string_view text) noexcept;
 [[nodiscard]] std::string to_text(const artillery::replication::consistency& value);
 
-/// Parses `debug`, `info`, `warning` or `error`.
+/// Parses `debug`, `info`, `warning` (`warn`) or `error` (`err`), also in capitals.
 [[nodiscard]] std::optional<artillery::log_level> parse_log_level(std::string_view text) noexcept;
 
 /// Parses the id of a key, as `artillery::key_id_text` writes it.

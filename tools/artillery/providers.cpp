@@ -64,7 +64,11 @@ constexpr std::array kinds{
                     dht_options options;
                     std::istringstream list{nodes};
                     for (std::string node; std::getline(list, node, ',');) options.bootstrap.push_back(node);
-                    if (const char* secret = std::getenv("ARTILLERY_DHT_SECRET")) options.secret = secret;
+                    if (const char* secret = std::getenv("ARTILLERY_DHT_SECRET")) {
+                      if (*secret == '\0')
+                        throw std::invalid_argument{"$ARTILLERY_DHT_SECRET is empty: set or unset it"};
+                      options.secret = secret;
+                    }
                     if (const std::string problem = options.validate(); !problem.empty())
                       throw std::invalid_argument{problem};
                     return make_dht_provider(std::move(options));

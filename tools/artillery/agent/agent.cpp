@@ -9,7 +9,6 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
-#include <cstdio>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +38,7 @@
 #include "key_support.hpp"
 #include "local_address.hpp"
 #include "notation.hpp"
+#include "output/print.hpp"
 
 namespace tool {
 
@@ -292,7 +292,7 @@ void wait_for_address(agent_options& options) {
     if (steady_clock::now() >= until)
       throw failure{exit_code::failed, missing + ". Correct --bind, or wait longer (--start-timeout)"};
     if (std::exchange(reported, missing) != missing)
-      std::fprintf(stderr, "artillery: cannot start yet: %s. Waiting\n", missing.c_str());
+      output::print_message("cannot start yet: " + missing + ". Waiting");
     next_look.expires_after(std::chrono::milliseconds{200});
     next_look.wait();
   }
@@ -311,10 +311,8 @@ exit_code run(const agent_options& given) {
   // A write beyond the limit on file sizes fails, too, and the log says so.
   std::signal(SIGXFSZ, SIG_IGN);
   if (options.insecure && !options.bind.is_loopback())
-    std::fprintf(
-        stderr,
-        "artillery: warning: --insecure: anyone who can reach %s can join this cluster, and read and write its data\n",
-        artillery::to_string(options.bind).c_str());
+    output::print_message("warning: --insecure: anyone who can reach " + artillery::to_string(options.bind) +
+                          " can join this cluster, and read and write its data");
   return agent_process{options}.run();
 }
 

@@ -4,6 +4,7 @@
 #include "agent/agent.hpp"
 #include "agent/configuration.hpp"
 #include "config/agent_file.hpp"
+#include "local_address.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
 
@@ -12,6 +13,12 @@ namespace tool {
 exit_code run(const config_check_options& options) {
   const agent_options read = config::read_agent_options(options.file, options.words);
   agent::check_file(read, nullptr);
+  for (const std::string& name : {read.bind_interface, read.advertise_interface}) {
+    if (!name.empty() && !is_interface(name))
+      output::print_message("warning: '" + name +
+                            "' is neither a numeric address nor a network interface of this machine (" +
+                            interface_names() + "). The agent would wait for such an interface");
+  }
   nlohmann::json settings = nlohmann::json::object();
   output::listing shown;
   for (const auto& [name, line] : read.config.lines) {

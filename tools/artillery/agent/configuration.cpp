@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <asio/io_context.hpp>
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -42,6 +43,30 @@ std::string option_named_in(std::string problem, const config_source& source) {
   return first;
 }
 
+/// Otherwise the agent would wait for a port that it uses itself.
+void require_distinct_ports(const agent_options& options) {
+  std::vector<std::pair<std::string, artillery::endpoint>> used{
+      {"--bind", options.bind}, {"--replication-port", options.bind.with_port(options.replication_port)}};
+  const auto add = [&used](const std::string& option, const artillery::endpoint& at) {
+    for (const auto& [other, there] : used) {
+      const bool overlaps = at.is_v6() == there.is_v6() && (at == there || at.is_any() || there.is_any());
+      if (at.port() != 0 && at.port() == there.port() && overlaps)
+        throw failure{exit_code::wrong_use, option + " and " + other + " have the same port, " +
+                                                std::to_string(at.port()) + ": choose another one"};
+    }
+    used.emplace_back(option, at);
+  };
+  if (options.redis) add("--redis", *options.redis);
+  if (options.http) add("--http", *options.http);
+}
+
+void require_directory_or_nothing(const std::string& path) {
+  std::error_code error;
+  const auto found = std::filesystem::status(path, error);
+  if (error == std::errc::not_a_directory || (exists(found) && !is_directory(found)))
+    throw failure{exit_code::wrong_use, "--dir: '" + path + "' is a file, or lies in one: expected a directory"};
+}
+
 std::string where(const agent_options& options) {
   std::string text = "--bind " + artillery::to_string(options.bind);
   if (options.replication_port != 0) text += ", --replication-port " + std::to_string(options.replication_port);
@@ -53,6 +78,7 @@ std::string where(const agent_options& options) {
 
 artillery::node_config configuration_of(const agent_options& options, std::shared_ptr<agent_log> log,
                                         std::shared_ptr<artillery::cluster_keys> keys) {
+  require_distinct_ports(options);
   artillery::node_config config;
   config.cluster = options.common.cluster;
   config.name = options.common.name;
@@ -97,14 +123,18 @@ void add_seeds(const agent_options& options, artillery::node& to) {
   for (const host_port& seed : options.seeds) {
     const bool is_v6 = std::count(seed.host.begin(), seed.host.end(), ':') > 1;  // one: "srv:name"
     const std::string text = (is_v6 ? "[" + seed.host + "]" : seed.host) + ":" + seed.port;
-    if (const auto error = to.add_seed(text))
-      throw failure{exit_code::wrong_use, "--seed: cannot use '" + text + "': " + error.message()};
+    const auto at = artillery::parse_endpoint(text);
+    if ((at && at->is_multicast()) || to.add_seed(text))
+      throw failure{exit_code::wrong_use, "--seed: invalid address '" + seed.host +
+                                              "': expected the name of one host, such as db1.example, or its address "
+                                              "without leading zeros, such as 10.0.0.6"};
   }
 }
 
 void check_file(const agent_options& options, std::shared_ptr<artillery::cluster_keys> keys) {
   if (keys == nullptr) check_option(options, "key", [&] { keys = read_keys(options.key_file); });
   check_option(options, "socket", [&] { control::require_bindable(options.common.socket_path()); });
+  check_option(options, "dir", [&] { require_directory_or_nothing(options.directory); });
   check_option(options, "seed", [&] {
     // Only a node can tell which names it accepts. This one never runs.
     asio::io_context unused{1};

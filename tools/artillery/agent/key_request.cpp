@@ -10,6 +10,7 @@
 #include "byte_json.hpp"
 #include "control/reply.hpp"
 #include "notation.hpp"
+#include "output/table.hpp"
 
 // Requests that show or change the keys of the cluster.
 
@@ -122,8 +123,10 @@ void request_handler::key(const control::message& request, const answer& done) {
   } catch (const artillery::members_cut_off& refused) {
     std::string text = "this would cut off members, so nothing was changed:";
     for (const artillery::cut_off_member& one : refused.members())
-      text += "\n- " + problem_of(one, of_.keys->choice().id);
-    return done(control::error_reply("invalid_argument", text + "\nTo do it all the same, add --force"), std::nullopt);
+      text += "\n- " + output::printable(problem_of(one, of_.keys->choice().id));
+    json refusal = control::error_reply("invalid_argument", text + "\nTo do it all the same, add --force");
+    refusal["error"]["has_lines"] = true;
+    return done(std::move(refusal), std::nullopt);
   } catch (const artillery::key_error& refused) {
     return done(control::error_reply("invalid_argument", refused.what()), std::nullopt);
   }

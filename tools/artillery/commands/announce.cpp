@@ -1,6 +1,5 @@
 #include <asio/signal_set.hpp>
 #include <csignal>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -73,7 +72,7 @@ void announcement::report() const {
   }
   text = output::printable(text + ", instance " + artillery::to_string(instance_)) + '\n';
   if (program_) {
-    std::fputs(("artillery: " + text).c_str(), stderr);
+    output::print_to_error("artillery: " + text);
     return;
   }
   auto announced = service_json(what, run_.id());

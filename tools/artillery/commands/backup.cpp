@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 #include <optional>
 
 #include "artillery/node/backup.hpp"
@@ -74,9 +73,9 @@ exit_code back_up_without_agent(const backup_options& options, const std::string
                                                        : artillery::back_up_directory(directory, pass_on, show);
   progress.reset();
   if (made.error) throw failure{exit_code::failed, made.explanation};
-  std::fputs(what_may_be_missing(made).c_str(), stderr);
+  output::print_to_error(what_may_be_missing(made));
   if (!options.confirmed) {
-    std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
+    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
     return exit_code::not_confirmed;
   }
   if (!writes_file) return exit_code::done;

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cstdio>
 #include <memory>
 #include <set>
 
@@ -37,7 +36,7 @@ artillery::log_sink distinct_warnings() {
   return [seen = std::make_shared<std::set<std::string>>()](artillery::log_level level, std::string_view /*component*/,
                                                             std::string_view text) {
     if (level < artillery::log_level::warning) return;
-    if (const auto [at, is_new] = seen->emplace(text); is_new) std::fprintf(stderr, "artillery: %s\n", at->c_str());
+    if (const auto [at, is_new] = seen->emplace(text); is_new) output::print_message(*at);
   };
 }
 

@@ -7,6 +7,7 @@
 #include "control/client.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
+#include "output/table.hpp"
 
 namespace tool {
 
@@ -48,11 +49,13 @@ exit_code run(const can_stop_options& options) {
   }
   const auto& [missing, votes] = answer;
   const bool can_stop = missing.empty();
-  const std::string yes = "any one agent of the chain can be stopped" + (votes.empty() ? "" : ", but " + votes) + "\n";
+  const std::string yes =
+      "any one agent of the chain can be stopped" + (votes.empty() ? "" : ", but " + output::printable(votes)) + "\n";
   output::print(options.common.format, {{"can_stop", can_stop}, {"missing", missing}, {"vote_remark", votes}},
                 can_stop ? yes : "");
   if (can_stop) return exit_code::done;
-  throw failure{options.wait ? exit_code::timed_out : exit_code::failed, "do not stop any agent now: " + missing};
+  throw failure{options.wait ? exit_code::timed_out : exit_code::failed,
+                "do not stop any agent now: " + output::printable(missing)};
 }
 
 }  // namespace tool

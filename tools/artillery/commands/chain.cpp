@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <cstdio>
 #include <string>
 #include <string_view>
 
@@ -200,10 +199,10 @@ std::string text_of(const known_copies& copies) {
 
 exit_code force(const chain_options& options) {
   const known_copies copies = find_copies(options);
-  std::fprintf(stderr, "%s\n%s\n", force_warning, text_of(copies).c_str());
+  output::print_to_error(force_warning + ('\n' + text_of(copies)) + '\n');
   refuse_if_more_complete(copies.other, copies.own);
   if (!options.confirmed) {
-    std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
+    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
     return exit_code::not_confirmed;
   }
   control::client client{options.common.socket_path()};
@@ -240,10 +239,10 @@ themselves.
 
 exit_code restart(const chain_options& options) {
   const known_copies copies = find_copies(options);
-  std::fprintf(stderr, "%s\n%s\n", restart_warning, text_of(copies).c_str());
+  output::print_to_error(restart_warning + ('\n' + text_of(copies)) + '\n');
   refuse_if_more_complete(copies.other, copies.own);
   if (!options.confirmed) {
-    std::fputs("\nNothing was done. Add --yes to do it.\n", stderr);
+    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
     return exit_code::not_confirmed;
   }
   control::client agent{options.common.socket_path()};
@@ -276,7 +275,7 @@ exit_code run(const chain_options& options) {
   if (!options.node.empty()) request["node"] = options.node;
   if (!options.by.empty()) request["by"] = options.by;
   const bool replaces = options.what == chain_options::kind::replace;
-  if (replaces) std::fprintf(stderr, "waiting until %s votes …\n", output::printable(options.by).c_str());
+  if (replaces) output::print_to_error("waiting until " + options.by + " votes …\n");
   const auto timeout =
       replaces ? std::max<artillery::duration>(options.common.timeout, replace_wait_min) : options.common.timeout;
   (void)client.request(std::move(request), timeout);

@@ -2,7 +2,6 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
-#include <cstdio>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -198,7 +197,7 @@ void service_list::draw_after(std::chrono::milliseconds pause) {
 void service_list::explain_absence() {
   other_timer_.expires_after(usual_search);
   other_timer_.async_wait([this](std::error_code error) {
-    if (!error && seen_ == 0) std::fprintf(stderr, "artillery: %s\n", absence("there is no service yet").c_str());
+    if (!error && seen_ == 0) output::print_message(absence("there is no service yet"));
   });
 }
 

@@ -1,7 +1,6 @@
 #include "commands/discovery_run.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <exception>
 #include <system_error>
 #include <utility>
@@ -10,6 +9,7 @@
 
 #include "key_support.hpp"
 #include "local_address.hpp"
+#include "output/print.hpp"
 #include "output/table.hpp"
 
 namespace tool {
@@ -31,9 +31,7 @@ std::string hosts_of(const std::vector<artillery::endpoint>& all) {
 }  // namespace
 
 discovery_run::discovery_run(const discovery_options& options)
-    : options_{options},
-      show_{[](const std::string& text) { std::fprintf(stderr, "artillery: %s\n", text.c_str()); }},
-      beacon_{context_.get_executor(), configuration()} {}
+    : options_{options}, show_{output::print_message}, beacon_{context_.get_executor(), configuration()} {}
 
 discovery::config discovery_run::configuration() {
   provider_set providers = make_providers(options_.providers, options_.interfaces);

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -125,7 +124,7 @@ exit_code run(const key_options& options) {
   const std::string problem = output::printable(reply.head.value("file_problem", ""));
   const bool has_changed = options.what != kind::list;
   if (!problem.empty() && has_changed) throw failure{exit_code::failed, "done, but " + problem};
-  if (!problem.empty()) std::fprintf(stderr, "artillery: %s\n", problem.c_str());
+  if (!problem.empty()) output::print_message(problem);
   return exit_code::done;
 }
 

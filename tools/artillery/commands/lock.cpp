@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 
 #include "byte_json.hpp"
@@ -121,8 +120,8 @@ void release_lock(control::client& client, const lock_options& options) {
     control::message reply = client.request({{"op", "unlock"}}, options.common.timeout);
     while (reply.head.value("more", false)) reply = client.next_part(options.common.timeout);
   } catch (const failure& failed) {
-    std::fprintf(stderr, "artillery: warning: the release of the lock was not confirmed, it ends after --ttl: %s\n",
-                 failed.what());
+    output::print_message(std::string{"warning: the release of the lock was not confirmed, it ends after --ttl: "} +
+                          failed.what());
   }
 }
 

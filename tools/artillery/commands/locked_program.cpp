@@ -6,12 +6,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <fstream>
 #include <system_error>
 
 #include "exit_code.hpp"
-#include "output/table.hpp"
+#include "output/print.hpp"
 
 namespace tool {
 
@@ -36,8 +35,7 @@ std::vector<pid_t> own_children() {
   arguments.push_back(nullptr);
   ::execvp(arguments[0], arguments.data());
   const int error = errno;
-  std::fprintf(stderr, "artillery: cannot run '%s': %s\n", output::printable(words.front()).c_str(),
-               std::generic_category().message(error).c_str());
+  output::print_message("cannot run '" + words.front() + "': " + std::generic_category().message(error));
   ::_exit(error == ENOENT ? not_found : not_started);
 }
 

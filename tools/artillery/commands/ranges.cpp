@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cstdio>
 #include <limits>
 
 #include "byte_json.hpp"
@@ -62,7 +61,7 @@ public:
       output::write(std::string{count_ == 0 ? opening : "\n  "} + "],\n  \"as_of\": " + to_line(as_of) +
                     ",\n  \"cursor\": " + to_line(cursor) + "\n}\n");
     } else if (cursor.is_string()) {
-      std::fprintf(stderr, "artillery: to continue, add --cursor %s\n", cursor.get<std::string>().c_str());
+      output::print_message("to continue, add --cursor " + cursor.get<std::string>());
     }
   }
 

@@ -103,7 +103,7 @@ std::string advice(const findings& found, const reachability_options& options) {
             " received the query but did not answer: they run another program, or an earlier version.\n";
   for (const json& member : found.members) {
     if (member.value("only_by_tcp", false))
-      text += "Only TCP passes between this agent and " + field_text(member, "name") +
+      text += "Only TCP passes between this agent and " + output::printable(field_text(member, "name")) +
               ": allow UDP, too, in the firewalls between them.\n";
   }
   for (const std::string& name : found.names_twice)

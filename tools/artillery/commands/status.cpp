@@ -45,7 +45,7 @@ public:
     if (now < next_ || remark == shown_) return;
     next_ = now + std::chrono::seconds{1};
     shown_ = remark;
-    std::fprintf(stderr, "waiting: %s\n", output::printable(remark).c_str());
+    output::print_to_error("waiting: " + output::printable(remark) + '\n');
   }
 
 private:

@@ -1,5 +1,4 @@
 #include <chrono>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -35,7 +34,7 @@ void answer_one(control::client& client, const json& query, const std::string& p
     (void)client.request(std::move(request), payload, timeout);
   } catch (const failure& failed) {
     if (failed.code() == exit_code::unreachable) throw;
-    std::fprintf(stderr, "artillery: a query was not answered: %s\n", failed.what());
+    output::print_message(std::string{"a query was not answered: "} + failed.what());
   }
 }
 

@@ -110,6 +110,7 @@ private:
       option.clear();
       option.add_result(marked(value.text));
       option.run_callback();
+      require_values(option);
     } catch (const CLI::ParseError& refused) {
       const std::string problem = refused.what();
       throw mistake(path_, value.line, problem.substr(problem.starts_with("--") ? 2 : 0));

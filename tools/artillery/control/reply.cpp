@@ -6,6 +6,7 @@
 #include "artillery/error.hpp"
 #include "byte_json.hpp"
 #include "control/message.hpp"
+#include "output/table.hpp"
 
 namespace tool::control {
 
@@ -106,7 +107,9 @@ void require_ok(const nlohmann::json& reply) {
   if (!is_report) throw failure{exit_code::failed, "invalid reply from the agent: " + to_line(reply)};
   const auto text = error->at("message").get<std::string>();
   if (text.starts_with("'op' must be one of")) throw older_agent{};
-  throw failure{exit_for(error->at("code").get<std::string>()), text};
+  // A line end may come from the name of a member, unless the agent says that it has made the lines.
+  throw failure{exit_for(error->at("code").get<std::string>()),
+                error->contains("has_lines") ? text : output::printable(text)};
 }
 
 }  // namespace tool::control

@@ -26,17 +26,6 @@ std::size_t character_at(std::string_view text, std::size_t at) noexcept {
   return is_utf8(text.substr(at, size)) ? size : 0;
 }
 
-bool is_control(std::string_view character) noexcept {
-  const auto first = static_cast<unsigned char>(character[0]);
-  if (character.size() == 1) return first < 0x20 || first == 0x7f;
-  // U+202A to U+202E and U+2066 to U+2069 set the direction of all text that follows in the line.
-  if (character.size() == 3)
-    return (character >= "\xe2\x80\xaa" && character <= "\xe2\x80\xae") ||
-           (character >= "\xe2\x81\xa6" && character <= "\xe2\x81\xa9");
-  // U+0080 to U+009F, which some terminals treat like escape sequences.
-  return character.size() == 2 && first == 0xc2 && static_cast<unsigned char>(character[1]) < 0xa0;
-}
-
 std::string escape(std::string_view bytes) {
   constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
@@ -73,7 +62,7 @@ std::string printable(std::string_view text, std::size_t columns_max) {
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t size = character_at(text, at);
     const std::string_view character = text.substr(at, std::max<std::size_t>(size, 1));
-    const bool plain = size > 0 && !is_control(character);
+    const bool plain = size > 0 && control_size(character) == 0;
     const std::string shown = plain ? std::string{character} : escape(character);
     const std::size_t width = plain ? 1 : shown.size();
     const bool is_last = at + character.size() == text.size();
