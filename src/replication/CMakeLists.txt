@@ -25,7 +25,7 @@ artillery_library(replication
     model/change_history.cpp model/command_run.cpp model/draft.cpp model/evaluation.cpp model/key_range.cpp
     model/lifetimes.cpp model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp
     model/deadline_queue.cpp model/reserved.cpp model/short_deadlines.cpp model/waiting_watches.cpp
-    model/lock_holder.cpp model/session_keeper.cpp
+    model/lock_holder.cpp model/lock_waiter.cpp model/session_keeper.cpp
     operations/composed_binding.cpp operations/download_binding.cpp operations/lock_binding.cpp
     operations/object_operations_binding.cpp operations/session_binding.cpp operations/upload_binding.cpp
     operations/watch_binding.cpp

@@ -113,6 +113,8 @@ enum class mutation : std::uint8_t {
   leaves_with_last_copy,        ///< a node leaves without checking what the others hold
   holder_misses_loss,           ///< the holder of a lock no longer observes its object once a watch has failed
   grace_outlasts_lock,          ///< a holder that cannot renew its session begins to stop when the lock expires
+  newcomer_jumps_queue,         ///< a new waiter for a lock tries to take it although others wait
+  waiter_never_evicts,          ///< a waiter stays behind an entry whose own waiter has ended
   always_asks_tail,             ///< every strong read asks the tail: correct, but pointless
 };
 
@@ -132,6 +134,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
     case mutation::leaves_with_last_copy:
+    case mutation::newcomer_jumps_queue:
     case mutation::opens_with_held:
     case mutation::restarted_takes_part:
     case mutation::restarts_any_view:
@@ -139,7 +142,8 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::serves_before_checkpoint:
     case mutation::shorter_log_restarts:
     case mutation::takes_foreign_position:
-    case mutation::trusts_what_it_read: return false;
+    case mutation::trusts_what_it_read:
+    case mutation::waiter_never_evicts: return false;
     default: return true;
   }
 }

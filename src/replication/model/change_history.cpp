@@ -82,6 +82,7 @@ std::size_t change_history::take(const block& from, const place& at, const key_r
   reader in{bytes_view{from.text}.subspan(at.offset)};
   const bytes_view key = in.take_sized(key_size_max);
   if (!range.contains(as_text(key))) return 0;
+  if (as_text(key).starts_with(lock_queue_prefix) && !shows_lock_queues(range)) return 0;
   object_effect kind;
   static_cast<void>(kind.set_tag(in.take<std::uint8_t>()));
   change& next = into.changes.emplace_back();

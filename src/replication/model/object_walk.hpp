@@ -36,12 +36,12 @@ void walk_all(const store& objects, key_range range, key_order order, std::size_
   }
 }
 
-/// The same without the reserved objects.
+/// The same without the reserved objects, and without the queues of locks.
 template <class Visit>
 void walk(const store& objects, const key_range& range, key_order order, std::size_t expected, Visit visit) {
-  if (!range.to().empty() && range.to().text() <= reserved_prefix)
+  if ((!range.to().empty() && range.to().text() <= reserved_prefix) || shows_lock_queues(range))
     return walk_all(objects, range, order, expected, visit);
-  const key_range reserved = key_range::prefix(reserved_prefix);
+  const key_range reserved{reserved_prefix, key_range::prefix(lock_queue_prefix).to()};
   const key_range below{range.from(), reserved.from()};
   const key_range above{std::max(range.from(), reserved.to()), range.to()};
   bool goes_on = true;

@@ -1,5 +1,6 @@
 #include "replication/model/reserved.hpp"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,12 @@ std::string sortable(std::uint64_t number) {
   std::string text(sizeof number, '\0');
   for (std::size_t i = text.size(); i-- > 0; number >>= 8U) text[i] = static_cast<char>(number & 0xffU);
   return text;
+}
+
+std::uint64_t from_sortable(std::string_view text) noexcept {
+  std::uint64_t number = 0;
+  for (const char each : text.substr(0, sizeof number)) number = number << 8U | static_cast<unsigned char>(each);
+  return number;
 }
 
 template <class Write>
@@ -46,11 +53,24 @@ bytes piece_key(session_id upload, std::uint64_t index) {
 }
 
 session_id session_of_key(std::string_view key) noexcept {
-  std::uint64_t number = 0;
-  if (key.size() != reserved_prefix.size() + 1 + sizeof number) return session_id::none;
-  for (const char each : key.substr(reserved_prefix.size() + 1))
-    number = number << 8U | static_cast<unsigned char>(each);
-  return session_id{number};
+  if (key.size() != reserved_prefix.size() + 1 + sizeof(session_id)) return session_id::none;
+  return session_id{from_sortable(key.substr(reserved_prefix.size() + 1))};
+}
+
+/// The key of a lock may have the maximum length, so its size and checksum stand for most of a long one.
+key_range lock_queue_of(std::string_view lock) {
+  constexpr std::size_t kept_max = 200;
+  std::string start{lock_queue_prefix};
+  start.append(sortable(std::uint64_t{lock.size()} << 32U | detail::crc32c(as_bytes(lock))));
+  return key_range::prefix(start.append(lock.substr(0, kept_max)));
+}
+
+bytes lock_entry_key(const key_range& queue, std::uint64_t ticket, session_id session) {
+  return std::string{queue.from().text()} + sortable(ticket) + sortable(static_cast<std::uint64_t>(session));
+}
+
+std::uint64_t ticket_of(const key_range& queue, std::string_view key) noexcept {
+  return from_sortable(key.substr(std::min(queue.from().size(), key.size())));
 }
 
 bytes encode_row(const object_terms& row) {

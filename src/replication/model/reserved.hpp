@@ -29,6 +29,21 @@ enum class reserved_kind : char { clock = 'c', terms = 'k', piece = 'p', session
 /// Returns the session of a key that `session_key` made, otherwise none.
 [[nodiscard]] session_id session_of_key(std::string_view key) noexcept;
 
+/// Prefix of the entries in the queues of locks (`lock_waiter`). They are not reserved, since clients write them, also
+/// at older heads. They follow the reserved keys directly, so a walk passes over both at once.
+inline constexpr std::string_view lock_queue_prefix =
+    "\xff\xff"
+    "artillery0";
+/// Whether scans and watches of this range show entries of these queues. Only ranges within the prefix do.
+[[nodiscard]] inline bool shows_lock_queues(const key_range& range) noexcept {
+  return range.from().text().starts_with(lock_queue_prefix) && range.to().text().starts_with(lock_queue_prefix);
+}
+/// Returns the range of the entries that wait for this lock.
+[[nodiscard]] key_range lock_queue_of(std::string_view lock);
+[[nodiscard]] bytes lock_entry_key(const key_range& queue, std::uint64_t ticket, session_id session);
+/// `key` must be in the range of the queue.
+[[nodiscard]] std::uint64_t ticket_of(const key_range& queue, std::string_view key) noexcept;
+
 /// What ends an object, and what ends with it. The terms hold only while they have the version of their object: a head
 /// of an older release overwrites objects, but not their terms.
 struct object_terms {

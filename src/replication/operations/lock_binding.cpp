@@ -5,110 +5,78 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <utility>
+#include <variant>
 
 #include "artillery/replication/object_operations.hpp"
 #include "replication/model/lock_holder.hpp"
-#include "replication/model/reserved.hpp"
+#include "replication/model/lock_waiter.hpp"
 #include "replication/operations/composed_binding.hpp"
 #include "replication/operations/session_binding.hpp"
 
 namespace artillery::replication {
 namespace {
 
-/// A waiting caller checks this often whether its own session still exists.
+/// A holder reads the clock at least this often.
 constexpr duration session_check_interval = std::chrono::seconds{1};
 
-class lock_attempts final : public composed {
+/// Runs a `lock_waiter` until it has ended and has left the queue.
+class lock_wait final : public composed {
 public:
-  lock_attempts(const std::shared_ptr<chain_access>& chain, bytes key, transaction taking, session_id holder,
-                detail::completion<object_operations::lock_signature> done)
-      : composed{chain},
-        key_{std::move(key)},
-        taking_{std::move(taking)},
-        holder_{holder},
-        done_{std::move(done)},
-        timer_{executor()} {}
+  lock_wait(const std::shared_ptr<chain_access>& chain, lock_waiter waiter,
+            detail::completion<object_operations::lock_signature> done)
+      : composed{chain}, waiter_{std::move(waiter)}, done_{std::move(done)}, timer_{executor()} {}
 
   void start() {
-    on_cancel(done_.slot(), [this] { end(asio::error::operation_aborted); });
-    on_strand([this] {
-      check_session_later();
-      take();
+    on_cancel(done_.slot(), [this] {
+      waiter_.give_up(asio::error::operation_aborted);
+      advance();
     });
+    on_strand([this] { advance(); });
   }
 
 private:
-  /// Ends the call unless the error passes by itself. Returns whether the call has ended.
-  bool has_ended(std::error_code error) {
-    const bool passes = error == errc::timed_out || error == errc::outcome_unknown || error == errc::compacted ||
-                        error == errc::future_version;
-    if (error && !passes) end(error);
-    return !done_;
-  }
-
-  void take() {
-    send(taking_, {}, [this](std::error_code error, const plan_answer& answer) {
-      if (has_ended(error)) return;
-      if (!error && answer.result.applied) return end({}, answer.result.version);
-      look();
-    });
-  }
-
-  /// Also finds out whether an attempt with an unknown outcome has taken the lock.
-  void look() {
-    ask({.keys = {key_}}, strong, {}, [this](std::error_code error, const query_result& result) {
-      if (has_ended(error)) return;
-      if (error || result.found.objects.empty()) return look();
-      const entry& lock = result.found.objects.front();
-      if (!lock.found()) return take();
-      if (lock.session == holder_) return end({}, lock.version);
-      wait_after(result.found.as_of);
-    });
-  }
-
-  void wait_after(const version& position) {
-    const auto then = [this](std::error_code error, const query_result& result) {
-      if (has_ended(error)) return;
-      if (error == errc::compacted) {  // the replicas may keep no history at all
-        looks_later_ = true;
-        return;
-      }
-      if (!error && result.changes.empty()) return wait_after(result.found.as_of);
-      if (!error && !result.changes.back().value) return take();
-      look();
-    };
-    ask({.what = query::kind::changes, .range = key_range::only(key_), .after = position}, strong,
-        read_options{poll_timeout}, then, cancellation_.slot());
-  }
-
-  void check_session_later() {
-    timer_.expires_after(session_check_interval);
-    timer_.async_wait([this, alive = shared_from_this()](std::error_code) {
-      if (!done_) return;
-      if (std::exchange(looks_later_, false)) look();
-      ask({.keys = {session_key(holder_)}}, strong, {}, [this](std::error_code error, const query_result& result) {
-        if (has_ended(error)) return;
-        const auto is_found = [](const entry& each) { return each.found(); };
-        if (!error && std::none_of(result.found.objects.begin(), result.found.objects.end(), is_found))
-          return end(errc::session_ended);
-        check_session_later();
+  void advance() {
+    const time_point now = clock::now();
+    if (auto next = waiter_.next_request(now)) std::visit([this](auto& each) { run(std::move(each)); }, *next);
+    if (auto next = waiter_.next_watch()) watch_for(std::move(*next));
+    if (const auto deadline = waiter_.next_deadline()) {
+      timer_.expires_after(*deadline - now);
+      timer_.async_wait([this, alive = shared_from_this()](std::error_code error) {
+        if (!error) advance();
       });
+    }
+    if (!waiter_.ended() || !done_) return;
+    done_(waiter_.ended()->error, waiter_.ended()->token);
+    timer_.cancel();
+    watch_cancellation_.emit(asio::cancellation_type::all);
+  }
+
+  void run(query asked) {
+    ask(std::move(asked), strong, {}, [this](std::error_code error, const query_result& result) {
+      waiter_.on_read(error, result.found, clock::now());
+      advance();
     });
   }
 
-  void end(std::error_code error, const version& token = {}) {
-    done_(error, token);
-    timer_.cancel();
-    cancellation_.emit(asio::cancellation_type::all);
+  void run(transaction changes) {
+    send(std::move(changes), {}, [this](std::error_code error, const plan_answer& answer) {
+      waiter_.on_write(error, answer.result, clock::now());
+      advance();
+    });
   }
 
-  const bytes key_;
-  const write_plan taking_;
-  const session_id holder_;
+  void watch_for(query asked) {
+    const auto then = [this](std::error_code error, const query_result& result) {
+      waiter_.on_watch(error, result, clock::now());
+      advance();
+    };
+    ask(std::move(asked), strong, read_options{poll_timeout}, then, watch_cancellation_.slot());
+  }
+
+  lock_waiter waiter_;
   detail::completion<object_operations::lock_signature> done_;
   asio::steady_timer timer_;
-  asio::cancellation_signal cancellation_;
-  bool looks_later_ = false;
+  asio::cancellation_signal watch_cancellation_;
 };
 
 /// Runs a `lock_holder` until it reports the loss.
@@ -172,9 +140,10 @@ void object_operations::start_lock(access chain, bytes key, bytes value, session
                                    completion_for<lock_signature> when_over) {
   if (holder == session_id::none) return when_over(errc::session_ended, {});
   transaction taking;
-  taking.if_absent(key).put(key, std::move(value), ends_with(holder));
+  taking.if_absent(key).put(key, value, ends_with(holder));
   if (const objection why = check_transaction(taking, chain->value_size_max())) return when_over(why.error, {});
-  std::make_shared<lock_attempts>(chain, std::move(key), std::move(taking), holder, std::move(when_over))->start();
+  lock_waiter decisions{std::move(key), std::move(value), holder};
+  std::make_shared<lock_wait>(chain, std::move(decisions), std::move(when_over))->start();
 }
 
 void object_operations::start_wait_lock_lost(access chain, bytes key, const version& fence,

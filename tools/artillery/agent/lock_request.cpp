@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <vector>
 
 #include "agent/long_request.hpp"
 #include "agent/request_fields.hpp"
@@ -43,7 +44,7 @@ public:
                               cancellable_step([this](std::error_code error, replication::client_session opened) {
                                 if (error) return refuse(error);
                                 holder_ = std::move(opened);
-                                try_once();
+                                wait_ == artillery::duration{0} ? try_once() : wait();
                               }));
     const control::lock_times times{time_to_live};
     time_to_stop_ = times.grace + times.margin;
@@ -65,30 +66,44 @@ private:
     return message;
   }
 
-  /// Unlike `async_lock`, a transaction has a timeout, and explains its errors.
-  void try_once() {
+  /// Takes the lock if it is free, without the queue. Unlike `async_lock`, a transaction has a timeout, and explains
+  /// its errors. `wait_error`: why `async_lock` has failed.
+  void try_once(std::error_code wait_error = {}) {
     replication::transaction taking;
     taking.if_absent(key_).put(key_, value_, replication::ends_with(holder_));
     node().async_transact(
         std::move(taking), replication::write_options{timeout_},
-        cancellable_step([this](std::error_code error, const replication::transaction_result& result) {
+        cancellable_step([this, wait_error](std::error_code error, const replication::transaction_result& result) {
           if (error) return refuse(error, result.problem);
-          result.succeeded ? hold(result.version) : wait();
+          if (result.succeeded) return hold(result.version);
+          wait_error ? refuse(wait_error) : give_up();
         }));
   }
 
   void wait() {
-    if (wait_ == artillery::duration{0}) return give_up();
-    if (wait_) {
-      waiting_.expires_after(*wait_);
-      waiting_.async_wait(step([this](std::error_code error) {
-        if (!error && !is_held_) give_up();
-      }));
-    }
+    is_waiting_ = true;
+    if (wait_) limit_wait(*wait_);
     node().async_lock(key_, value_, holder_,
                       cancellable_step([this](std::error_code error, const replication::version& token) {
-                        error ? refuse(error) : hold(token);
+                        is_waiting_ = false;
+                        error ? try_once(error) : hold(token);
                       }));
+  }
+
+  /// Gives up only if another holds the lock, since a short wait may be over before the chain has answered.
+  void limit_wait(artillery::duration left) {
+    const auto decide = [this](std::error_code error, const replication::objects_result& found) {
+      if (!is_waiting_) return;
+      if (error) return refuse(error, found.problem);
+      const replication::entry& lock = found.objects.at(0);
+      lock.found() && lock.session != holder_.id() ? give_up() : limit_wait(std::chrono::milliseconds{100});
+    };
+    waiting_.expires_after(left);
+    waiting_.async_wait(step([this, decide](std::error_code error) {
+      if (error || !is_waiting_) return;
+      node().async_read(std::vector<bytes>{key_}, replication::strong, replication::read_options{timeout_},
+                        step(decide));
+    }));
   }
 
   void give_up() {
@@ -132,6 +147,7 @@ private:
   artillery::duration time_to_stop_{};
   asio::steady_timer waiting_;  ///< for the lock, and later for the client to stop
   replication::client_session holder_;
+  bool is_waiting_ = false;
   bool is_held_ = false;
 };
 
