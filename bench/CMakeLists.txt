@@ -12,6 +12,13 @@ foreach(name_and_rooms IN ITEMS
   artillery_bench(${name} SOURCES ${name}.cpp LINKS ${words})
 endforeach()
 
+artillery_bench(growth SOURCES growth.cpp growth/operations.cpp growth/trial.cpp LINKS node replication base)
+target_include_directories(bench_growth PRIVATE .)
+if(TARGET artillery_rocksdb_store)
+  target_link_libraries(bench_growth PRIVATE artillery_rocksdb_store)
+  target_compile_definitions(bench_growth PRIVATE ARTILLERY_BENCH_ROCKSDB)
+endif()
+
 if(TARGET artillery_tls)
   artillery_bench(keys SOURCES keys.cpp LINKS tls membership replication base)
 endif()
