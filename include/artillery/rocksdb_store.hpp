@@ -11,7 +11,7 @@ namespace artillery {
 /// Options of a `rocksdb_store`.
 struct rocksdb_options {
   /// Directory of the database. It is created if its parent exists. Each replica needs its own. Do not use the
-  /// directory of the replica or the node itself.
+  /// directory of the replica or the node itself. Opening it removes the rights of all users but its owner.
   std::string path;
   /// Memory for parts of files that were read recently, also for their index. Besides, RocksDB needs up to 192 MiB for
   /// what was written recently.

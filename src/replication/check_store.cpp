@@ -202,26 +202,32 @@ private:
     }
     about_to("read_range");
     compare_ranges();
+    about_to("read_forwards");
+    compare_scan(key_order::ascending);
     about_to("read_backwards");
-    compare_backwards();
+    compare_scan(key_order::descending);
   }
 
-  void compare_backwards() {
+  void compare_scan(key_order order) {
+    const bool ascends = order == key_order::ascending;
     const std::string from = key_of(random_.below(100));
     const key_range whole{from, random_.chance(1, 2) ? std::string{} : std::max(from, key_of(random_.below(200)))};
     std::vector<bytes> wanted;
-    visit_range(expected_, whole, key_order::descending, [&](const auto& each) {
+    visit_range(expected_, whole, order, [&](const auto& each) {
       wanted.emplace_back(each.first);
       return true;
     });
     std::vector<bytes> found;
     for (key_range range = whole; !is_empty(range) && found.size() <= wanted.size();) {
-      const std::vector<object> some = engine_->read_backwards(range, 20'000);
+      const std::vector<object> some =
+          ascends ? engine_->read_forwards(range, 20'000) : engine_->read_backwards(range, 20'000);
       if (some.empty()) break;
       for (const object& each : some) found.push_back(each.key);
-      range = {from, found.back()};
+      range = beyond(range, found.back(), order);
     }
-    if (found != wanted) wrong("read_backwards does not return the keys of the range in descending order");
+    if (found == wanted) return;
+    wrong(ascends ? "read_forwards does not return the keys of the range in ascending order"
+                  : "read_backwards does not return the keys of the range in descending order");
   }
 
   void compare_ranges() {

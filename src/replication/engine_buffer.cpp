@@ -103,7 +103,7 @@ std::vector<object> engine_buffer::scan(const key_range& range, key_order order,
   if (hides_engine()) return here;
   constexpr std::size_t usual_object_size = 128;
   const std::size_t bytes_max = count_max * usual_object_size;
-  auto behind = order == key_order::ascending ? engine_->read_range(range.from().text(), bytes_max)
+  auto behind = order == key_order::ascending ? engine_->read_forwards(range, bytes_max)
                                               : engine_->read_backwards(range, bytes_max);
   std::erase_if(behind, [&](const object& each) { return !range.contains(each.key.text()); });
   return merge_scans(std::move(here), std::move(behind), order, count_max);

@@ -44,6 +44,12 @@ stored from_row(const bytes& row) {
   return found;
 }
 
+std::vector<object> engine::read_forwards(const key_range& range, std::size_t bytes_max) const {
+  std::vector<object> found = read_range(range.from().text(), bytes_max);
+  std::erase_if(found, [&](const object& each) { return !range.contains(each.key.text()); });
+  return found;
+}
+
 std::vector<object> engine::read_backwards(const key_range& range, std::size_t bytes_max) const {
   constexpr std::size_t bytes_at_once = std::size_t{1} << 20U;
   const auto size_of = [](const object& each) { return each.key.size() + each.newest.value->size(); };

@@ -8,8 +8,10 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 #include <rocksdb/slice.h>
+#include <rocksdb/snapshot.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,12 +20,15 @@
 #include <cstdarg>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "artillery/error.hpp"
+#include "replication/model/object_walk.hpp"
+#include "rocksdb_store/empty_ranges.hpp"
 
 namespace artillery {
 namespace {
@@ -36,6 +41,8 @@ constexpr char object_prefix_end = 'p';
 constexpr std::string_view newest_key = "newest";
 /// Larger values are not copied out of the cache.
 constexpr std::size_t copied_size_max = 4096;
+/// A scan visits this many deletion markers in a row before it consults `empty_ranges`.
+constexpr std::uint64_t markers_max = 32;
 
 /// RocksDB has no code of its own for a used-up quota. A write is incomplete if a compaction lacks space.
 bool is_disk_full(const rocksdb::Status& status) {
@@ -125,9 +132,101 @@ rocksdb::Status open_database(const rocksdb::Options& options, const std::string
   }
 }
 
+/// RocksDB lets all users read its files, so the directory must keep them out. Earlier releases left it open. Errors
+/// are ignored: RocksDB reports a directory that cannot be used, and some file systems have no modes.
+void make_private_directory(const std::string& path) {
+  if (::mkdir(path.c_str(), S_IRWXU) == 0) return;
+  struct stat about{};
+  if (::stat(path.c_str(), &about) != 0 || !S_ISDIR(about.st_mode)) return;
+  const bool is_shared = (about.st_mode & S_ISVTX) != 0;  // such as /tmp
+  if (!is_shared) static_cast<void>(::chmod(path.c_str(), about.st_mode & (S_ISGID | S_IRWXU)));
+}
+
+/// Reads the objects of a range from one snapshot. Its cost does not depend on the erased keys outside the range, nor
+/// on those that an earlier scan has passed.
+class range_reader {
+public:
+  range_reader(rocksdb::DB& db, empty_ranges& known, key_order order)
+      : db_{db}, order_{order}, known_{known}, snapshot_{&db} {}
+
+  [[nodiscard]] std::vector<object> read(key_range rest, std::size_t bytes_max) && {
+    while (!read_until_markers(rest, bytes_max, markers_max)) {
+      if (!found_.empty()) rest = beyond(rest, found_.back().key, order_);
+      if (!read_behind_markers(rest)) {
+        known_.found_empty(rest, state());
+        break;
+      }
+      const bytes& next = found_.back().key;
+      known_.found_empty(beyond(rest, next, ascends() ? key_order::descending : key_order::ascending), state());
+      rest = beyond(rest, next, order_);
+      if (size_ > bytes_max) break;
+    }
+    return std::move(found_);
+  }
+
+private:
+  [[nodiscard]] bool ascends() const noexcept { return order_ == key_order::ascending; }
+  [[nodiscard]] std::uint64_t state() { return snapshot_.snapshot()->GetSequenceNumber(); }
+
+  /// Adds objects until the range ends, or all found ones exceed `bytes_max`. Returns false if it stops earlier, at
+  /// more than `skipped_max` markers in a row (0: no limit).
+  bool read_until_markers(const key_range& range, std::size_t bytes_max, std::uint64_t skipped_max) {
+    if (is_empty(range)) return true;
+    const std::string from = key_of(range.from().text());
+    const std::string to = range.to().empty() ? std::string(1, object_prefix_end) : key_of(range.to().text());
+    const rocksdb::Slice lower{from};
+    const rocksdb::Slice upper{to};
+    rocksdb::ReadOptions options;
+    options.snapshot = snapshot_.snapshot();
+    options.iterate_lower_bound = &lower;
+    options.iterate_upper_bound = &upper;
+    options.max_skippable_internal_keys = skipped_max;
+    const std::unique_ptr<rocksdb::Iterator> at{db_.NewIterator(options)};
+    for (ascends() ? at->SeekToFirst() : at->SeekToLast(); at->Valid(); ascends() ? at->Next() : at->Prev()) {
+      found_.push_back({bytes{at->key().ToStringView().substr(1)}, from_row(bytes{at->value().ToStringView()})});
+      size_ += found_.back().key.size() + found_.back().newest.value->size();
+      if (size_ > bytes_max) break;
+    }
+    if (skipped_max != 0 && at->status().IsIncomplete()) return false;
+    check(at->status());
+    return true;
+  }
+
+  /// Adds the first object of the range, and looks only between the known empty ranges. Returns false if there is none.
+  bool read_behind_markers(key_range rest) {
+    const std::size_t before = found_.size();
+    while (!is_empty(rest)) {
+      const std::optional<key_range> gap = known_.first_in(rest, order_, state());
+      if (!gap) {
+        read_until_markers(rest, 0, 0);
+        break;
+      }
+      // An empty `from` or `to` stands for no bound, so nothing lies on that side of the gap.
+      std::optional<key_range> below;
+      std::optional<key_range> above;
+      if (!gap->from().empty()) below.emplace(rest.from(), gap->from());
+      if (!gap->to().empty()) above.emplace(gap->to(), rest.to());
+      const std::optional<key_range>& first = ascends() ? below : above;
+      const std::optional<key_range>& second = ascends() ? above : below;
+      if (first) read_until_markers(*first, 0, 0);
+      if (found_.size() != before || !second) break;
+      rest = *second;
+    }
+    return found_.size() != before;
+  }
+
+  rocksdb::DB& db_;
+  key_order order_;
+  empty_ranges::scanning known_;  // before the snapshot
+  rocksdb::ManagedSnapshot snapshot_;
+  std::vector<object> found_;
+  std::size_t size_ = 0;
+};
+
 class rocksdb_engine final : public engine {
 public:
   explicit rocksdb_engine(const rocksdb_options& options) {
+    make_private_directory(options.path);
     std::unique_ptr<rocksdb::DB> opened;
     const rocksdb::Status status = open_database(options_for(options), options.path, opened);
     if (is_locked(status)) throw std::system_error{errc::directory_in_use, "RocksDB: " + status.ToString()};
@@ -163,23 +262,12 @@ public:
     return found;
   }
 
+  [[nodiscard]] std::vector<object> read_forwards(const key_range& range, std::size_t bytes_max) const override {
+    return range_reader{*db_, empty_, key_order::ascending}.read(range, bytes_max);
+  }
+
   [[nodiscard]] std::vector<object> read_backwards(const key_range& range, std::size_t bytes_max) const override {
-    const std::string from = key_of(range.from().text());
-    const std::string to = range.to().empty() ? std::string(1, object_prefix + 1) : key_of(range.to().text());
-    const rocksdb::Slice lower{from};
-    const rocksdb::Slice upper{to};
-    rocksdb::ReadOptions options;
-    options.iterate_lower_bound = &lower;
-    options.iterate_upper_bound = &upper;
-    const std::unique_ptr<rocksdb::Iterator> at{db_->NewIterator(options)};
-    std::vector<object> found;
-    std::size_t size = 0;
-    for (at->SeekToLast(); at->Valid() && size <= bytes_max; at->Prev()) {
-      found.push_back({bytes{at->key().ToStringView().substr(1)}, from_row(bytes{at->value().ToStringView()})});
-      size += found.back().key.size() + found.back().newest.value->size();
-    }
-    check(at->status());
-    return found;
+    return range_reader{*db_, empty_, key_order::descending}.read(range, bytes_max);
   }
 
   [[nodiscard]] std::size_t size() const override {
@@ -198,6 +286,7 @@ public:
 
   void write(std::span<const object> changes, const version& newest) override {
     rocksdb::WriteBatch batch;
+    std::vector<bytes> with_values;
     for (const object& each : changes) {
       const std::array key{rocksdb::Slice{&object_prefix, 1}, slice_of(each.key)};
       const rocksdb::SliceParts keys{key.data(), 2};
@@ -205,11 +294,13 @@ public:
         check(batch.Delete(keys));
         continue;
       }
+      with_values.push_back(each.key);
       const row_end end = row_end_of(each.newest);
       const std::array row{slice_of(*each.newest.value), slice_of(end)};
       check(batch.Put(keys, {row.data(), 2}));
     }
     check(batch.Put(newest_key, slice_of(row_end_of({.version = newest, .value = {}}))));
+    const empty_ranges::writing announced{empty_, std::move(with_values)};
     put(batch);
   }
 
@@ -249,6 +340,7 @@ private:
   }
 
   std::shared_ptr<rocksdb::DB> db_;  // shared with the values that use its cache
+  mutable empty_ranges empty_;
   rocksdb::WriteOptions unlogged_;
   bool is_full_ = false;
 };

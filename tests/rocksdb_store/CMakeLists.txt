@@ -3,3 +3,4 @@ if(NOT TARGET artillery_rocksdb_store)
 endif()
 
 artillery_test(rocksdb_store_tests SOURCES rocksdb_store_test.cpp LINKS rocksdb_store)
+target_link_libraries(rocksdb_store_tests PRIVATE rocksdb::rocksdb)

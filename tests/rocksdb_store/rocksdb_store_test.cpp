@@ -1,6 +1,8 @@
 #include "artillery/rocksdb_store.hpp"
 
 #include <pthread.h>
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -13,6 +15,8 @@
 #include <fstream>
 #include <functional>
 #include <iterator>
+#include <random>
+#include <set>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -21,6 +25,7 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/check_store.hpp"
 #include "catch.hpp"
+#include "rocksdb_store/empty_ranges.hpp"
 #include "tool/scratch_directory.hpp"
 
 using namespace artillery;
@@ -65,6 +70,25 @@ std::uintmax_t size_of_tables(const std::string& directory) {
     }
   } while (gone);
   return size;
+}
+
+std::string job(std::size_t number) {
+  return "jobs/" + std::to_string(1'000'000 + number);
+}
+
+/// Writes or erases the jobs from `first` on.
+void change_jobs(replication::engine& of, std::size_t first, std::size_t count, const std::optional<bytes>& value) {
+  std::vector<replication::object> changes;
+  for (std::size_t i = first; i < first + count; ++i) changes.push_back({job(i), {.version = {1, 1}, .value = value}});
+  of.write(changes, {1, 1});
+}
+
+/// Returns how many deletion markers RocksDB visits on this thread during the call.
+std::uint64_t markers_visited_by(const std::function<void()>& call) {
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  rocksdb::get_perf_context()->Reset();
+  call();
+  return rocksdb::get_perf_context()->internal_delete_skipped_count;
 }
 
 }  // namespace
@@ -180,4 +204,88 @@ TEST_CASE("only a database that is in use is reported as such", "[rocksdb]") {
   const tests::scratch_directory scratch;
   const rocksdb_options options{.path = scratch.file("missing/blocks")};
   CHECK(error_of([&] { const rocksdb_store opened{options}; }) == std::errc::io_error);
+}
+
+TEST_CASE("only its owner can enter the directory of a database, also one of an earlier release", "[rocksdb]") {
+  namespace fs = std::filesystem;
+  const tests::scratch_directory scratch;
+  const std::string path = scratch.file("objects");
+  if (GENERATE(false, true)) {
+    fs::create_directory(path);
+    fs::permissions(path, fs::perms{0755});
+  }
+  const rocksdb_store opened{{.path = path}};
+  CHECK((fs::status(path).permissions() & fs::perms::all) == fs::perms::owner_all);
+}
+
+TEST_CASE("a scan visits no erased key outside its range", "[rocksdb]") {
+  const tests::scratch_directory scratch;
+  const auto engine = open_rocksdb({.path = scratch.file("objects")});
+  engine->write(one_object("config/limit", 1), {1, 1});
+  change_jobs(*engine, 0, 1000, std::nullopt);
+  const auto range = replication::key_range::prefix("config/");
+  CHECK(markers_visited_by([&] { CHECK(engine->read_forwards(range, 1000).size() == 1); }) == 0);
+}
+
+TEST_CASE("taking a job from a queue costs the same however many were taken before", "[rocksdb]") {
+  const tests::scratch_directory scratch;
+  const auto engine = open_rocksdb({.path = scratch.file("objects")});
+  const bool from_front = GENERATE(true, false);
+  const bool is_refilled = GENERATE(false, true);
+  constexpr std::size_t jobs = 1000;
+  const auto in_turn = [&](std::size_t i) { return from_front ? i : jobs - i; };
+  if (!is_refilled) change_jobs(*engine, 0, jobs + 1, "v");
+  const auto range = replication::key_range::prefix("jobs/");
+  const std::uint64_t visited = markers_visited_by([&] {
+    for (std::size_t i = 0; i < jobs; ++i) {
+      if (is_refilled) change_jobs(*engine, in_turn(i), 1, "v");
+      const auto next = from_front ? engine->read_forwards(range, 100) : engine->read_backwards(range, 100);
+      REQUIRE(next.at(0).key.text() == job(in_turn(i)));
+      change_jobs(*engine, in_turn(i), 1, std::nullopt);
+    }
+  });
+  CHECK(visited < 50 * jobs);
+}
+
+TEST_CASE("scans find every object that is written among erased keys", "[rocksdb]") {
+  const tests::scratch_directory scratch;
+  const auto engine = open_rocksdb({.path = scratch.file("objects")});
+  std::minstd_rand draw{1};  // NOLINT(cert-*): the same steps in each run
+  std::set<std::string> present;
+  for (int step = 0; step < 600; ++step) {
+    const bool erases = draw() % 3 == 0;
+    const std::size_t first = draw() % 500;
+    const std::size_t count = 1 + draw() % (erases ? 150 : 12);
+    change_jobs(*engine, first, count, erases ? std::nullopt : std::optional{bytes{"v"}});
+    for (std::size_t i = first; i < first + count; ++i) {
+      present.erase(job(i));
+      if (!erases) present.insert(job(i));
+    }
+    const std::string from = draw() % 4 == 0 ? "" : job(draw() % 300);
+    const std::string to = draw() % 4 == 0 ? "" : job(300 + draw() % 300);
+    const bool ascends = draw() % 2 == 0;
+    std::vector<std::string> found;
+    for (const auto& each :
+         ascends ? engine->read_forwards({from, to}, 1U << 20U) : engine->read_backwards({from, to}, 1U << 20U))
+      found.emplace_back(each.key.text());
+    if (!ascends) std::reverse(found.begin(), found.end());
+    REQUIRE(found ==
+            std::vector<std::string>(present.lower_bound(from), to.empty() ? present.end() : present.lower_bound(to)));
+  }
+}
+
+TEST_CASE("a range does not count as empty where a write overlaps the scan that found it", "[rocksdb]") {
+  using replication::empty_ranges;
+  using replication::key_order;
+  empty_ranges known;
+  empty_ranges::scanning scan{known};
+  {
+    const empty_ranges::writing finished{known, {"c"}};
+  }
+  const empty_ranges::writing unfinished{known, {"m"}};
+  scan.found_empty({"a", "z"}, 5);
+  CHECK(scan.first_in({}, key_order::ascending, 5) == replication::key_range{"a", "c"});
+  for (const char* const key : {"c", "m"})
+    CHECK_FALSE(scan.first_in(replication::key_range::only(key), key_order::ascending, 5));
+  CHECK_FALSE(scan.first_in({}, key_order::ascending, 4));  // an older snapshot may have objects there
 }

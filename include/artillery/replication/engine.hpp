@@ -47,6 +47,9 @@ public:
   /// objects are of the same moment. Stops when keys and values exceed `bytes_max`, but returns at least one object if
   /// there is any.
   [[nodiscard]] virtual std::vector<object> read_range(std::string_view from, std::size_t bytes_max) const = 0;
+  /// Like `read_range`, but returns only objects of `range`. Scans call this function. The default calls `read_range`.
+  /// Override it if keys behind the range cost time, as the deletion markers of an LSM tree do.
+  [[nodiscard]] virtual std::vector<object> read_forwards(const key_range& range, std::size_t bytes_max) const;
   /// Like `read_range`, but returns objects of `range` in descending order, beginning with the last one. The default
   /// reads the whole range with `read_range`. Override this function to make reverse scans fast.
   [[nodiscard]] virtual std::vector<object> read_backwards(const key_range& range, std::size_t bytes_max) const;
