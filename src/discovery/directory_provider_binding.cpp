@@ -1,6 +1,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstddef>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <stdexcept>
@@ -79,11 +80,12 @@ void directory_provider::write(const std::vector<service>& own) {
   filesystem::path fresh = file;
   fresh += ".new";
   const std::vector<std::byte> bytes = to_bytes(own);
+  // Other users can write to the directory, so never follow a link that has this name.
+  filesystem::remove(fresh, error);
   errno = 0;
-  std::ofstream out{fresh, std::ios::binary | std::ios::trunc};
-  out.write(reinterpret_cast<const char*>(bytes.data()), static_cast<std::streamsize>(bytes.size()));
-  out.close();
-  if (!out) {
+  std::FILE* const out = std::fopen(fresh.c_str(), "wbxe");
+  const bool is_written = out != nullptr && std::fwrite(bytes.data(), 1, bytes.size(), out) == bytes.size();
+  if (out == nullptr || std::fclose(out) != 0 || !is_written) {
     error = {errno != 0 ? errno : EIO, std::generic_category()};
     std::error_code ignored;
     filesystem::remove(fresh, ignored);

@@ -10,7 +10,8 @@
 #include "artillery/bytes.hpp"
 
 // Small files that survive a power failure. A file is replaced as a whole: a reader sees the old contents or the new
-// ones. All calls block until the disk has finished.
+// ones. All calls block until the disk has finished. Only the owner can read a new file. If root replaces a file, it
+// keeps its owner.
 
 namespace artillery::net {
 
@@ -21,7 +22,7 @@ namespace artillery::net {
 [[nodiscard]] std::error_code replace_file(int directory, const std::string& name, std::span<const bytes> slices);
 /// The same by path. The directory must exist.
 [[nodiscard]] std::error_code replace_file(const std::string& path, std::string_view contents);
-/// The same for a file that only this user can read. If root replaces a file, the same users as before can read it.
+/// The same for a secret. It also keeps the rights of its owner, and those of its group to read it if root owns it.
 [[nodiscard]] std::error_code replace_private_file(const std::string& path, std::string_view contents);
 
 /// Reads a whole file in the open directory `directory`. Fails with `no_such_file_or_directory` if there is none, and
@@ -41,7 +42,8 @@ namespace artillery::net {
 /// Returns whether the file system of this path is only in memory: nothing in it survives a restart of the machine.
 [[nodiscard]] bool is_in_memory(const std::string& path) noexcept;
 
-/// Creates a directory and its missing parents, so that they survive a power failure.
+/// Creates a directory and its missing parents, so that they survive a power failure. Only this user can enter the
+/// directory, if it is new.
 [[nodiscard]] std::error_code make_directories(const std::string& path);
 
 }  // namespace artillery::net

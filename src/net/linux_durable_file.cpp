@@ -15,8 +15,11 @@
 namespace artillery::net {
 namespace {
 
-constexpr mode_t file_mode = 0644;
-constexpr mode_t private_file_mode = 0600;
+constexpr mode_t file_mode = 0600;
+constexpr mode_t own_directory_mode = 0700;
+
+/// What a new file takes over from the one that it replaces.
+enum class inherits : bool { owner, owner_and_mode };
 
 std::error_code write_all(int file, bytes_view contents) noexcept {
   while (!contents.empty()) {
@@ -37,24 +40,28 @@ std::error_code sync(int file) {
   return is_directory && error == std::errc::invalid_argument ? std::error_code{} : error;
 }
 
-/// Gives a private file the owner, group and mode of the one that it replaces, so that the same users can read it. Only
-/// root can do that; for other users, the file stays their own.
-void keep_readers(int file, int directory, const std::string& replaced) {
+/// Keeps a file readable for the users of the one that it replaces. Only root can give a file away; for other users, it
+/// stays their own. Calls `fchown` only for a change, since filters of system calls often forbid it.
+void keep_readers(int file, int directory, const std::string& replaced, inherits what) {
   struct stat before{};
-  if (::fstatat(directory, replaced.c_str(), &before, 0) != 0) return;
-  const mode_t kept = before.st_uid == 0 ? 0740U : 0700U;  // only root shares a private file with a group
-  if (::fchown(file, before.st_uid, before.st_gid) == 0) static_cast<void>(::fchmod(file, before.st_mode & kept));
+  struct stat now{};
+  if (::fstatat(directory, replaced.c_str(), &before, 0) != 0 || ::fstat(file, &now) != 0) return;
+  const bool keeps_mode = what == inherits::owner_and_mode;
+  const bool is_shared = keeps_mode && before.st_uid == 0;  // only root shares a private file with a group
+  const bool differs = before.st_uid != now.st_uid || (is_shared && before.st_gid != now.st_gid);
+  if (differs && (now.st_uid != 0 || ::fchown(file, before.st_uid, before.st_gid) != 0)) return;
+  if (keeps_mode) static_cast<void>(::fchmod(file, before.st_mode & (is_shared ? 0740U : 0700U)));
 }
 
 /// Always creates a new file: after a failed sync, another sync of the same file may succeed although the data is not
 /// on the disk.
 std::error_code write_new_file(int directory, const std::string& name, const std::string& replaced,
-                               std::span<const bytes> slices, mode_t mode) {
+                               std::span<const bytes> slices, inherits what) {
   ::unlinkat(directory, name.c_str(), 0);
   ARTILLERY_FAIL_POINT("file.create", return last_file_error());
-  const open_file file{::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)};
+  const open_file file{::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file_mode)};
   if (file.handle() < 0) return last_file_error();
-  if (mode == private_file_mode) keep_readers(file.handle(), directory, replaced);
+  keep_readers(file.handle(), directory, replaced, what);
   ARTILLERY_FAIL_POINT("file.write", return last_file_error());
   for (const bytes& slice : slices) {
     ARTILLERY_TORN_WRITE("file.append", slice.size(),
@@ -73,9 +80,9 @@ std::string directory_of(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-std::error_code replace(int directory, const std::string& name, std::span<const bytes> slices, mode_t mode) {
+std::error_code replace(int directory, const std::string& name, std::span<const bytes> slices, inherits what) {
   const std::string fresh = name + ".new";
-  std::error_code error = write_new_file(directory, fresh, name, slices, mode);
+  std::error_code error = write_new_file(directory, fresh, name, slices, what);
   ARTILLERY_FAIL_POINT("file.rename");
   if (!error && ::renameat(directory, fresh.c_str(), directory, name.c_str()) != 0) error = last_file_error();
   if (error) {
@@ -87,25 +94,25 @@ std::error_code replace(int directory, const std::string& name, std::span<const 
   return sync(directory);
 }
 
-std::error_code replace(const std::string& path, std::string_view contents, mode_t mode) {
+std::error_code replace(const std::string& path, std::string_view contents, inherits what) {
   const open_file directory{::open(directory_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (directory.handle() < 0) return last_file_error();
   const std::array slices{bytes::over(as_bytes(contents), [] {})};  // no copy of a secret is left behind
-  return replace(directory.handle(), path.substr(path.find_last_of('/') + 1), slices, mode);
+  return replace(directory.handle(), path.substr(path.find_last_of('/') + 1), slices, what);
 }
 
 }  // namespace
 
 std::error_code replace_file(int directory, const std::string& name, std::span<const bytes> slices) {
-  return replace(directory, name, slices, file_mode);
+  return replace(directory, name, slices, inherits::owner);
 }
 
 std::error_code replace_file(const std::string& path, std::string_view contents) {
-  return replace(path, contents, file_mode);
+  return replace(path, contents, inherits::owner);
 }
 
 std::error_code replace_private_file(const std::string& path, std::string_view contents) {
-  return replace(path, contents, private_file_mode);
+  return replace(path, contents, inherits::owner_and_mode);
 }
 
 std::error_code read_file(int directory, const std::string& name, std::size_t size_max, std::vector<std::byte>& into) {
@@ -161,6 +168,10 @@ std::error_code make_directories(const std::string& path) {
     each = each.parent_path();
   }
   ARTILLERY_FAIL_POINT("directory.create", return last_file_error());
+  if (!made.empty()) {
+    if (made.size() > 1) std::filesystem::create_directories(made[1], error);
+    static_cast<void>(::mkdir(path.c_str(), own_directory_mode));  // the next call reports an error
+  }
   std::filesystem::create_directories(path, error);
   ARTILLERY_FAIL_POINT("directory.sync", return last_file_error());
   for (auto each = made.rbegin(); each != made.rend() && !error; ++each) error = sync_file(each->string());

@@ -14,7 +14,7 @@ namespace artillery::net {
 namespace {
 
 constexpr mode_t directory_mode = 0700;  // the files contain the users' data
-constexpr mode_t lock_mode = 0644;
+constexpr mode_t lock_mode = 0600;       // whoever can open the file can lock it
 
 std::error_code lock_error() noexcept {
   const bool is_taken = errno == EWOULDBLOCK || errno == EACCES;

@@ -17,7 +17,7 @@
 namespace artillery::net {
 namespace {
 
-constexpr mode_t folder_mode = 0755;
+constexpr mode_t folder_mode = 0700;
 constexpr std::size_t pieces_at_once_max = 64;
 
 /// Small writes go into space that was filled with zeroes before. The system then need not sync the size and the layout

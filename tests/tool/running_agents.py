@@ -305,6 +305,37 @@ class Input(WithAgents):
             self.assertNotRegex(done.stdout + done.stderr, "[\x1b\u009b]|\nline", words)
 
 
+class Backup(WithAgents):
+    def setUp(self):
+        super().setUp()
+        self.agent = Agent(self, "a", "--dir", "dir")
+        self.agent.ask("put", "k", "secret")
+        self.file, self.part, self.other = (self.scratch / name for name in ("backup", "backup.part", "other"))
+
+    def test_a_file_under_the_name_of_the_incomplete_backup_is_not_reused(self):
+        for leave in (os.symlink, os.link):
+            self.other.write_text("of another user")
+            self.other.chmod(0o666)
+            leave(self.other, self.part)
+            self.agent.ask("backup", self.file)
+            self.assertEqual(self.other.read_text(), "of another user")
+            self.assertEqual(self.file.lstat().st_mode, 0o100600)
+
+    def test_an_interrupted_backup_of_a_directory_leaves_no_file(self):
+        self.agent.process.kill()
+        self.agent.process.wait()
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            def interrupt():
+                """Leaves the signal pending, so that the command receives it without a race."""
+                signal.signal(number, signal.SIG_DFL)
+                signal.pthread_sigmask(signal.SIG_BLOCK, [number])
+                os.kill(os.getpid(), number)
+
+            process = self.start(ARTILLERY, "backup", self.file, "--dir", "dir", "--yes", preexec_fn=interrupt)
+            self.assertIn("interrupted", process.communicate(timeout=PATIENCE)[1])
+            self.assertFalse(self.file.exists() or self.part.exists())
+
+
 class OlderAgent(WithAgents):
     def test_what_an_older_agent_cannot_do_is_explained(self):
         old = Agent(self, "old", program=RELEASED)

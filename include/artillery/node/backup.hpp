@@ -64,7 +64,8 @@ struct directory_backup {
 /// Writes a backup of the data in `directory` to the `replication::backup_file` at `path`, without a running cluster.
 /// `directory` is that of a node or of a replica that does not run, or a folder `aside-…` that an alarm names
 /// (`replication::replica_status::alarms`). It may be read-only, and nothing in it changes. No node can start in it
-/// meanwhile. The call blocks, and needs as much memory as a replica with this data.
+/// meanwhile. The call blocks, and needs as much memory as a replica with this data. `on_progress` is also called
+/// while the file is written. An exception from it cancels the backup, and removes the incomplete file.
 /// Errors: `errc::directory_in_use`; `std::errc::no_such_file_or_directory` (there is no log, or it has no complete
 /// data); `errc::damaged_data`; `errc::newer_format`; `errc::foreign_data` (the objects are in an engine, or the files
 /// are of different logs); `errc::invalid_argument` (the directory has two logs, or contains `path`); those of

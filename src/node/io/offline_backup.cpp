@@ -86,7 +86,17 @@ directory_backup back_up_directory(const std::string& directory, const std::stri
   }
   replication::backup_file file{path};
   std::error_code of_file;
-  result = back_up_directory(directory, [&](const bytes& piece) { return of_file = file.write(piece); }, on_progress);
+  std::pair<std::uint64_t, std::uint64_t> reached;
+  const auto report = [&](std::uint64_t bytes_read, std::uint64_t bytes_in_all) {
+    reached = {bytes_read, bytes_in_all};
+    if (on_progress) on_progress(bytes_read, bytes_in_all);
+  };
+  const auto write = [&](const bytes& piece) {
+    of_file = file.write(piece);
+    report(reached.first, reached.second);  // lets the caller cancel
+    return of_file;
+  };
+  result = back_up_directory(directory, write, report);
   if (!result.error) of_file = file.finish();
   if (!of_file) return result;
   result.error = of_file;

@@ -48,7 +48,7 @@ replication::disk_problem refusal_of(const std::string& directory) {
 /// Moves the files of a directory to another one. If that is interrupted, the next call moves the rest.
 std::error_code move_files(const std::string& from, const std::string& to) {
   std::error_code error;
-  fs::create_directory(to, error);
+  fs::create_directory(to, from, error);  // with the same mode
   std::vector<fs::path> files;
   for (fs::directory_iterator each{from, error}; !error && each != fs::directory_iterator{}; each.increment(error))
     files.push_back(each->path());

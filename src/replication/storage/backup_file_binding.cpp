@@ -19,8 +19,27 @@ namespace {
 bool is_same_file(int file, const std::string& path) {
   struct stat opened{};
   struct stat named{};
-  return ::fstat(file, &opened) == 0 && ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
+  return ::fstat(file, &opened) == 0 && ::lstat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
          opened.st_ino == named.st_ino;
+}
+
+/// Some file systems have no locks. A file there counts as free.
+bool is_locked_by_another(int file) noexcept {
+  return ::flock(file, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+/// Removes what a killed backup, or anybody else, has left under the name of the incomplete file. Reusing it would keep
+/// its owner, its mode and its other links.
+std::error_code remove_leftover(const std::string& part) {
+  const auto unless_gone = [] { return errno == ENOENT ? std::error_code{} : net::last_file_error(); };
+  const auto remove = [&] { return ::unlink(part.c_str()) == 0 ? std::error_code{} : unless_gone(); };
+  struct stat about{};
+  if (::lstat(part.c_str(), &about) != 0) return unless_gone();
+  if (!S_ISREG(about.st_mode)) return remove();
+  const net::open_file file{::open(part.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  if (file.handle() < 0) return unless_gone();
+  if (is_locked_by_another(file.handle())) return errc::already_running;
+  return is_same_file(file.handle(), part) ? remove() : std::error_code{};
 }
 
 }  // namespace
@@ -42,25 +61,29 @@ void backup_file::give_up() noexcept {
 
 /// Creates the incomplete file, and locks it against other backups to the same path.
 std::error_code backup_file::open() {
-  namespace fs = std::filesystem;
-  std::error_code is_new;
-  if (const fs::path target = fs::canonical(path_, is_new); !is_new) path_ = target;
+  // Unlike `canonical`, `stat` fails at a link that the system protects users from, such as another user's in /tmp.
   struct stat old{};
-  if (!is_new && ::stat(path_.c_str(), &old) == 0 && !S_ISREG(old.st_mode))
-    return std::make_error_code(S_ISDIR(old.st_mode) ? std::errc::is_a_directory : std::errc::operation_not_supported);
-  part_ = path_ + ".part";
-  for (;;) {
-    const int file = ::open(part_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (file < 0) return net::last_file_error();
-    // Some file systems have no locks.
-    const bool is_taken = ::flock(file, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    if (!is_taken && is_same_file(file, part_)) {
-      file_ = file;
-      return ::ftruncate(file, 0) == 0 ? std::error_code{} : net::last_file_error();
-    }
-    ::close(file);  // otherwise another backup has just renamed or removed the file
-    if (is_taken) return errc::already_running;
+  if (::stat(path_.c_str(), &old) == 0) {
+    if (!S_ISREG(old.st_mode))
+      return std::make_error_code(S_ISDIR(old.st_mode) ? std::errc::is_a_directory
+                                                       : std::errc::operation_not_supported);
+    std::error_code is_gone;
+    if (const auto target = std::filesystem::canonical(path_, is_gone); !is_gone) path_ = target;
   }
+  part_ = path_ + ".part";
+  constexpr int attempts_max = 8;
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    if (const auto error = remove_leftover(part_)) return error;
+    const int file = ::open(part_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (file < 0 && errno == EEXIST) continue;
+    if (file < 0) return net::last_file_error();
+    if (!is_locked_by_another(file) && is_same_file(file, part_)) {
+      file_ = file;
+      return {};
+    }
+    ::close(file);  // another backup has taken it for a leftover
+  }
+  return errc::already_running;
 }
 
 std::error_code backup_file::append(bytes_view piece) {

@@ -1,3 +1,4 @@
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -61,14 +62,24 @@ std::string what_may_be_missing(const artillery::directory_backup& found) {
          " of the log, which may never have been acknowledged.\n";
 }
 
+/// Keeps signals from ending the process, so that the command can remove its incomplete file.
+control::file_descriptor catch_interrupts() {
+  std::signal(SIGXFSZ, SIG_IGN);
+  return catch_signals({SIGINT, SIGTERM, SIGHUP});
+}
+
 exit_code back_up_without_agent(const backup_options& options, const std::string& directory) {
   std::optional<progress_line> progress{std::in_place};
-  const auto show = [&progress](std::uint64_t done, std::uint64_t all) { show_reading(*progress, done, all); };
+  const bool writes_file = options.confirmed && options.file != "-";
+  const control::file_descriptor interrupts = writes_file ? catch_interrupts() : control::file_descriptor{};
+  const auto show = [&](std::uint64_t done, std::uint64_t all) {
+    if (pollfd caught{interrupts.number(), POLLIN, 0}; ::poll(&caught, 1, 0) > 0) throw control::interrupted{};
+    show_reading(*progress, done, all);
+  };
   const auto pass_on = [&options](const artillery::bytes& piece) {
     if (options.confirmed) output::write(piece.text());
     return std::error_code{};
   };
-  const bool writes_file = options.confirmed && options.file != "-";
   const artillery::directory_backup made = writes_file ? artillery::back_up_directory(directory, options.file, show)
                                                        : artillery::back_up_directory(directory, pass_on, show);
   progress.reset();
@@ -94,8 +105,7 @@ exit_code run(const backup_options& options) {
   if (is_output && ::isatty(STDOUT_FILENO) == 1)
     throw failure{exit_code::wrong_use, "a backup is not text: redirect standard output to a file or another program"};
   if (options.directory) return back_up_without_agent(options, *options.directory);
-  // An interrupted command removes its file.
-  const control::file_descriptor interrupts = catch_signals({SIGINT, SIGTERM});
+  const control::file_descriptor interrupts = catch_interrupts();
   control::client client{options.common.socket_path()};
   client.interrupt_on(interrupts.number());
   artillery::replication::backup_file file{options.file};
