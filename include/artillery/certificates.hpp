@@ -12,13 +12,13 @@ struct certificate_files {
   /// Certificate of this node, followed by those of intermediate authorities. Its subject alternative name has a URI
   /// `artillery://<cluster>/<role>/<node id>`. The roles are:
   ///   - `replica`: may do everything
-  ///   - `member`: may take part in membership, and use a chain as a client
+  ///   - `member`: may take part in membership, and use a chain as a client. Its node runs as with `expect` 0
   ///   - `client`: may read and write
   ///   - `observer`: may read
   /// The node id has 32 hexadecimal digits, and can be left out. Then the certificate is valid for any node.
   std::string certificate;
   std::string private_key;
-  /// Certificates of the authorities that sign those of the peers.
+  /// Certificates of the authorities that sign those of the peers, and their revocation lists.
   std::string authorities;
 };
 
@@ -27,7 +27,7 @@ struct certificate_files {
 ///
 /// Throws `key_error` if a file cannot be used: `what()` names the file, the cause and the remedy. Only the owner may
 /// read the private key. Files are read again whenever a module starts, so restart a module before its certificate
-/// expires.
+/// expires: its connections end at that time.
 [[nodiscard]] std::shared_ptr<cluster_keys> use_certificates(certificate_files files,
                                                              std::shared_ptr<cluster_keys> keys = {});
 

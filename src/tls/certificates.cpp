@@ -5,11 +5,14 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
+#include <limits>
 #include <memory>
 #include <string>
 
 #include "artillery/error.hpp"
+#include "tls/freed_by.hpp"
 #include "tls/key_file.hpp"
 
 namespace artillery::tls {
@@ -64,6 +67,25 @@ struct names_deleter {
   void operator()(GENERAL_NAMES* which) const noexcept { GENERAL_NAMES_free(which); }
 };
 
+void free_lists(STACK_OF(X509_CRL) * lists) noexcept {
+  sk_X509_CRL_pop_free(lists, X509_CRL_free);
+}
+
+/// The lists come from the file of the authorities, so they are trusted as that file is.
+bool is_listed(X509& certificate, X509_STORE_CTX& store) {
+  const std::unique_ptr<STACK_OF(X509_CRL), freed_by<free_lists>> lists{
+      X509_STORE_CTX_get1_crls(&store, X509_get_issuer_name(&certificate))};
+  for (int i = 0; i < sk_X509_CRL_num(lists.get()); ++i) {
+    X509_REVOKED* entry = nullptr;
+    if (X509_CRL_get0_by_cert(sk_X509_CRL_value(lists.get(), i), &entry, &certificate) == 1) return true;
+  }
+  return false;
+}
+
+bool is_root(X509& certificate) {
+  return X509_self_signed(&certificate, 0) == 1;
+}
+
 }  // namespace
 
 std::optional<certified_peer> peer_named(std::string_view uri, std::string_view purpose, bool accepted) noexcept {
@@ -109,6 +131,8 @@ std::optional<certified_peer> peer_named(const X509& certificate, std::string_vi
 }
 
 void load(const certificate_files& files, SSL_CTX& context) {
+  // 112 bits: no RSA below 2048 bits, and no SHA-1. OpenSSL 3.0 accepts 80 bits by default.
+  SSL_CTX_set_security_level(&context, std::max(SSL_CTX_get_security_level(&context), 2));
   // Otherwise OpenSSL would ask for passwords on the terminal.
   SSL_CTX_set_default_passwd_cb(&context, [](char*, int, int, void*) { return -1; });
   read_file("certificate", files.certificate,
@@ -120,7 +144,7 @@ void load(const certificate_files& files, SSL_CTX& context) {
   read_file("certificate of an authority", files.authorities,
             [&](const char* path) { return SSL_CTX_load_verify_file(&context, path); });
   // An authority that was itself signed by another one is enough.
-  X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_CRL_CHECK);
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN);
   const ASN1_TIME* const end = X509_get0_notAfter(SSL_CTX_get0_certificate(&context));
   int days = 0;
   int seconds = 0;
@@ -130,15 +154,53 @@ void load(const certificate_files& files, SSL_CTX& context) {
                     "' has expired. Issue a new one, or correct the clock of this machine"};
 }
 
-bool lacks_only_new_list(int verify_error) noexcept {
-  return verify_error == X509_V_ERR_UNABLE_TO_GET_CRL || verify_error == X509_V_ERR_CRL_HAS_EXPIRED;
+void require_role(const certificate_files& files, const SSL_CTX& context, std::string_view purpose) {
+  const bool votes = purpose.starts_with("register/");
+  if (!votes && !purpose.starts_with("membership/")) return;
+  const std::string cluster{purpose.substr(purpose.find('/') + 1)};
+  const auto self = peer_named(*SSL_CTX_get0_certificate(&context), purpose, true);
+  if (self && (!votes || self->role == certified_role::replica)) return;
+  throw key_error{"the certificate in '" + files.certificate + "' does not allow this node to " +
+                  (votes ? "vote or to keep a replica" : "be a member") + ". That needs one with the URI artillery://" +
+                  cluster + (votes ? "/replica" : "/member")};
+}
+
+// OpenSSL's own check (X509_V_FLAG_CRL_CHECK_ALL) uses one list of each authority, and prefers an old one to one that
+// is dated ahead. It also stops at the first authority that the file has.
+bool is_revoked(X509_STORE_CTX& verified) {
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(&verified);
+  X509* top = nullptr;
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    top = sk_X509_value(chain, i);
+    if (!is_root(*top) && is_listed(*top, verified)) return true;
+  }
+  constexpr int authorities_above_max = 16;  // authorities can sign each other
+  std::unique_ptr<X509, freed_by<X509_free>> above;
+  for (int i = 0; i < authorities_above_max && top != nullptr && !is_root(*top); ++i) {
+    X509* issuer = nullptr;
+    if (X509_STORE_CTX_get1_issuer(&issuer, &verified, top) != 1) break;
+    above.reset(issuer);
+    top = issuer;
+    if (!is_root(*top) && is_listed(*top, verified)) return true;
+  }
+  return false;
+}
+
+std::time_t end_of_validity(const X509_STORE_CTX& verified) {
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(&verified);
+  std::time_t first = std::numeric_limits<std::time_t>::max();
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    std::tm end{};
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(sk_X509_value(chain, i)), &end) == 1)
+      first = std::min(first, ::timegm(&end));
+  }
+  return first;
 }
 
 std::error_code cause_of_rejection(int verify_error) noexcept {
   switch (verify_error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID: return errc::certificate_expired;
-    case X509_V_ERR_CERT_REVOKED: return errc::certificate_revoked;
     case X509_V_ERR_INVALID_PURPOSE: return errc::wrong_certificate;
     default: return errc::untrusted_certificate;
   }

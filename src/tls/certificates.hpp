@@ -2,6 +2,7 @@
 
 #include <openssl/types.h>
 
+#include <ctime>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -23,9 +24,14 @@ namespace artillery::tls {
 /// Reads the files, and lets `context` use them. Throws `key_error`, which names the file, the cause and the remedy.
 void load(const certificate_files& files, SSL_CTX& context);
 
-/// Whether the only problem with a certificate is that its authority has no revocation list here, or only an old one.
-/// An old one still counts.
-[[nodiscard]] bool lacks_only_new_list(int verify_error) noexcept;
+/// Throws `key_error` if the loaded certificate does not allow `purpose`. Checks only membership and the register,
+/// whose datagrams do not show a peer the certificate.
+void require_role(const certificate_files& files, const SSL_CTX& context, std::string_view purpose);
+
+/// Whether a revocation list names the peer's certificate, or any authority above it. The dates of lists do not matter.
+[[nodiscard]] bool is_revoked(X509_STORE_CTX& verified);
+/// Returns when the first certificate of the peer's chain expires.
+[[nodiscard]] std::time_t end_of_validity(const X509_STORE_CTX& verified);
 /// Why a certificate is not accepted, from the number that OpenSSL gives to the cause.
 [[nodiscard]] std::error_code cause_of_rejection(int verify_error) noexcept;
 /// Why the peer does not accept the certificate of this node, from the number of its alert. No error: another cause.

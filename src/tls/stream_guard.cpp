@@ -54,6 +54,7 @@ struct shared_state {
   std::optional<stream_keys> keys;   // none: the ends have certificates
   std::string name = random_name();  // by which an object with certificates recognises its own connections
   std::mutex using_keys;
+  std::function<std::time_t()> time_of_day = [] { return std::time(nullptr); };
 };
 
 class guard final : public net::stream_guard {
@@ -100,6 +101,7 @@ private:
   std::size_t first_size_ = 0;
   std::error_code refusal_;  // why the key or the certificate of the peer is not accepted
   certified_peer peer_;
+  std::time_t valid_until_ = 0;  // of the peer's certificates
   std::uint32_t records_ = 0;
   bool is_proven_ = false;
   bool peer_has_another_key_ = false;
@@ -274,13 +276,18 @@ bool guard::accepts(bool is_signed, X509_STORE_CTX& chain) {
   if (shared_->keys) return false;  // the peer has no key, only a certificate
   if (!is_signed) {
     const int why = X509_STORE_CTX_get_error(&chain);
-    if (lacks_only_new_list(why)) return true;
     refusal_ = cause_of_rejection(why);
     // OpenSSL tells the peer about a certificate that is not valid yet only that it is bad.
     if (refusal_ == errc::certificate_expired) X509_STORE_CTX_set_error(&chain, X509_V_ERR_CERT_HAS_EXPIRED);
     return false;
   }
   if (X509_STORE_CTX_get_error_depth(&chain) != 0) return true;  // an authority
+  if (is_revoked(chain)) {
+    refusal_ = errc::certificate_revoked;
+    X509_STORE_CTX_set_error(&chain, X509_V_ERR_CERT_REVOKED);
+    return false;
+  }
+  valid_until_ = end_of_validity(chain);
   const X509* const certificate = X509_STORE_CTX_get_current_cert(&chain);
   const auto who = peer_named(*certificate, shared_->purpose, SSL_is_server(connection_.get()) == 1);
   if (who) {
@@ -296,7 +303,8 @@ bool guard::accepts(bool is_signed, X509_STORE_CTX& chain) {
 std::error_code guard::why_over() const {
   // The process that was forked has the same keys, and may go on, too.
   if (forks_ != fork_count()) return std::make_error_code(std::errc::connection_aborted);
-  if (!is_proven_ || !shared_->keys) return {};
+  if (!is_proven_) return {};
+  if (!shared_->keys) return shared_->time_of_day() < valid_until_ ? std::error_code{} : errc::certificate_expired;
   const std::lock_guard lock{shared_->using_keys};
   return shared_->keys->has(key_) ? std::error_code{} : errc::retired_key;
 }
@@ -437,9 +445,12 @@ std::unique_ptr<net::stream_guards> guard_streams(std::shared_ptr<const key_ring
   return std::make_unique<guards>(std::move(shared));
 }
 
-std::unique_ptr<net::stream_guards> guard_streams(const certificate_files& files, std::string_view purpose) {
+std::unique_ptr<net::stream_guards> guard_streams(const certificate_files& files, std::string_view purpose,
+                                                  std::function<std::time_t()> time_of_day) {
   auto shared = std::make_shared<shared_state>(purpose);
+  if (time_of_day) shared->time_of_day = std::move(time_of_day);
   load(files, *shared->context);
+  require_role(files, *shared->context, purpose);
   SSL_CTX_callback_ctrl(shared->context.get(), SSL_CTRL_SET_TLSEXT_SERVERNAME_CB,
                         reinterpret_cast<void (*)()>(check_name));
   return std::make_unique<guards>(std::move(shared));

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <ctime>
+#include <functional>
 #include <memory>
 #include <string_view>
 
@@ -15,8 +17,11 @@ namespace artillery::tls {
 [[nodiscard]] std::unique_ptr<net::stream_guards> guard_streams(std::shared_ptr<const key_ring> keys,
                                                                 std::string_view purpose);
 
-/// Likewise, but the two ends prove by certificates who they are. Throws `std::system_error` if a file cannot be used.
+/// Likewise, but the two ends prove by certificates who they are. A stream ends when the peer's certificate expires.
+/// Tests can set `time_of_day` for that. Throws `key_error` if a file cannot be used, or if the role of the certificate
+/// does not allow `purpose`.
 [[nodiscard]] std::unique_ptr<net::stream_guards> guard_streams(const certificate_files& files,
-                                                                std::string_view purpose);
+                                                                std::string_view purpose,
+                                                                std::function<std::time_t()> time_of_day = {});
 
 }  // namespace artillery::tls

@@ -21,6 +21,20 @@ struct certified : net::peer {
       : peer{io, {}, guard_streams(files, "replication/shop")} {}
 };
 
+void append_file(const std::string& to, const std::string& from) {
+  std::ofstream{to, std::ios::app} << std::ifstream{from}.rdbuf();
+}
+
+/// Returns why a server refuses a client, if it does.
+std::error_code refusal_between(const certificate_files& of_server, const certificate_files& of_client) {
+  asio::io_context io;
+  certified server{io, of_server};
+  certified client{io, of_client};
+  client.hub->open(1, server.listen());
+  REQUIRE(net::runs_until(io, [&] { return !server.refusals.empty() || !server.states.empty(); }));
+  return server.refusals.empty() ? std::error_code{} : server.refusals.front();
+}
+
 }  // namespace
 
 TEST_CASE("a certificate names the cluster, the role and the node of a peer", "[tls]") {
@@ -144,6 +158,54 @@ TEST_CASE("a certificate that is not accepted ends the connection, and both ends
   CHECK(net::runs_until(io, [&] { return client.told(1, link_state::up); }));
 }
 
+TEST_CASE("a revoked authority takes all certificates below it along", "[tls][stream]") {
+  test_authority root;
+  const certificate_files of_server = root.issue("artillery://shop/replica");
+  test_authority branch{root};
+  test_authority twig{branch, "twig"};
+  const std::string of_branch = branch.issue("artillery://shop/client").authorities;
+  certificate_files of_client = twig.issue("artillery://shop/client");
+  const bool server_has_them = GENERATE(false, true);
+  for (const std::string& each : {of_client.authorities, of_branch})
+    append_file(server_has_them ? of_server.authorities : of_client.certificate, each);
+  of_client.authorities = of_server.authorities;
+  CHECK_FALSE(refusal_between(of_server, of_client));
+  root.revoke_last();
+  CHECK(refusal_between(of_server, of_client) == errc::certificate_revoked);
+}
+
+TEST_CASE("a revocation list that is dated ahead counts, also beside an older one", "[tls][stream]") {
+  test_authority authority;
+  const certificate_files of_server = authority.issue("artillery://shop/replica");
+  const certificate_files valid = authority.issue("artillery://shop/client");
+  if (GENERATE(false, true)) {
+    static_cast<void>(authority.issue("artillery://shop/client"));
+    authority.revoke_last();
+  }
+  const certificate_files revoked = authority.issue("artillery://shop/client");
+  authority.revoke_last(3600, 120);
+  CHECK_FALSE(refusal_between(of_server, valid));
+  CHECK(refusal_between(of_server, revoked) == errc::certificate_revoked);
+}
+
+TEST_CASE("an open connection ends when the certificate of the peer expires", "[tls][stream]") {
+  test_authority authority;
+  asio::io_context io;
+  std::time_t later_by = 0;
+  net::peer server{io, {}, guard_streams(authority.issue("artillery://shop/replica"), "replication/shop", [&] {
+                     return std::time(nullptr) + later_by;
+                   })};
+  certified client{io, authority.issue("artillery://shop/client", -1800)};
+  client.hub->open(1, server.listen());
+  REQUIRE(net::runs_until(io, [&] { return client.told(1, link_state::up); }));
+  client.send(1, "in time");
+  REQUIRE(net::runs_until(io, [&] { return !server.frames.empty(); }));
+  later_by = 1800;
+  client.send(1, "too late");
+  REQUIRE(net::runs_until(io, [&] { return server.hub->size() == 0 || server.frames.size() == 2; }));
+  CHECK(server.frames.size() == 1);
+}
+
 TEST_CASE("a certificate file that cannot be used is named with the cause and the remedy", "[tls]") {
   using Catch::Contains;
   test_authority authority;
@@ -204,8 +266,11 @@ TEST_CASE("a node with the certificate of a client or of another node cannot act
     std::string of_tail;
   };
   const std::string of_another_node = "replica/000000000000000a000000000000000b";
-  const auto now = GENERATE_COPY(
-      values<situation>({{"client", "replica"}, {of_another_node, "replica"}, {"replica", of_another_node}}));
+  const auto now = GENERATE_COPY(values<situation>({{"member", "replica"},
+                                                    {"client", "replica"},
+                                                    {"observer", "replica"},
+                                                    {of_another_node, "replica"},
+                                                    {"replica", of_another_node}}));
   test_authority authority;
   asio::io_context io;
   std::string logged;

@@ -22,8 +22,8 @@ class test_authority {
 public:
   test_authority() { write(*certificate_, path("authority")); }
   /// A branch, whose certificate `above` signs.
-  explicit test_authority(test_authority& above)
-      : certificate_{above.make(*key_, "branch", above.certificate_.get(), NID_basic_constraints, "critical,CA:TRUE")} {
+  explicit test_authority(test_authority& above, const std::string& name = "branch")
+      : certificate_{above.make(*key_, name, above.certificate_.get(), NID_basic_constraints, "critical,CA:TRUE")} {
     write(*certificate_, path("authority"));
   }
 
@@ -39,12 +39,12 @@ public:
   }
 
   /// Adds a revocation list with the last certificate to the file of this authority. `ends_in`: seconds until there
-  /// should be a newer list.
-  void revoke_last(long ends_in = 3600) {
+  /// should be a newer list. `begins_in`: seconds until its date.
+  void revoke_last(long ends_in = 3600, long begins_in = -7200) {
     const std::unique_ptr<X509_CRL, freed_by<X509_CRL_free>> list{X509_CRL_new()};
     X509_CRL_set_version(list.get(), X509_CRL_VERSION_2);
     X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(certificate_.get()));
-    const std::unique_ptr<ASN1_TIME, freed_by<ASN1_TIME_free>> time{X509_gmtime_adj(nullptr, -7200)};
+    const std::unique_ptr<ASN1_TIME, freed_by<ASN1_TIME_free>> time{X509_gmtime_adj(nullptr, begins_in)};
     X509_CRL_set1_lastUpdate(list.get(), time.get());
     X509_REVOKED* const revoked = X509_REVOKED_new();
     const std::unique_ptr<ASN1_INTEGER, freed_by<ASN1_INTEGER_free>> serial{ASN1_INTEGER_new()};

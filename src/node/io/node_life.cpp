@@ -42,6 +42,7 @@ void node_life::start(node_modules& modules) {
   }
   if (modules.directory && !modules.directory->warning().empty())
     modules.log(log_level::warning, modules.directory->warning());
+  if (!modules.role_warning.empty()) modules.log(log_level::warning, modules.role_warning);
   for (const std::string& each : modules.unused_logs) modules.log(log_level::warning, explain_unused_log(each));
   if (!config.keys && !config.bind.is_loopback())
     modules.log(log_level::warning, "this node has no keys, and is bound to " + to_string(config.bind) +

@@ -10,6 +10,7 @@
 #include "artillery/error.hpp"
 #include "base/metrics.hpp"
 #include "net/durable_file.hpp"
+#include "replication/register/voter_role_binding.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -179,7 +180,9 @@ quorum_binding::quorum_binding(asio::any_io_executor executor, quorum_config giv
       begin_timer_{this->executor()} {}
 
 std::error_code quorum_binding::on_start() {
-  if (const std::string fault = options.validate(); !fault.empty()) {
+  std::string fault = options.validate();
+  if (fault.empty()) fault = objection_to_voting(options.keys.get(), options.cluster);
+  if (!fault.empty()) {
     log(log_level::error, "invalid configuration: " + fault);
     return errc::invalid_configuration;
   }
