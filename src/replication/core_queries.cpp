@@ -87,7 +87,8 @@ void core::count_answer(std::uint64_t stream, std::size_t weight) noexcept {
 }
 
 void core::answer_query(const asker& who, query_result result, const step_context& at) {
-  if (!result.found.objects.empty() || result.count != 0) ++counters_.queries;
+  // A list of one key follows a read that was counted, to fetch the object's lifetime.
+  if (result.found.objects.size() > 1 || result.count != 0) ++counters_.queries;
   counters_.changes_sent += result.changes.size();
   if (who.stream == 0) return at.out.answer_query(who.request, std::move(result));
   count_answer(who.stream, result.weight());

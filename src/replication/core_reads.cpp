@@ -81,7 +81,7 @@ void core::ask_tail(waiting_read read, const consistency& level, const step_cont
   }
   if (is_cut_off(at.now)) return refuse_read(read.who, reply_status::not_serving, at);
   if (!read.fits_beside(waiting_reads(), config_.answer_bytes_max)) return refuse_busy_read(read.who, at);
-  if (level == strong) ++counters_.dirty_reads;
+  if (level == strong && !read.asked) ++counters_.dirty_reads;
   const asker who = read.who;
   read.key = read.key.compact();  // it may wait for long, and should not keep the whole frame in memory
   if (!queries_.join(std::move(read), held_back_.size())) refuse_busy_read(who, at);

@@ -69,7 +69,8 @@ public:
   void forget_view();
   void change_address(const endpoint& at);
   void hint(const node_id& about, peer_hint what);
-  [[nodiscard]] local_read try_read(std::string_view key) const;
+  /// `counts_absent`: false if the caller reads an absent object again.
+  [[nodiscard]] local_read try_read(std::string_view key, bool counts_absent = true) const;
   void try_read(std::span<const std::string_view> keys, std::span<local_read> into) const;
   [[nodiscard]] endpoint local_endpoint() const;
   [[nodiscard]] replica_status status() const;

@@ -17,7 +17,7 @@ constexpr std::size_t batch_max = 64;
 
 // --- on the caller's thread ---
 
-local_read replica_binding::try_read(std::string_view key) const {
+local_read replica_binding::try_read(std::string_view key, bool counts_absent) const {
   const read_note noted = note(published_);
   if (noted.epoch == 0) return {};
   stored found;
@@ -31,7 +31,7 @@ local_read replica_binding::try_read(std::string_view key) const {
   const time_point now = clock::now();
   if (!shared_lead::trusts_clock(lead, now)) return {};
   local_read result = answer_of(serving, noted, found, now);
-  if (result.what != local_read::outcome::ask) local_reads_.add(1);
+  if (result.found() || (counts_absent && result.absent())) local_reads_.add(1);
   return result;
 }
 

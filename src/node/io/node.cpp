@@ -10,6 +10,7 @@
 #include "node/io/forwarding.hpp"
 #include "node/io/node_driver.hpp"
 #include "node/module_configs.hpp"
+#include "replication/replica_binding.hpp"
 
 namespace artillery {
 
@@ -103,7 +104,8 @@ void start_read(const node_pointer& node, bytes key, replication::consistency le
   if (is_here && level == replication::strong && options.after().is_none()) {
     // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
     // there, `as_of` is sure to include the erase.
-    const replication::local_read here = modules.replica->try_read(key.text());
+    const replication::local_read here =
+        replication::replica_binding::of(*modules.replica)->try_read(key.text(), false);
     if (here.found()) {
       replication::read_result result;
       result.value = here.value;
