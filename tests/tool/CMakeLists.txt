@@ -54,13 +54,13 @@ set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES S
 # The agent's option --http.
 find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(artillery_has_httplib AND ARTILLERY_PYTHON)
-  foreach(subject IN ITEMS requests health majority viewers prometheus)
+  foreach(subject IN ITEMS requests health majority viewers counts prometheus)
     add_test(NAME "tool: HTTP, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/http_test.py" ${subject} $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/prometheus/usr/bin/promtool")
     set_tests_properties("tool: HTTP, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
   endforeach()
-  set_property(TEST "tool: HTTP, prometheus" APPEND PROPERTY LABELS long)
+  set_property(TEST "tool: HTTP, prometheus" APPEND PROPERTY LABELS system)
   # Other tests would delay the browser, whose time to show a failure is measured.
   if(NOT ARTILLERY_SANITIZE)
     add_test(NAME "tool: the live page in Chromium"
@@ -70,9 +70,18 @@ if(artillery_has_httplib AND ARTILLERY_PYTHON)
   endif()
 endif()
 
+# Sanitizers make system calls that the unit forbids.
+if(ARTILLERY_PYTHON AND TARGET artillery_tls AND NOT ARTILLERY_SANITIZE)
+  set(confined "tool: every feature of the agent works under the filter of the systemd unit")
+  add_test(NAME "${confined}"
+    COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/confinement_test.py" $<TARGET_FILE:artillery>
+      $<BOOL:${artillery_has_httplib}> $<TARGET_EXISTS:artillery_discovery_dht>)
+  set_tests_properties("${confined}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "tool;system")
+endif()
+
 # Each subject is a class of tests in the script.
 if(ARTILLERY_PYTHON)
-  foreach(subject IN ITEMS Reload Scripts Monitor Input OlderAgent)
+  foreach(subject IN ITEMS Reload Scripts Monitor Input Backup OlderAgent)
     add_test(NAME "tool: running agents, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/running_agents.py" $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/released/27cdf93/artillery" ${subject})

@@ -34,12 +34,12 @@ def wait_until(condition, what):
 
 
 class Agent:
-    def __init__(self, cluster, name, options, number):
+    def __init__(self, cluster, name, options, number, before=(), discovers=False):
         self.cluster, self.events = cluster, []
         self.socket = f"{cluster.scratch}/{number}.sock"
         self.process = subprocess.Popen(
-            [cluster.artillery, "agent", "--cluster", cluster.name, "--name", name, "--socket", self.socket,
-             "--no-discovery", "-o", "jsonl", *options], stdout=subprocess.PIPE)
+            [*before, cluster.artillery, "agent", "--cluster", cluster.name, "--name", name, "--socket", self.socket,
+             *([] if discovers else ["--no-discovery"]), "-o", "jsonl", *options], stdout=subprocess.PIPE)
         threading.Thread(target=self._collect, daemon=True).start()
 
     def _collect(self):
@@ -110,9 +110,9 @@ class Cluster:
             agent.kill()
         shutil.rmtree(self.scratch)
 
-    def start(self, name, *options, http="127.0.0.1:0"):
-        seeds = ["--seed", self.agents[0].event("ready")["membership"]] if self.agents else []
-        agent = Agent(self, name, [*seeds, *(["--http", http] if http else []), *options], len(self.agents))
+    def start(self, name, *options, http="127.0.0.1:0", seeded=True, **how):
+        seeds = ["--seed", self.agents[0].event("ready")["membership"]] if self.agents and seeded else []
+        agent = Agent(self, name, [*seeds, *(["--http", http] if http else []), *options], len(self.agents), **how)
         self.agents.append(agent)
         agent.event("ready")
         return agent

@@ -5,6 +5,7 @@ tests:
   - name: a restart of one agent raises no alert
     interval: 1m
     input_series:
+      - {series: 'up{job="artillery", instance="a"}', values: 1x32}
       - {series: 'up{job="artillery", instance="c"}', values: 1 0 1x30}
       - {series: 'artillery_agent_ready{cluster="shop", node="a"}', values: 1 0 1x30}
       - {series: 'artillery_agent_ready{cluster="shop", node="c"}', values: 1 1 0 1x30}
@@ -66,27 +67,148 @@ tests:
           - exp_labels: {severity: critical, cluster: shop}
             exp_annotations: {summary: "No agent of shop serves writes. `artillery status` says why."}
 
-  - name: an agent has trouble
+  # One outage for each rule, with all alerts that it raises.
+  - name: all agents are dead, for longer than their last metrics count
     interval: 1m
     input_series:
-      - {series: 'artillery_chain_disk_troubled{cluster="shop", node="a"}', values: 1x30}
-      - {series: 'artillery_replication_alarms{cluster="shop", node="a"}', values: 1x30}
-      - {series: 'artillery_agent_warnings{cluster="shop", node="a"}', values: 1x30}
-      - {series: 'artillery_chain_troubled{cluster="shop", node="a"}', values: 0x30}
-      - {series: 'artillery_chain_conflict{cluster="shop", node="a"}', values: 0x30}
-      - {series: 'artillery_replication_views_total{cluster="shop", node="a"}', values: 0+2x30}
-      - {series: 'artillery_replication_client_timed_out_total{cluster="shop", node="a"}', values: 0+3x30}
-      - {series: 'artillery_replication_client_outcomes_unknown_total{cluster="shop", node="a"}', values: 0x30}
-      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="0.5"}', values: 0+95x30}
-      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="1"}', values: 0+100x30}
-      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="+Inf"}', values: 0+100x30}
+      - {series: 'up{job="artillery", instance="a"}', values: 1x4 0x400}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="a"}', values: 1x4 stale}
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", cluster="shop"})
-        eval_time: 25m
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 400m
         exp_samples:
-          - {labels: '{alertname="ArtilleryDiskTrouble"}', value: 1}
-          - {labels: '{alertname="ArtilleryDataSetAside"}', value: 1}
-          - {labels: '{alertname="ArtilleryNeedsAttention"}', value: 1}
-          - {labels: '{alertname="ArtilleryChainUnstable"}', value: 1}
-          - {labels: '{alertname="ArtilleryOperationsFail"}', value: 1}
-          - {labels: '{alertname="ArtillerySlowWrites"}', value: 1}
+          - {labels: '{alertname="ArtilleryAllAgentsDown", severity="critical"}', value: 1}
+          - {labels: '{alertname="ArtilleryAgentDown", severity="warning"}', value: 1}
+
+  - name: all agents of one of the two clusters of a job are dead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", instance="a"}', values: 1x4 0x20}
+      - {series: 'up{job="artillery", instance="b"}', values: 1x25}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="a"}', values: 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="other", node="b"}', values: 1x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", severity="critical"}', value: 1}
+          - {labels: '{alertname="ArtilleryAgentDown", severity="warning"}', value: 1}
+
+  - name: all agents are dead, and service discovery has removed their targets
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", instance="a"}', values: 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="a"}', values: 1x4 stale}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", severity="critical"}', value: 1}
+
+  - name: two of three agents are dead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", instance="a"}', values: 1x25}
+      - {series: 'up{job="artillery", instance="b"}', values: 1x4 0x20}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="a"}', values: 1x4 0x20}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="b"}', values: 1x4 stale}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryChainDown", severity="critical"}', value: 1}
+          - {labels: '{alertname="ArtilleryAgentDown", severity="warning"}', value: 1}
+
+  - name: one of three agents is dead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", instance="a"}', values: 1x25}
+      - {series: 'up{job="artillery", instance="b"}', values: 0x25}
+      - {series: 'artillery_agent_ready{cluster="shop", node="a"}', values: 1x25}
+      - {series: 'artillery_chain_replicas_expected{cluster="shop", node="a"}', values: 3x25}
+      - {series: 'artillery_chain_replicas{cluster="shop", node="a"}', values: 2x25}
+      - {series: 'artillery_chain_voters{cluster="shop", node="a"}', values: 3x25}
+      - {series: 'artillery_chain_voters_present{cluster="shop", node="a"}', values: 2x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryMajorityAtRisk", severity="critical"}', value: 1}
+          - {labels: '{alertname="ArtilleryReplicasMissing", severity="warning"}', value: 1}
+          - {labels: '{alertname="ArtilleryAgentDown", severity="warning"}', value: 1}
+
+  - name: one agent is cut off
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="a"}', values: 1x25}
+      - {series: 'artillery_agent_ready{job="artillery", cluster="shop", node="b"}', values: 0x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAgentNotReady", severity="warning"}', value: 1}
+
+  - name: a disk is full
+    interval: 1m
+    input_series:
+      - {series: 'artillery_chain_disk_troubled{cluster="shop", node="a"}', values: 1x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryDiskTrouble", severity="critical"}', value: 1}
+
+  - name: a replica has set data aside
+    interval: 1m
+    input_series:
+      - {series: 'artillery_replication_alarms{cluster="shop", node="a"}', values: 0 1}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryDataSetAside", severity="critical"}', value: 1}
+
+  - name: no chain can be formed
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_warnings{cluster="shop", node="a"}', values: 0x25}
+      - {series: 'artillery_chain_troubled{cluster="shop", node="a"}', values: 0x25}
+      - {series: 'artillery_chain_conflict{cluster="shop", node="a"}', values: 1x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryNeedsAttention", severity="warning"}', value: 1}
+
+  - name: the chain changes twice a minute
+    interval: 1m
+    input_series:
+      - {series: 'artillery_replication_views_total{cluster="shop", node="a"}', values: 0+2x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryChainUnstable", severity="warning"}', value: 1}
+
+  - name: operations time out
+    interval: 1m
+    input_series:
+      - {series: 'artillery_replication_client_timed_out_total{cluster="shop", node="a"}', values: 0+3x25}
+      - {series: 'artillery_replication_client_outcomes_unknown_total{cluster="shop", node="a"}', values: 0x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryOperationsFail", severity="warning"}', value: 1}
+
+  - name: one write in twenty is slow
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="0.5"}', values: 0+95x25}
+      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="1"}', values: 0+100x25}
+      - {series: 'artillery_agent_operation_duration_seconds_bucket{cluster="shop", node="a", kind="write", le="+Inf"}', values: 0+100x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArtillerySlowWrites", severity="warning"}', value: 1}

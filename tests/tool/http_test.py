@@ -145,10 +145,29 @@ def viewers(cluster):
         link.close()
 
 
+def counts(cluster):
+    agent = cluster.start("a")
+    agent.wait_for("/readyz/replica", 200)
+    agent.run("put", "k", "v")
+
+    def counted():
+        """Returns the reads and writes that the page shows, once they include a further write."""
+        agent.run("put", "other", "v")
+        writes = json.loads(agent.run("status", "-o", "json"))["replica"]["commit"]
+        return wait_until(lambda: (now := json.loads(agent.get("/state").body)["operations"])["writes"] >= writes and now,
+                          "the page shows the write")
+
+    before = counted()["reads"]
+    for words in (["get", "k"], ["get", "k", "--raw"], ["get", "absent"], ["get", "k", "other"], ["scan"]):
+        subprocess.run(agent.command(*words), capture_output=True, timeout=PATIENCE)
+        before, earlier = counted()["reads"], before
+        check(before - earlier == 1, f"{words} counts as one read, not as {before - earlier}")
+
+
 def prometheus(cluster):
     promtool = sys.argv[3]
     if not os.access(promtool, os.X_OK):
-        skip(f"there is no {promtool}; ./dev test --tier long unpacks it")
+        skip(f"there is no {promtool}; ./dev test --tier system unpacks it")
 
     def run_promtool(*words, text=None):
         run = subprocess.run([promtool, *words], input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=PATIENCE)
@@ -175,6 +194,9 @@ def prometheus(cluster):
 
     files = HERE.parents[1] / "tools/packaging/monitoring"
     run_promtool("test", "rules", HERE / "http_alerts.yml")
+    untested = set(re.findall(r"- alert: (\w+)", (files / "alerts.yml").read_text()))
+    untested -= set(re.findall(r'alertname="(\w+)"[^\n]*value: 1', (HERE / "http_alerts.yml").read_text()))
+    check(not untested, f"http_alerts.yml has an outage for {untested}")
     dashboard = (files / "dashboard.json").read_text()
     queries = [target["expr"] for panel in json.loads(dashboard)["panels"] for target in panel["targets"]]
     rules = [{"record": f"panel{i}", "expr": query.replace("$__rate_interval", "1m")} for i, query in enumerate(queries)]
@@ -186,4 +208,5 @@ def prometheus(cluster):
 
 
 with Cluster(artillery) as agents:
-    {"requests": requests, "health": health, "majority": majority, "viewers": viewers, "prometheus": prometheus}[subject](agents)
+    {"requests": requests, "health": health, "majority": majority, "viewers": viewers, "counts": counts,
+     "prometheus": prometheus}[subject](agents)

@@ -19,6 +19,7 @@ packages_pip="python3-pip python3-setuptools python3-wheel"
 packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml"
 packages_browser="python3 chromium"
+packages_confinement="systemd libseccomp2"
 packages_debian="dpkg-dev"
 packages_clean_root="mmdebstrap debian-archive-keyring systemd-container"
 packages_peers="golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev $packages_namespaces"
@@ -144,14 +145,14 @@ need_storage_peers() {
 need_for_tier() {
   if [[ "$1" == long ]]; then
     (need "$packages_browser") || true
-    unpack build/prometheus prometheus || say "dev: promtool is missing, so its test is skipped"
     return
   fi
-  local packages=("$packages_redis" "$packages_pip" "$packages_pages" "$packages_site")
+  local packages=("$packages_redis" "$packages_pip" "$packages_pages" "$packages_site" "$packages_confinement")
   # Without root, the tests that make network namespaces are skipped.
   if ((EUID == 0)); then packages+=("$packages_namespaces" "$packages_mdns"); fi
   (need "${packages[@]}") || true
   if ((EUID == 0)); then need_avahi || true; fi
+  unpack build/prometheus prometheus || say "dev: promtool is missing, so its test is skipped"
   unpack build/redis-clients redis-tools python3-redis python3-async-timeout python3-deprecated python3-packaging \
     python3-wrapt || true
 }

@@ -9,6 +9,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer. Check that its agent runs with --http."
 
+      - alert: ArtilleryAllAgentsDown
+        # The second part finds a cluster that shares its job with others, or whose targets service discovery has removed.
+        expr: >
+          max by (job) (up{job=~".*artillery.*"}) == 0
+          or on (job)
+          (max by (job, cluster) (last_over_time(artillery_agent_ready[6h])) unless on (cluster) artillery_agent_ready)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent of {{ or $labels.cluster $labels.job }} answers. Start the agents, or check the network."
+
       - alert: ArtilleryChainDown
         expr: max by (cluster) (artillery_agent_ready) == 0
         for: 1m
