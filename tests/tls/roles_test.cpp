@@ -170,13 +170,17 @@ TEST_CASE("each role can do the operations that it allows, and no others", "[tls
   row("force a chain", {errc::has_quorum, no_replica, ended, ended},
       [&](any_handler done) { caller.async_force_chain(done); });
   const node_id gone = at.chain.back()->node->self().id;
+  REQUIRE_FALSE(at.error_of([&](any_handler done) {
+    at.first().async_change_chain(replication::view_change::remove(gone), call_options{20s}, done);
+  }));
+  if (role == 0) REQUIRE(at.world.until([&] { return node_world::is_replica(*at.own); }));
   row("replace a node", {yes, no_replica, ended, ended},
       [&](any_handler done) { caller.async_replace_node(gone, own.self().id, call_options{20s}, done); });
   row("get a vote from a replica", {yes, errc::unknown_member, errc::unknown_member, errc::unknown_member},
       [&](any_handler done) {
         at.first().async_replace_node(gone, own.self().id, call_options{role == 0 ? 20'000ms : 100ms}, done);
       });
-  if (role == 0) REQUIRE(at.world.until([&] { return node_world::is_replica(*at.own) && at.own_node_votes(); }));
+  if (role == 0) REQUIRE(at.world.until([&] { return at.own_node_votes(); }));
   CHECK(at.own_node_votes() == (role == 0));
   CHECK(node_world::is_replica(*at.own) == (role == 0));
 }

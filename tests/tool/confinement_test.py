@@ -169,7 +169,7 @@ def every_feature_works(cluster, artillery):
         wait_until(lambda: do.succeeds(line, at), f"`{line}` succeeds")
     do.run("put k y")
     do.run("chain remove c")
-    do.run("chain add c")
+    wait_until(lambda: any(do.succeeds("chain add c", one) for one in (a, b)), "the tail admits c again")
     do.run("leave", d)
     a.event("left", name="d")
     do.succeeds("forget d")
