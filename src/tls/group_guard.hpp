@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -22,6 +24,9 @@
 namespace artillery::tls {
 
 /// Guards datagrams to everybody on a network. They open once at each receiver, and only within a minute.
+///
+/// The sender does not know which keys the receivers have. So it sends a copy under each of its keys, first under the
+/// used one. All copies have the same counter.
 class group_guard {
 public:
   using effects = net::datagram_guard::effects;
@@ -32,8 +37,20 @@ public:
   void receive(const connection& from, const bytes& datagram, net::guard_time at, effects& out);
 
 private:
+  /// Encrypts the copies under one key.
+  struct sealer {
+    detail::sealed_header::salt_type salt;
+    datagram_cipher cipher;
+  };
+  struct opened {
+    endpoint from;
+    std::uint64_t counter = 0;
+    std::uint8_t key = 0;
+  };
+
   void refresh();
-  void renew(time_point now);
+  [[nodiscard]] sealer& sealer_of(std::uint8_t key);
+  [[nodiscard]] bool is_copy(const endpoint& from, const detail::sealed_header& header) const noexcept;
   [[nodiscard]] std::optional<net::datagram_refusal> open(const connection& from, const bytes& datagram,
                                                           net::guard_time at, bytes& message);
 
@@ -43,11 +60,10 @@ private:
   group_senders senders_;
   failure_budgets budgets_;
   copy_signs signs_;
+  std::deque<opened> opened_;  // the latest datagrams
 
   // Of the datagrams that this node sends. The counter is the time of day in nanoseconds, or one more than the last.
-  std::optional<datagram_cipher> cipher_;
-  std::uint8_t key_ = 0;
-  detail::sealed_header::salt_type salt_{};
+  std::map<std::uint8_t, sealer> sealers_;  // by key
   std::uint64_t last_ = 0;
   std::uint64_t count_ = 0;
   time_point drawn_;

@@ -23,6 +23,7 @@ public:
   bool refresh();
   /// Returns the id of the key that protects this node's datagrams.
   [[nodiscard]] std::uint8_t used() const noexcept { return all_.front().id; }
+  [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
   /// Returns the id of the key for attempt `number`, from 0, to reach a peer whose keys are not known. It is the used
   /// key first, then each other key in turn.
   [[nodiscard]] std::uint8_t for_attempt(std::uint64_t number) const noexcept { return all_[number % all_.size()].id; }

@@ -183,8 +183,9 @@ TEST_CASE("sessions end when another key with the same id takes the place of the
   SECTION("at one end") {
     replace_key(GENERATE(false, true) ? *of_a : *of_b);
     a.send(b.address, "after");
+    const std::size_t under_used_key = lan.recorded.size();
     a.send_to_group(at(255), "after");
-    b.receive_from_group(a.address, lan.recorded.back().content);
+    b.receive_from_group(a.address, lan.recorded[under_used_key].content);
     lan.pass(3s);
     CHECK(b.received.size() == 2);
   }

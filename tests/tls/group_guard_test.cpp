@@ -17,8 +17,9 @@ struct group_nodes {
   node b{lan, at(2), keys};
 
   bytes next_of_a(std::string_view message = "news") {
+    const std::size_t under_used_key = lan.recorded.size();
     a.send_to_group(group, message);
-    return lan.recorded.back().content;
+    return lan.recorded[under_used_key].content;
   }
 };
 
@@ -106,8 +107,8 @@ TEST_CASE("a datagram to one node does not open as one to a group, nor the other
 TEST_CASE("forged datagrams to a group under another key have a limit, and real ones still arrive", "[tls][groups]") {
   group_nodes all;
   REQUIRE_FALSE(all.keys->install(key_of(2)));
+  all.b.receive_from_group(at(1), all.next_of_a());
   const bytes news = all.next_of_a();
-  all.b.receive_from_group(at(1), news);
   std::vector<std::byte> forgery{news.view().begin(), news.view().end()};
   forgery[2] = std::byte{key_of(2).id()};
   for (int i = 0; i < 2'000; ++i) all.b.receive_from_group(at(1), bytes::copy(forgery));
@@ -115,4 +116,27 @@ TEST_CASE("forged datagrams to a group under another key have a limit, and real 
   CHECK(all.b.refused.back() == datagram_refusal::over_limit);
   all.b.receive_from_group(at(1), all.next_of_a());
   CHECK(all.b.received == messages{"news", "news"});
+}
+
+TEST_CASE("while a key is replaced, a datagram to a group arrives once with either key, until the old one is retired",
+          "[tls][groups]") {
+  group_nodes all;
+  node only_old{all.lan, at(3), ring_of(1)};
+  const auto send = [&](std::string_view message) {
+    const std::size_t first = all.lan.recorded.size();
+    all.a.send_to_group(group, message);
+    for (std::size_t i = first; i < all.lan.recorded.size(); ++i)
+      for (node* to : {&all.b, &only_old}) to->receive_from_group(at(1), all.lan.recorded[i].content);
+  };
+  REQUIRE_FALSE(all.keys->install(key_of(2)));
+  send("installed");
+  CHECK(only_old.refused.empty());
+  REQUIRE_FALSE(all.keys->use(key_of(2).id()));
+  send("used");
+  CHECK(only_old.refused == std::vector{datagram_refusal::unknown_key});  // its log asks for the new key
+  REQUIRE_FALSE(all.keys->retire(key_of(1).id()));
+  send("retired");
+  CHECK(only_old.received == messages{"installed", "used"});
+  CHECK(all.b.received == messages{"installed", "used", "retired"});
+  CHECK(all.b.refused.empty());
 }
