@@ -4,7 +4,7 @@ if(NOT artillery_has_Libtorrent)
 endif()
 
 artillery_library(discovery_dht
-  SOURCES known_slots.cpp provider_binding.cpp table_binding.cpp
+  SOURCES goodbyes_binding.cpp known_slots.cpp slot_list.cpp provider_binding.cpp table_binding.cpp
   LINKS base net discovery)
 # Users of the library link libtorrent, but do not compile with its definitions.
 target_link_libraries(artillery_discovery_dht PRIVATE libtorrent::libtorrent)

@@ -16,10 +16,14 @@
 #include "base/entropy.hpp"
 #include "base/random.hpp"
 #include "discovery/record.hpp"
+#include "discovery_dht/goodbyes_binding.hpp"
 #include "discovery_dht/known_slots.hpp"
+#include "discovery_dht/slot_list.hpp"
 #include "discovery_dht/table_binding.hpp"
 #include "net/detached_calls.hpp"
 #include "net/host_lookup.hpp"
+#include "net/interfaces.hpp"
+#include "net/recurring.hpp"
 #include "net/strand.hpp"
 
 namespace artillery::discovery {
@@ -41,6 +45,10 @@ constexpr int attempts_quiet = 5;
 /// Slots that are read at once, and the pause before the next ones.
 constexpr std::size_t reads_at_once = 8;
 constexpr std::chrono::milliseconds reads_pause{100};
+/// Pause before the next search if an answer had no room for all slots.
+constexpr std::chrono::milliseconds search_pause{200};
+/// Time in which the node at a new address finds other nodes.
+constexpr std::chrono::seconds new_address_pause{1};
 
 /// Parses "host:port". The host is not looked up.
 std::optional<net::host_name> parse_node(const std::string& text) {
@@ -51,6 +59,16 @@ std::optional<net::host_name> parse_node(const std::string& text) {
 
 std::chrono::microseconds since_1970() {
   return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+}
+
+/// Returns the addresses that this machine can use now.
+std::set<endpoint> usable_addresses() {
+  std::set<endpoint> all;
+  std::error_code ignored;
+  for (const net::network_interface& one : net::list_interfaces(ignored))
+    for (const net::interface_address& own : one.addresses)
+      if (one.running && own.usable && !own.address.is_link_local()) all.insert(own.address);
+  return all;
 }
 
 /// A service of this node.
@@ -74,8 +92,11 @@ public:
   }
 
   void stop() noexcept override {
+    if (watch_ != nullptr) watch_->close();
+    watch_.reset();
     reports_.reset();
     timer_.reset();
+    goodbyes_.reset();
     table_.reset();
     withdrawn_.clear();
     context_.reset();
@@ -95,6 +116,7 @@ public:
     if (!reports_ || own.empty()) return done();
     withdrawn_[own.mapped().at] = std::move(done);
     table_->write(own.mapped().at, {});
+    goodbyes_->send(own.mapped().at);
   }
 
   void browse(std::string_view type) override {
@@ -130,8 +152,32 @@ private:
       });
       return;
     }
+    goodbyes_.emplace(net::strand{context_->executor}, *table_, options_.listen);
     if (std::exchange(is_refusal_logged_, false)) context_->log(log_level::warning, "the table is open now");
+    watch_addresses();
     wait_for_reports();
+    step();
+  }
+
+  void watch_addresses() {
+    addresses_ = usable_addresses();
+    std::error_code error;
+    const auto changed = [weak = weak_from_this()] {
+      if (const auto self = weak.lock(); self && self->context_) self->follow_addresses();
+    };
+    watch_ = net::interface_watch::start(net::strand{context_->executor}, changed, error);
+    if (error) context_->log(log_level::warning, "new addresses of this machine may be missed: " + error.message());
+  }
+
+  /// Each address of this machine is a node of its own. The one at a new address knows no others, and the services of
+  /// this machine have that address, too.
+  void follow_addresses() {
+    std::set<endpoint> present = usable_addresses();
+    if (present == addresses_) return;
+    addresses_ = std::move(present);
+    table_->follow_addresses();
+    next_join_ = {};
+    next_exchange_ = std::min(next_exchange_, clock::now() + new_address_pause);
     step();
   }
 
@@ -156,17 +202,27 @@ private:
   // ---- reports of the table ----
 
   void handle(const slots_listed& what) {
-    for (const slot at : what.all) known_->add(at, clock::now());
+    const time_point now = clock::now();
+    const std::size_t before = known_->size();
+    for (const slot at : what.all) known_->add(at, now);
+    if (what.all.size() >= slot_list::answer_max && known_->size() > before)
+      next_search_ = std::min(next_search_, now + search_pause);
   }
 
   void handle(const value_read& what) {
     const auto refused = known_->counts().refused;
+    const auto outdated = known_->counts().outdated;
     const auto change = known_->receive(what.at, what.sequence, what.value, clock::now(), since_1970());
     if (known_->counts().refused != refused && refused == 0) {
       context_->log(
           log_level::warning,
           "the table has values that are no services of this cluster, or too many services; they are ignored. "
           "If others can write into it, set dht_options::secret.");
+    }
+    if (known_->counts().outdated != outdated && outdated_.is_news(true, clock::now())) {
+      context_->log(log_level::info,
+                    "a service is ignored until it is written again: its node has failed, or that node's clock is "
+                    "behind");
     }
     if (!change || (!types_.contains(change->what.type) && !types_.contains(""))) return;
     change->is_lost ? context_->lost(change->what, change->node) : context_->found(change->what, change->node);
@@ -193,6 +249,7 @@ private:
   void handle(const nodes_counted& what) {
     const bool was_alone = nodes_ == 0;
     nodes_ = what.count;
+    if (!was_alone && nodes_ == 0) next_join_ = {};
     if (!was_alone || nodes_ == 0) return;
     if (std::exchange(is_alone_logged_, false)) context_->log(log_level::info, "nodes of the table answer");
     attempts_ = 0;
@@ -211,6 +268,7 @@ private:
   }
 
   void handle(const listening& what) {
+    next_join_ = {};  // from the new socket
     if (what.at.port() == options_.listen.port() || options_.listen.port() == 0) return;
     context_->log(log_level::warning, "port " + std::to_string(options_.listen.port()) + " is in use. This node has " +
                                           to_string(what.at) + ", so others cannot find it by the usual port.");
@@ -232,13 +290,18 @@ private:
   void step() {
     if (!reports_) return;  // `open` follows
     const time_point now = clock::now();
+    if (now >= next_exchange_) {
+      next_exchange_ = time_point::max();
+      next_join_ = {};
+      exchange_all();
+    }
     if (now >= next_join_) join(now);
     if (now >= next_search_) {
       next_search_ = now + options_.interval;
       if (!types_.empty()) table_->list_slots();
       table_->count_nodes();
     }
-    time_point next = std::min(next_join_, next_search_);
+    time_point next = std::min({next_join_, next_search_, next_exchange_});
     for (auto& [instance, own] : own_) {
       if (now >= own.next_write) write(own, now);
       next = std::min(next, own.next_write);
@@ -278,10 +341,24 @@ private:
     if (nodes_ == 0 && ++attempts_ > attempts_quiet && !std::exchange(is_alone_logged_, true)) log_alone();
     for (const std::string& node : options_.bootstrap) {
       if (const auto numeric = parse_endpoint(node))
-        table_->join(*numeric);
+        contact({*numeric});
       else
         look_up(*parse_node(node));
     }
+  }
+
+  /// Contacts a node at all its addresses. Opens the other address family only if the node cannot be reached without.
+  void contact(const std::vector<endpoint>& addresses) {
+    const auto is_usable = [this](const endpoint& at) { return at.is_v6() == options_.listen.is_v6(); };
+    if (!addresses.empty() && std::ranges::none_of(addresses, is_usable) && !std::exchange(needs_both_, true)) {
+      if (options_.listen.is_any())
+        table_->listen_on_both_families();
+      else
+        context_->log(log_level::warning, to_string(addresses.front()) + " cannot be reached from " +
+                                              to_string(options_.listen) +
+                                              " (dht_options::listen): one is IPv4, and the other IPv6");
+    }
+    for (const endpoint& at : addresses) table_->join(at);
   }
 
   void log_alone() {
@@ -306,7 +383,7 @@ private:
         [weak = weak_from_this(), found] {
           const auto self = weak.lock();
           if (!self || !self->context_) return;
-          for (const endpoint& at : *found) self->table_->join(at);
+          self->contact(*found);
         });
     if (refused) context_->log(log_level::warning, "cannot look up " + name.host + ": " + refused.message());
   }
@@ -315,6 +392,9 @@ private:
   detail::random random_;
   std::optional<provider_context> context_;  ///< until `stop`
   std::optional<table> table_;
+  std::optional<goodbyes> goodbyes_;
+  std::shared_ptr<net::interface_watch> watch_;
+  std::set<endpoint> addresses_;
   std::optional<known_slots> known_;
   std::optional<asio::steady_timer> timer_;
   std::optional<asio::posix::stream_descriptor> reports_;
@@ -328,6 +408,9 @@ private:
   bool is_alone_logged_ = false;
   bool is_deaf_logged_ = false;
   bool is_refusal_logged_ = false;
+  bool needs_both_ = false;  ///< a first node has only the other address family
+  net::recurring<bool> outdated_{std::chrono::minutes{10}};
+  time_point next_exchange_ = time_point::max();  ///< after a new address
   time_point next_join_;
   time_point next_search_;
   time_point next_read_;

@@ -20,8 +20,12 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
+
+#include "base/entropy.hpp"
+#include "discovery_dht/slot_list.hpp"
 
 namespace artillery::discovery::dht {
 namespace {
@@ -30,6 +34,11 @@ namespace lt = libtorrent;
 
 /// Values that wait for `take_reports`. Further ones are dropped. The next search finds them again.
 constexpr std::size_t reports_max = 4'096;
+/// Clusters whose slots this node lists. Further ones get libtorrent's list of peers.
+constexpr std::size_t lists_max = 256;
+/// Nodes that receive a goodbye directly, and the time within which they must answer.
+constexpr std::size_t goodbye_nodes_max = 128;
+constexpr duration goodbye_timeout = std::chrono::seconds{2};
 
 std::vector<std::byte> to_value(const lt::entry& item) {
   if (item.type() != lt::entry::string_t) return {};
@@ -74,6 +83,8 @@ struct cluster_keys {
     std::tie(open, secret) = lt::dht::ed25519_create_keypair(bytes);
     index = lt::hasher{open.bytes}.final();
   }
+
+  [[nodiscard]] lt::sha1_hash target_of(slot at) const { return lt::hasher{open.bytes}.update(salt_of(at)).final(); }
 };
 
 /// What the threads of libtorrent and of the table's owner share.
@@ -132,12 +143,13 @@ private:
 };
 
 /// Stores values for the table like libtorrent's own storage, and reports those of this cluster at once. In a table of
-/// up to nine nodes, each stores all values, so changes need no search there.
+/// up to nine nodes, each stores all values, so changes need no search there. It keeps the lists of slots
+/// itself.
 class watched_storage final : public lt::dht::dht_storage_interface {
 public:
   watched_storage(const lt::settings_interface& settings, std::shared_ptr<shared> with)
       : inner_{lt::dht::dht_default_storage_constructor(settings)}, shared_{std::move(with)} {
-    shared_->stored_here = inner_.get();
+    shared_->stored_here = this;
   }
   ~watched_storage() override { shared_->stored_here = nullptr; }
 
@@ -145,11 +157,14 @@ public:
                         lt::dht::sequence_number sequence, const lt::dht::public_key& key, lt::span<const char> salt,
                         const lt::address& from) override {
     inner_->put_mutable_item(target, value, signature, sequence, key, salt, from);
-    if (key.bytes != shared_->keys.open.bytes) return;
     const auto at = slot_of(salt);
     lt::error_code error;
     const lt::bdecode_node item = lt::bdecode(value, error);
-    if (at && !error) shared_->add(value_read{*at, sequence.value, to_value(lt::entry{item})});
+    if (!at || error) return;
+    std::vector<std::byte> content = to_value(lt::entry{item});
+    if (slot_list* list = list_of(lt::hasher{key.bytes}.final()))
+      content.empty() ? list->remove(*at) : list->add(*at, clock::now());
+    if (key.bytes == shared_->keys.open.bytes) shared_->add(value_read{*at, sequence.value, std::move(content)});
   }
 
 #if TORRENT_ABI_VERSION == 1
@@ -159,11 +174,20 @@ public:
   void update_node_ids(const std::vector<lt::dht::node_id>& ids) override { inner_->update_node_ids(ids); }
   bool get_peers(const lt::sha1_hash& hash, bool no_seeds, bool scrape, const lt::address& requester,
                  lt::entry& peers) const override {
-    return inner_->get_peers(hash, no_seeds, scrape, requester, peers);
+    const auto list = lists_.find(hash);
+    if (list == lists_.end()) return inner_->get_peers(hash, no_seeds, scrape, requester, peers);
+    // Only the port of a peer counts. libtorrent accepts the short form of IPv4 over IPv6, too.
+    for (const slot at : list->second.answer(random_))
+      peers["values"].list().emplace_back(
+          std::string{127, 0, 0, 1, static_cast<char>(at >> 8U), static_cast<char>(at)});
+    return false;  // not full
   }
   void announce_peer(const lt::sha1_hash& hash, const lt::tcp::endpoint& peer, lt::string_view name,
                      bool seed) override {
-    inner_->announce_peer(hash, peer, name, seed);
+    if (slot_list* list = list_of(hash))
+      list->add(peer.port(), clock::now());
+    else
+      inner_->announce_peer(hash, peer, name, seed);
     if (hash == shared_->keys.index && peer.port() != 0) shared_->add(slots_listed{{peer.port()}});
   }
   bool get_immutable_item(const lt::sha1_hash& target, lt::entry& item) const override {
@@ -180,11 +204,23 @@ public:
     return inner_->get_mutable_item(target, sequence, fill, item);
   }
   int get_infohashes_sample(lt::entry& item) override { return inner_->get_infohashes_sample(item); }
-  void tick() override { inner_->tick(); }
+  void tick() override {
+    inner_->tick();
+    for (auto& [hash, list] : lists_) list.expire(clock::now());
+    std::erase_if(lists_, [](const auto& one) { return one.second.empty(); });
+  }
   lt::dht::dht_storage_counters counters() const override { return inner_->counters(); }
 
 private:
+  /// Returns null if there is no room for another list.
+  slot_list* list_of(const lt::sha1_hash& hash) {
+    const bool has_room = lists_.size() < lists_max || lists_.contains(hash) || hash == shared_->keys.index;
+    return has_room ? &lists_[hash] : nullptr;
+  }
+
   std::unique_ptr<lt::dht::dht_storage_interface> inner_;
+  std::map<lt::sha1_hash, slot_list> lists_;
+  mutable detail::random random_{detail::entropy()};
   std::shared_ptr<shared> shared_;
 };
 
@@ -207,12 +243,9 @@ void renew(shared& with, slot at, lt::entry& item, std::array<char, 64>& signatu
   const auto signed_with = lt::dht::sign_mutable_item(encoded, salt, number, with.keys.open, with.keys.secret);
   signature = signed_with.bytes;
   if (with.stored_here == nullptr) return;
-  // Other nodes do not return this value to this one, so it answers for itself, too. Only the port of the peer counts.
-  const lt::sha1_hash target = lt::hasher{with.keys.open.bytes}.update(salt).final();
-  const lt::address_v4 here = lt::address_v4::loopback();
-  with.stored_here->put_mutable_item(target, encoded, signed_with, number, with.keys.open, salt, here);
-  with.stored_here->announce_peer(with.keys.index, {here, at}, {}, false);
-  with.stored_here->announce_peer(with.keys.index, {lt::address_v6::loopback(), at}, {}, false);
+  // Other nodes do not return this value to this one, so it answers for itself, too.
+  with.stored_here->put_mutable_item(with.keys.target_of(at), encoded, signed_with, number, with.keys.open, salt,
+                                     lt::address_v4::loopback());
 }
 
 std::string interfaces_of(const endpoint& listen) {
@@ -240,7 +273,7 @@ lt::settings_pack settings_for(const endpoint& listen) {
                         lt::alert_category::error;
   made.set_int(pack::alert_mask, static_cast<int>(static_cast<std::uint32_t>(reported)));
   made.set_int(pack::dht_max_fail_count, 2);           // a failed node delays each write until it is removed
-  made.set_int(pack::dht_max_dht_items, 4'096);        // a value has at most 1000 bytes
+  made.set_int(pack::dht_max_dht_items, 16'384);       // a value has at most 1000 bytes
   made.set_int(pack::dht_item_lifetime, 2 * 60 * 60);  // longer than any ttl
   made.set_int(pack::dht_upload_rate_limit, 100'000);  // bytes per second, for answers
   made.set_int(pack::dht_block_ratelimit, 500);        // messages per second of one address, which many nodes may share
@@ -252,6 +285,27 @@ endpoint from_libtorrent(const lt::address& address, std::uint16_t port) {
   const std::string host = address.to_string();
   return parse_endpoint((address.is_v6() ? '[' + host + ']' : host) + ':' + std::to_string(port)).value_or(endpoint{});
 }
+
+/// Encodes a request (BEP 5) of a sender that other nodes must not take for a node of the table (BEP 43).
+std::string request_of(const char* name, const std::string& transaction, lt::entry arguments) {
+  arguments["id"] = std::string(20, 'g');
+  lt::entry request;
+  request["y"] = "q";
+  request["q"] = name;
+  request["t"] = transaction;
+  request["ro"] = 1;
+  request["a"] = std::move(arguments);
+  std::string encoded;
+  lt::bencode(std::back_inserter(encoded), request);
+  return encoded;
+}
+
+/// A goodbye that waits for the answers of nodes.
+struct open_goodbye {
+  slot at = 0;
+  time_point ends;
+  std::set<endpoint> answered = {};
+};
 
 /// Translates a message of libtorrent, if it is of interest.
 std::optional<report> translate(const lt::alert& what, const cluster_keys& keys) {
@@ -285,7 +339,7 @@ std::optional<report> translate(const lt::alert& what, const cluster_keys& keys)
 }  // namespace
 
 struct table::state {
-  explicit state(const options& with) : common{std::make_shared<shared>(with)} {
+  explicit state(const options& with) : common{std::make_shared<shared>(with)}, port{with.listen.port()} {
     lt::session_params params{settings_for(with.listen), {}};
     params.disk_io_constructor = lt::disabled_disk_io_constructor;
     params.dht_storage_constructor = [common = common](const lt::settings_interface& settings) {
@@ -296,6 +350,8 @@ struct table::state {
   }
 
   std::shared_ptr<shared> common;
+  std::uint16_t port;
+  std::map<std::string, open_goodbye> goodbyes;  ///< by transaction id
   std::optional<lt::session> session;
 };
 
@@ -327,6 +383,17 @@ void table::join(const endpoint& node) {
   state_->session->add_dht_node({host, node.port()});
 }
 
+void table::listen_on_both_families() {
+  lt::settings_pack changed;
+  changed.set_str(lt::settings_pack::listen_interfaces, interfaces_of(endpoint::v4(0, 0, 0, 0, state_->port)) + ',' +
+                                                            interfaces_of(endpoint::v6({}, state_->port)));
+  state_->session->apply_settings(std::move(changed));
+}
+
+void table::follow_addresses() {
+  state_->session->reopen_network_sockets({});
+}
+
 void table::count_nodes() {
   state_->session->post_session_stats();
 }
@@ -348,6 +415,56 @@ void table::write(slot at, std::vector<std::byte> value) {
                                   const std::string& salt) { renew(*with, at, item, signature, sequence, salt); },
       salt_of(at));
   if (is_listed) state_->session->dht_announce(state_->common->keys.index, at);
+}
+
+std::vector<endpoint> table::nodes() const {
+  const lt::dht::dht_state known = state_->session->session_state(lt::session::save_dht_state).dht_state;
+  std::set<endpoint> all;
+  for (const auto* family : {&known.nodes, &known.nodes6})
+    for (const auto& node : *family)
+      if (all.size() < goodbye_nodes_max) all.insert(from_libtorrent(node.address(), node.port()));
+  return {all.begin(), all.end()};
+}
+
+std::string table::begin_goodbye(slot at) {
+  const time_point now = clock::now();
+  std::erase_if(state_->goodbyes, [&](const auto& one) { return one.second.ends <= now; });
+  const std::string transaction = std::to_string(detail::entropy());
+  state_->goodbyes[transaction] = {at, now + goodbye_timeout};
+  lt::entry arguments;
+  arguments["target"] = state_->common->keys.target_of(at).to_string();
+  return request_of("get", transaction, std::move(arguments));
+}
+
+std::string table::finish_goodbye(const endpoint& from, bytes_view answer) {
+  lt::error_code error;
+  const lt::bdecode_node message =
+      lt::bdecode({reinterpret_cast<const char*>(answer.data()), static_cast<std::ptrdiff_t>(answer.size())}, error);
+  if (error || message.type() != lt::bdecode_node::dict_t) return {};
+  const lt::bdecode_node result = message.dict_find_dict("r");
+  const auto waiting = state_->goodbyes.find(std::string{message.dict_find_string_value("t")});
+  if (!result || waiting == state_->goodbyes.end()) return {};
+  open_goodbye& goodbye = waiting->second;
+  if (goodbye.ends <= clock::now() || goodbye.answered.size() >= goodbye_nodes_max) return {};
+  if (!goodbye.answered.insert(from).second) return {};
+  const std::string before{result.dict_find_string_value("v")};
+  const std::int64_t stored = result.dict_find_int_value("seq", 0);
+  if (stored == std::numeric_limits<std::int64_t>::max()) return {};
+  if (!before.empty() && state_->common->is_foreign(as_bytes(before))) return {};
+
+  const cluster_keys& keys = state_->common->keys;
+  const std::string salt = salt_of(goodbye.at);
+  const lt::dht::sequence_number sequence{std::max(stored + 1, since_1970_us())};
+  const std::string empty_item = "0:";
+  const auto signature = lt::dht::sign_mutable_item(empty_item, salt, sequence, keys.open, keys.secret);
+  lt::entry arguments;
+  arguments["token"] = std::string{result.dict_find_string_value("token")};
+  arguments["v"] = std::string{};
+  arguments["seq"] = sequence.value;
+  arguments["salt"] = salt;
+  arguments["k"] = std::string{keys.open.bytes.begin(), keys.open.bytes.end()};
+  arguments["sig"] = std::string{signature.bytes.begin(), signature.bytes.end()};
+  return request_of("put", "p", std::move(arguments));
 }
 
 }  // namespace artillery::discovery::dht

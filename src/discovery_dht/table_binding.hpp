@@ -79,12 +79,24 @@ public:
 
   /// Contacts a node, and learns others from it.
   void join(const endpoint& node);
+  /// Also listens on the wildcard address of the other family. `options::listen` must be a wildcard address.
+  void listen_on_both_families();
+  /// Listens on the addresses that this machine has now. libtorrent itself misses new IPv6 addresses.
+  void follow_addresses();
   void count_nodes();
   void list_slots();
   void read(slot at);
   /// Writes a value, or removes the service if the value is empty. A later call replaces the value of an earlier one,
   /// even if that is still being written.
   void write(slot at, std::vector<std::byte> value);
+
+  /// Returns some of the other nodes that this one knows: all, in a table of up to about a hundred.
+  [[nodiscard]] std::vector<endpoint> nodes() const;
+  /// Returns a datagram that asks a node for the permission to empty a slot.
+  [[nodiscard]] std::string begin_goodbye(slot at);
+  /// Returns the datagram that empties the slot at the node that has answered. Returns nothing if `answer` is not the
+  /// first of that node to a recent `begin_goodbye`, or if the slot holds the service of another node.
+  [[nodiscard]] std::string finish_goodbye(const endpoint& from, bytes_view answer);
 
 private:
   struct state;

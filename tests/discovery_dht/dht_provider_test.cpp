@@ -97,6 +97,39 @@ TEST_CASE("a service is found in the table, and lost when it is withdrawn", "[dh
   CHECK_FALSE(*withdrawn);
 }
 
+TEST_CASE("a goodbye arrives although a node of the table has ended, and its sender ends next", "[dht]") {
+  dht_meeting all;
+  all.interval = seconds{30};
+  running_beacon& looking = all.start(all.first);
+  looking.beacon.browse("kv");
+  running_beacon& offering = all.start();
+  const node_id instance = offering.beacon.announce(a_service("ending"));
+  REQUIRE(all.finds(looking, "ending"));
+  all.start().beacon.browse("kv");
+  REQUIRE(all.finds(all.nodes.back(), "ending"));
+  all.nodes.pop_back();
+  bool is_withdrawn = false;
+  offering.beacon.async_withdraw(instance, [&](std::error_code) { is_withdrawn = true; });
+  REQUIRE(all.until([&] { return is_withdrawn; }));
+  all.nodes.pop_back();
+  CHECK(all.loses(looking, "ending"));
+}
+
+TEST_CASE("withdrawn services leave the list of slots", "[dht]") {
+  dht_meeting all;
+  all.start(all.first);
+  dht::table writing{table_of_shop([](bytes_view) { return false; })};
+  REQUIRE(all.joins(writing));
+  for (const std::size_t size : {10U, 0U}) {
+    writing.write(7, std::vector<std::byte>(size));
+    REQUIRE(all.report_of<dht::value_written>(writing));
+  }
+  writing.write(8, std::vector<std::byte>(10));
+  REQUIRE(all.report_of<dht::value_written>(writing));
+  writing.list_slots();
+  CHECK(all.report_of<dht::slots_listed>(writing).value().all == std::vector<dht::slot>{8});
+}
+
 TEST_CASE("a seek is answered from the table", "[dht]") {
   dht_meeting all;
   all.start(all.first).beacon.announce(a_service("sought"));

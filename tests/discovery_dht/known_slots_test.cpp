@@ -1,10 +1,12 @@
 #include "discovery_dht/known_slots.hpp"
 
 #include <chrono>
+#include <set>
 #include <string>
 
 #include "base/random.hpp"
 #include "catch.hpp"
+#include "discovery_dht/slot_list.hpp"
 
 using namespace artillery;
 using discovery::dht::known_slots;
@@ -149,4 +151,19 @@ TEST_CASE("slots without a service are read less often", "[dht]") {
   }
   CHECK(reads_of_first == 16);
   CHECK(reads_of_second == 4);
+}
+
+TEST_CASE("a full list of slots names the newest one at once, and all others in time", "[dht]") {
+  using discovery::dht::slot_list;
+  slot_list list;
+  detail::random random{1};
+  for (std::uint16_t at = 1; at <= 2'000; ++at) list.add(at, start + at * std::chrono::milliseconds{1});
+  list.remove(2'000);
+  CHECK(list.answer(random).front() == 1'999);
+  std::set<slot_list::slot> named;
+  for (int i = 0; i < 300; ++i)
+    for (const auto at : list.answer(random)) named.insert(at);
+  CHECK(named.size() == slot_list::slots_max - 1);
+  list.expire(start + minutes{46});
+  CHECK(list.empty());
 }

@@ -30,8 +30,9 @@ struct dht_options {
   std::string secret;
 
   /// UDP address at which the other nodes of the table reach this node. A wildcard address stands for all addresses of
-  /// its family. If the port is in use, one of the next ten is taken. Port 0: any port. libtorrent also opens the TCP
-  /// port of this number, and closes all connections to it.
+  /// its family, and of the other one, too, if a node of `bootstrap` has only that. If the port is in use, one of the
+  /// next ten is taken. Port 0: any port. libtorrent also opens the TCP port of this number, and closes all connections
+  /// to it.
   endpoint listen = endpoint::v4(0, 0, 0, 0, default_port);
 
   /// Time between two searches, from `interval_min` to `interval_max`. Services without a ttl of their own are removed
