@@ -6,7 +6,7 @@ artillery_library(discovery
           merged_services.cpp finder.cpp providers_binding.cpp periodic_provider_binding.cpp own_addresses_binding.cpp
           directory_provider_binding.cpp
           links_binding.cpp beacon_state_binding.cpp beacon.cpp dns/dns_provider_binding.cpp dns/watched_names.cpp
-          seeker.cpp relay.cpp
+          seeker.cpp relay.cpp interface_choice_binding.cpp
   LINKS base net)
 # In larger units, an optimizing g++ 12 falsely reports the events of a variant as uninitialized.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")

@@ -270,6 +270,10 @@ void beacon::state::after_input(time_point now) {
     log(log_level::warning,
         "this relay receives more messages than it forwards (50 per second), so services behind it are found later; "
         "the metric discovery.forwards_limited counts the others");
+  if ((fresh.core.refused != 0 || fresh.core.evicted != 0 || core().refused() != 0) &&
+      !std::exchange(is_full_list_logged_, true))
+    log(log_level::warning,
+        "services are missing, since more are announced than a beacon lists: see the limits in docs/discovery.md");
   const std::lock_guard lock{figures_mutex};
   published = fresh;
   foreign_seen = foreign_.present(now);

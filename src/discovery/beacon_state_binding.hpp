@@ -113,6 +113,7 @@ private:
   net::recurring<endpoint> foreign_{std::chrono::minutes{2}};
   bool is_relay_limit_logged_ = false;
   bool is_idle_relay_logged_ = false;
+  bool is_full_list_logged_ = false;
 };
 
 }  // namespace artillery::discovery

@@ -52,13 +52,22 @@ std::vector<found> directory_provider::exchange(const std::vector<service>& own)
   std::vector<found> all;
   std::string content;
   std::size_t count = 0;
-  for (; !error && files != filesystem::directory_iterator{} && count < files_max; files.increment(error)) {
+  for (; !error && files != filesystem::directory_iterator{}; files.increment(error)) {
     std::error_code gone;  // a file may disappear at any time
     if (files->path().extension() != file_extension || !files->is_regular_file(gone)) continue;
-    ++count;
+    if (++count > files_max) {
+      warn("services may be missing: only " + std::to_string(files_max) + " files in " + directory_.string() +
+           " are read. Remove old ones");
+      break;
+    }
     content.resize(file_size_max);
+    errno = 0;
     std::ifstream in{files->path(), std::ios::binary};
     in.read(content.data(), static_cast<std::streamsize>(content.size()));
+    if (const int cause = errno; (!in.is_open() || in.bad()) && cause != ENOENT) {
+      warn("cannot read " + files->path().string() + ": " + std::generic_category().message(cause != 0 ? cause : EIO) +
+           ". Its services are not found" + (cause == EACCES ? ". Give its writer a umask such as 022" : ""));
+    }
     content.resize(static_cast<std::size_t>(in.gcount()));
     from_bytes(as_bytes(content), all);
     if (has_file_) remove_abandoned(files->path());

@@ -4,6 +4,7 @@
 #include <asio/error.hpp>
 #include <utility>
 
+#include "discovery/interface_choice_binding.hpp"
 #include "net/shortage.hpp"
 
 namespace artillery::discovery {
@@ -253,9 +254,8 @@ void links::look() {
 std::vector<interface> links::usable_interfaces() {
   std::error_code error;
   std::vector<interface> usable;
-  for (const net::network_interface& i : net::list_interfaces(error)) {
-    const bool is_wanted = wanted_.empty() || std::find(wanted_.begin(), wanted_.end(), i.name) != wanted_.end();
-    if (!is_wanted || !i.up || !i.running) continue;
+  for (const net::network_interface& i : selected_interfaces(net::list_interfaces(error), wanted_)) {
+    if (!i.up || !i.running) continue;
     for (const net::interface_address& a : i.addresses) {
       const auto network = network_of(i, a);
       const auto is_same = [&](const interface& other) {

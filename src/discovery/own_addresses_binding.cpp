@@ -39,10 +39,14 @@ service with_own_addresses(service what) {
     if (std::find(real.begin(), real.end(), e) == real.end()) real.push_back(e);
   };
   for (const endpoint& e : what.endpoints) {
-    if (!e.is_any())
+    if (!e.is_any()) {
       add(e);
-    else
-      for (const endpoint& own : own_addresses(e.is_v6())) add(own.with_port(e.port()));
+      continue;
+    }
+    // On a host with only IPv6, 0.0.0.0 yields loopback. Then `::` with the same port decides.
+    const bool is_covered = !e.is_v6() && std::ranges::count(what.endpoints, endpoint::v6({}, e.port())) != 0;
+    for (const endpoint& own : own_addresses(e.is_v6()))
+      if (!is_covered || !own.is_loopback()) add(own.with_port(e.port()));
   }
   if (real.size() > service::endpoints_max) real.resize(service::endpoints_max);
   what.endpoints = std::move(real);

@@ -4,12 +4,14 @@
 #include <asio/steady_timer.hpp>
 #include <exception>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "base/wire.hpp"
 #include "discovery/record.hpp"
+#include "discovery/record_ages.hpp"
 #include "net/detached_calls.hpp"
 
 namespace artillery::discovery {
@@ -22,6 +24,10 @@ constexpr int intervals_kept = 3;
 std::chrono::microseconds since_1970() {
   return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
 }
+
+/// Limits what one exchange logs.
+constexpr std::size_t remarks_max = 8;
+constexpr std::size_t outdated_types_max = 64;
 
 /// What a call of `exchange` returned or threw.
 struct outcome {
@@ -36,6 +42,12 @@ struct periodic_provider::state {
   node_id node;
   std::string cluster;
 
+  // Written during `exchange`, and guarded by the mutex.
+  std::mutex mutex;
+  record_ages ages;
+  std::map<std::string, log_level> remarks;
+  std::map<std::string, std::string> outdated;  ///< for a type, the name of one such service
+
   // Used only on the strand. Empty after `stop`, since the object may be destroyed after the execution context.
   std::optional<provider_context> context;
   std::optional<net::strand> strand;
@@ -47,6 +59,26 @@ struct periodic_provider::state {
   bool is_outdated = false;  ///< something changed during the call
   bool has_failed = false;
   std::vector<std::function<void()>> withdrawn;  ///< to be called after the next exchange
+
+  std::map<std::string, log_level> logged;  ///< remarks of the last exchange
+
+  /// Logs what the last exchange has ignored, unless the one before has logged it.
+  void log_remarks() {
+    std::unique_lock lock{mutex};
+    ages.forget_unread();
+    auto fresh = std::exchange(remarks, {});
+    const auto old_services = std::exchange(outdated, {});
+    lock.unlock();
+    for (const auto& [type, name] : old_services) {
+      if (!types.contains(type) && !types.contains("")) continue;
+      fresh.emplace("the service '" + name +
+                        "' is ignored until it is written again: its node has failed, or that node's clock is behind",
+                    log_level::info);
+    }
+    for (const auto& [text, level] : fresh)
+      if (!logged.contains(text)) context->log(level, text);
+    logged = std::move(fresh);
+  }
 
   void report(std::string_view type) const {
     for (const found& one : known) {
@@ -147,6 +179,7 @@ void periodic_provider::end_exchange(std::optional<std::vector<discovery::found>
   if (!s.context) return;
   if (all) {
     s.replace(std::move(*all));
+    s.log_remarks();
   } else if (!s.has_failed) {
     s.context->log(log_level::warning, "services cannot be exchanged: " + problem + ". It is tried again.");
   }
@@ -179,13 +212,25 @@ std::vector<std::byte> periodic_provider::to_bytes(const std::vector<service>& o
 
 void periodic_provider::from_bytes(bytes_view stored, std::vector<discovery::found>& all) const {
   const auto now = since_1970();
+  const std::lock_guard lock{state_->mutex};
   detail::reader in{stored};
   while (in.left() != 0) {
     const bytes_view encoded = in.take_raw(in.take<std::uint16_t>());
     if (in.failed()) return;
     auto one = decode_record(encoded, state_->cluster);
-    if (one && is_current(*one, now)) all.push_back({std::move(one->what), one->node});
+    if (!one) {
+      state_->remarks.emplace("stored services of another cluster, or damaged ones, are ignored", log_level::info);
+    } else if (state_->ages.is_current(*one, clock::now(), now)) {
+      all.push_back({std::move(one->what), one->node});
+    } else if (state_->outdated.size() < outdated_types_max) {
+      state_->outdated.emplace(one->what.type, one->what.name);
+    }
   }
+}
+
+void periodic_provider::warn(std::string problem) const {
+  const std::lock_guard lock{state_->mutex};
+  if (state_->remarks.size() < remarks_max) state_->remarks.emplace(std::move(problem), log_level::warning);
 }
 
 }  // namespace artillery::discovery

@@ -1,6 +1,7 @@
 #include "discovery/seeker.hpp"
 
 #include <array>
+#include <charconv>
 
 #include "discovery/mutant.hpp"
 
@@ -27,6 +28,15 @@ struct ring {
 };
 constexpr std::array<ring, 5> rings{ring{0, milliseconds{60}}, ring{1, milliseconds{120}}, ring{2, milliseconds{250}},
                                     ring{4, milliseconds{500}}, ring{8, milliseconds{1000}}};
+
+/// Returns the share of a service among equal ones. An SRV record with the weight 0 has a very small one (RFC 2782).
+std::uint64_t weight_of(const service& what) {
+  const auto text = what.attribute(seeker::weight_key);
+  if (!text || what.protocol != seeker::weighted_protocol) return 1;
+  std::uint16_t weight = 0;
+  std::from_chars(text->data(), text->data() + text->size(), weight);
+  return weight == 0 ? 1 : std::uint64_t{1000} * weight;
+}
 
 }  // namespace
 
@@ -120,16 +130,17 @@ void seeker::lost(const service_key& who, time_point now) {
 void seeker::found_elsewhere(const service& what, bool has_expired, duration wait, time_point now) {
   for (active& s : seeks_) {
     if (s.type != what.type || !s.asks_everyone || s.is_over) continue;
+    const std::uint64_t weight = weight_of(what);
     if (!s.elsewhere) {
-      s.elsewhere = unconfirmed{what, has_expired, 1, now + wait};
+      s.elsewhere = unconfirmed{what, has_expired, weight, now + wait};
       continue;
     }
     unconfirmed& best = *s.elsewhere;
     const auto rank = std::pair{has_expired, what.load};
     const auto best_rank = std::pair{best.has_expired, best.what.load};
     if (rank > best_rank) continue;
-    best.equals = rank == best_rank ? best.equals + 1 : 1;
-    if (random_.below(best.equals) != 0) continue;
+    best.weights = rank == best_rank ? best.weights + weight : weight;
+    if (random_.below(best.weights) >= weight) continue;
     best.what = what;
     best.has_expired = has_expired;
   }

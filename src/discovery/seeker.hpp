@@ -20,6 +20,9 @@ namespace artillery::discovery {
 class seeker {
 public:
   static constexpr std::size_t seeks_max = 64;
+  /// Services of this protocol come from DNS. Their txt entry `weight_key` has the weight of an SRV record.
+  static constexpr std::string_view weighted_protocol = "dns";
+  static constexpr std::string_view weight_key = "weight";
 
   explicit seeker(detail::random random) : random_{random} {}
 
@@ -56,7 +59,8 @@ public:
   void lost(const service_key& who, time_point now);
   /// Call this if another provider has found a service that is not known on the links. Services there still have `wait`
   /// to answer. Of those that other providers find within that time, the one with the lowest load counts, and one with
-  /// `has_expired` (its announcements on the links have ended) only if there is no other.
+  /// `has_expired` (its announcements on the links have ended) only if there is no other. Among equal ones, the choice
+  /// is random, in proportion to their weights.
   void found_elsewhere(const service& what, bool has_expired, duration wait, time_point now);
 
   void add_to(detail::state_hash& hash, time_point now) const;
@@ -70,8 +74,8 @@ private:
   struct unconfirmed {
     service what;
     bool has_expired = false;
-    std::uint64_t equals = 1;  ///< number of services that were as good
-    time_point counts_from;    ///< the seek ends with it then, unless a service on the links answers
+    std::uint64_t weights = 1;  ///< sum over the services that were as good
+    time_point counts_from;     ///< the seek ends with it then, unless a service on the links answers
   };
   /// Service that announced itself by chance while everyone was asked.
   struct announced {

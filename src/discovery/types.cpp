@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "discovery/interface_address.hpp"
+
 namespace artillery::discovery {
 namespace {
 
@@ -79,8 +81,9 @@ std::string config::validate() const {
   if (event_queue_max < 16 || event_queue_max > 1'000'000)
     return out_of_range("event_queue_max", std::to_string(event_queue_max), "16 to 1,000,000");
   for (const std::string& name : interfaces)
-    if (name.empty() || name.size() > 15)
-      return out_of_range("interfaces", "'" + name + "'", "names of interfaces, 1 to 15 characters each");
+    if (name.empty() || (name.size() > 15 && !parse_interface_address(name)))
+      return out_of_range("interfaces", "'" + name + "'",
+                          "names of interfaces, 1 to 15 characters each, or their addresses");
   if (static_peers.size() > static_peers_max)
     return out_of_range("static_peers", std::to_string(static_peers.size()) + " entries long", "at most 256");
   for (const endpoint& peer : static_peers)

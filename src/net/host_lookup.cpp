@@ -139,12 +139,20 @@ host_addresses look_up_service(const host_name& name) {
   for (const dns_answer::server& one : found.answer->servers) {
     if (result.all.size() >= host_addresses::all_max) break;
     const std::uint16_t port = one.port == 0 ? name.port : one.port;
-    if (take_added(*found.answer, one, port, result.all) || unanswered >= unanswered_max) continue;
-    const host_addresses at = look_up_host(one.host + '.', port);  // with the dot, search domains do not apply
-    result.all.insert(result.all.end(), at.all.begin(), at.all.end());
-    if (at.is_answered()) continue;
-    ++unanswered;
-    result.error = at.error;
+    const std::size_t first = result.all.size();
+    if (!take_added(*found.answer, one, port, result.all) && unanswered < unanswered_max) {
+      const host_addresses at = look_up_host(one.host + '.', port);  // with the dot, search domains do not apply
+      result.all.insert(result.all.end(), at.all.begin(), at.all.end());
+      if (!at.is_answered()) {
+        ++unanswered;
+        result.error = at.error;
+      }
+    }
+    const std::size_t count = result.all.size() - first;
+    for (std::size_t i = first; i < result.all.size(); ++i) {
+      const auto share = static_cast<std::uint16_t>((one.weight + count - 1) / count);
+      result.preferences.try_emplace(result.all[i], srv_preference{one.priority, share});
+    }
   }
   if (!result.all.empty())
     result.error = {};

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,12 @@ struct host_name {
 /// - "srv:name": the SRV records of any other name
 [[nodiscard]] std::optional<host_name> parse_host_name(std::string_view text, std::uint16_t default_port);
 
+/// How much an address of an SRV record is preferred (RFC 2782).
+struct srv_preference {
+  std::uint16_t priority = 0;  ///< the lowest is used
+  std::uint16_t weight = 0;    ///< share among equal priorities; the weight of a host is divided among its addresses
+};
+
 /// Result of a look-up.
 struct host_addresses {
   static constexpr std::size_t all_max = 1'024;
@@ -36,6 +43,7 @@ struct host_addresses {
   std::error_code error;      ///< why there are none
   /// Time for which the result is valid, also if the name has no addresses.
   duration ttl{};
+  std::map<endpoint, srv_preference> preferences = {};  ///< only for SRV records
 
   /// False if no name server answered. The name may then have addresses.
   [[nodiscard]] bool is_answered() const noexcept;

@@ -63,8 +63,7 @@ discovery::config discovery_config_of(const node_config& node) {
   config.keys = node.keys;
   config.remote_links = node.remote_links;
   config.relay = node.relay;
-  // A node on loopback cannot be reached from elsewhere, so it is announced only there. Linux names the interface "lo".
-  if (node.bind.is_loopback()) config.interfaces = {"lo"};
+  config.interfaces = node.interfaces_of_discovery();
   config.links = node.discover;
   config.providers = node.discovery_providers;
   return config;

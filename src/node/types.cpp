@@ -66,6 +66,9 @@ std::string problem_of_addresses(const node_config& config) {
   }
   if (config.discover && config.discovery_port == 0)
     return "discovery_port is 0; 1 to 65535 are allowed, the same one at all nodes";
+  discovery::config on_links;
+  on_links.interfaces = config.discovery_interfaces;
+  if (const std::string problem = on_links.validate(); !problem.empty()) return "discovery_" + problem;
   const auto& providers = config.discovery_providers;
   if (providers.size() > discovery::config::providers_max)
     return out_of_range("number of discovery_providers", providers.size(), 0, discovery::config::providers_max);
@@ -75,6 +78,15 @@ std::string problem_of_addresses(const node_config& config) {
 }
 
 }  // namespace
+
+std::vector<std::string> node_config::interfaces_of_discovery() const {
+  if (!discovery_interfaces.empty()) return discovery_interfaces;
+  if (bind.is_loopback()) return {"lo"};  // as Linux names it
+  if (bind.is_any() || relay) return {};
+  std::string address = to_string(bind.with_port(1));
+  address.resize(address.rfind(':'));
+  return {"lo", bind.is_v6() ? address.substr(1, address.size() - 2) : address};
+}
 
 std::string_view to_string(timing_preset preset) noexcept {
   for (const auto& [value, name] : preset_names) {

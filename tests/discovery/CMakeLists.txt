@@ -3,7 +3,7 @@ artillery_test(discovery_tests
           seek_test.cpp relay_test.cpp anycast_test.cpp finder_test.cpp
   LINKS discovery sim artillery_sim_discovery)
 
-artillery_test(discovery_mdns_tests SOURCES mdns_core_test.cpp LINKS discovery)
+artillery_test(discovery_mdns_tests SOURCES mdns_core_test.cpp mdns_devices_test.cpp record_ages_test.cpp LINKS discovery)
 
 artillery_test(discovery_beacon_tests
   SOURCES beacon_test.cpp processes_test.cpp providers_test.cpp dns_provider_test.cpp mdns_provider_test.cpp

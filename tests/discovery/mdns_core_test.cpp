@@ -376,7 +376,7 @@ TEST_CASE("floods of one host are counted and dropped", "[discovery][mdns]") {
   a.browse("ipp");
   for (int i = 0; i < 10'000; ++i) receive(link, a, foreign("p" + std::to_string(i), "_ipp._tcp"));
   CHECK(a.core.counters().limited == 9000);
-  CHECK(a.services.size() <= record_cache::records_of_source_max);
+  CHECK(a.services.size() == 1000);
   receive(link, a, foreign("good", "_ipp._tcp"), endpoint::v4(10, 0, 0, 50, 5353));
   CHECK(std::ranges::count(a.sees(), "good") == 1);
 }

@@ -228,6 +228,24 @@ TEST_CASE("a seek chooses at random between equal services of other providers", 
   for (const auto& [instance, count] : chosen) CHECK(count > 60);
 }
 
+TEST_CASE("a seek chooses between SRV records of equal priority by their weights", "[discovery][seek]") {
+  std::map<node_id, int> chosen;
+  lonely_node n;
+  for (int i = 0; i < 300; ++i) {
+    for (const std::uint64_t weight : {0U, 10U, 90U}) {
+      service s = a_service("db", 100 + weight);
+      s.protocol = "dns";
+      s.txt = {{"weight", std::to_string(weight)}};
+      n.node().found_elsewhere(s, {}, n.now, n);
+    }
+    n.pass(milliseconds{60});
+    ++chosen[n.result()];
+    REQUIRE_FALSE(n.node().seek(2, "db", n.now + seconds{10}, n.now, n));
+  }
+  CHECK(chosen[a_service("db", 110).instance] > 10);
+  CHECK(chosen[a_service("db", 190).instance] > 250);
+}
+
 TEST_CASE("a service that other providers still list after it has failed or left is not preferred",
           "[discovery][seek]") {
   lonely_node n;

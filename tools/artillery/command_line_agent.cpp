@@ -194,6 +194,12 @@ void add_finding(CLI::App& app, agent_options& options) {
                     "UDP port for discovery by broadcast, the same at all agents of a network")
       ->type_name("PORT")
       ->default_str(std::to_string(options.discovery_port));
+  app.add_option("--discovery-interface", options.discovery_interfaces,
+                 "Announce this agent and look for others only on this network interface, by default on that of "
+                 "--bind; may be given several times")
+      ->type_name("NAME")
+      ->expected(1)
+      ->take_all();
   CLI::Option* remote_link = add_remote_link_option(app, options.remote_links);
   CLI::Option* relay = app.add_flag("--relay", options.relay,
                                     "Forward discovery between the networks of this machine, so that their agents find "
@@ -202,6 +208,7 @@ void add_finding(CLI::App& app, agent_options& options) {
          "--no-discovery", [&options] { options.discover = false; },
          "Do not announce this agent by broadcast, nor look for others")
       ->excludes("--discovery-port")
+      ->excludes("--discovery-interface")
       ->excludes(add_provider_option(app, options.providers))
       ->excludes(remote_link)
       ->excludes(relay);

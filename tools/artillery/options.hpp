@@ -82,7 +82,8 @@ struct agent_options {
   std::size_t expect = 1;
   bool discover = true;
   std::uint16_t discovery_port = artillery::discovery::config::default_port;
-  std::vector<provider_choice> providers;  ///< empty: the network links
+  std::vector<provider_choice> providers;         ///< empty: the network links
+  std::vector<std::string> discovery_interfaces;  ///< empty: those of `bind`
 
   bool relay = false;
   bool insecure = false;

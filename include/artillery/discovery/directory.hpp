@@ -12,8 +12,8 @@ class provider;  // artillery/discovery/provider.hpp
 ///
 /// Each node that announces something has a file there, which it removes when it has withdrawn all its services. A node
 /// that only looks for services needs no permission to write. A new service is found within 5 s. The services of a
-/// failed node are removed after 15 s, so the clocks of the nodes should differ by less than 5 s. If the directory
-/// cannot be used, the log says why, and it is tried again.
+/// failed node are removed after 15 s. If the clock of a node is more than 10 s behind, its services can be found 5 s
+/// later. If the directory or a file cannot be used, the log says why, and it is tried again.
 [[nodiscard]] std::shared_ptr<provider> make_directory_provider(std::string directory);
 
 }  // namespace artillery::discovery

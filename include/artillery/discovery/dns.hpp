@@ -36,6 +36,9 @@ struct dns_options {
 /// at the latest. While no name server answers, the last addresses stay. Addresses of the beacon's own services are not
 /// reported.
 ///
+/// The address of an SRV record has the txt entries "priority" and "weight". `beacon::async_seek` returns one with the
+/// lowest priority, chosen by weight (RFC 2782).
+///
 /// Invalid options are logged when the beacon runs, and names that cannot be parsed are ignored.
 [[nodiscard]] std::shared_ptr<provider> make_dns_provider(dns_options options);
 

@@ -51,9 +51,13 @@ protected:
   /// Encodes services for storage, with this node's id and the current time.
   [[nodiscard]] std::vector<std::byte> to_bytes(const std::vector<service>& own) const;
   /// Appends the services that `to_bytes` encoded, at any node, to `all`. Ignores damaged bytes, services of other
-  /// clusters, and services that were written more than three intervals ago: their node has failed. So the clocks of
-  /// the nodes should differ by less than an interval.
+  /// clusters, and services that were not written for three intervals: their node has failed. If the clock of a node
+  /// is behind by more than two intervals, its services count only once they were seen to be written again.
   void from_bytes(bytes_view stored, std::vector<discovery::found>& all) const;
+
+  /// Logs a problem that does not fail the whole exchange, such as a value that cannot be read. Call it in `exchange`.
+  /// The same text is logged once for as long as it is repeated.
+  void warn(std::string problem) const;
 
 private:
   struct state;

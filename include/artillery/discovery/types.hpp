@@ -147,6 +147,9 @@ struct config {
   /// Names of the network interfaces to use, such as "lo" or "eth0". If the list is empty (default), the beacon uses
   /// the loopback interface and every interface that is up and supports IPv4 broadcast or IPv6 multicast. If only the
   /// loopback interface is up, processes on the same host still find each other.
+  ///
+  /// A numeric address, such as "10.0.0.5", stands for the interface that has it. If that is a loopback or dummy
+  /// interface, through which no other host arrives, the address stands for all interfaces.
   std::vector<std::string> interfaces;
 
   /// Time between two announcements of a service, from 1 s to 5 min (default: 12 s). On a crowded link, announcements

@@ -125,8 +125,8 @@ struct node_config {
   /// Addresses of nodes through which this node joins the cluster, at most `membership::config::seeds_max`. Discovery
   /// finds further nodes.
   std::vector<endpoint> seeds;
-  /// True (default) if the node announces itself by broadcast and looks for other nodes in the same way. If `bind` is a
-  /// loopback address, discovery uses only the loopback interface.
+  /// True (default) if the node announces itself by broadcast and looks for other nodes in the same way, on the
+  /// interfaces of `interfaces_of_discovery`.
   bool discover = true;
   /// UDP port that discovery uses on all nodes of a network link. The port must be the same at all nodes.
   std::uint16_t discovery_port = discovery::config::default_port;
@@ -202,6 +202,14 @@ struct node_config {
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
   replication::command_map commands = {};
   std::size_t command_steps_max = 10'000;
+
+  /// Network interfaces on which the node announces itself and looks for others, as in
+  /// `discovery::config::interfaces`. If the list is empty (default), `interfaces_of_discovery` chooses them.
+  std::vector<std::string> discovery_interfaces = {};
+
+  /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
+  /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.
+  [[nodiscard]] std::vector<std::string> interfaces_of_discovery() const;
 
   /// Returns the maximum size of the user's tags in bytes, counted as for `membership::tags_size_max`.
   /// `has_keys`: whether `keys` is set. Then the user's tags have less space.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "discovery/dns/watched_names.hpp"
+#include "discovery/seeker.hpp"
 #include "net/detached_calls.hpp"
 
 namespace artillery::discovery {
@@ -95,6 +96,7 @@ private:
 
   void end_look_up(std::size_t which, const net::host_addresses& result) {
     const std::string& host = names_[which].host;
+    if (result.is_answered()) preferences_[which] = result.preferences;
     switch (watched_.looked_up(which, {result.all, result.ttl, result.is_answered()}, clock::now())) {
       case watched_names::news::absent:
         return context_->log(log_level::warning, "the name " + host + " has no " +
@@ -112,16 +114,38 @@ private:
   /// Reports what has changed since the last report.
   void report() {
     if (!context_) return;
-    const std::set<endpoint> all = watched_.addresses();
     for (auto& [type, before] : reported_) {
-      std::set<endpoint> now = all;
+      std::map<endpoint, service> now = services_of(type);
       for (const endpoint& at : own_addresses(type)) now.erase(at);
-      for (const endpoint& at : before)
-        if (!now.contains(at)) context_->lost(service_at(at, type), {});
-      for (const endpoint& at : now)
-        if (!before.contains(at)) context_->found(service_at(at, type), {});
+      for (const auto& [at, what] : before)
+        if (!now.contains(at)) context_->lost(what, {});
+      // The best come first, since a seek does not wait long after the first report.
+      std::multimap<std::uint8_t, const service*> changed;
+      for (const auto& [at, what] : now)
+        if (const auto old = before.find(at); old == before.end() || old->second != what)
+          changed.emplace(what.load, &what);
+      for (const auto& [load, what] : changed) context_->found(*what, {});
       before = std::move(now);
     }
+  }
+
+  /// Returns a service for each address. The rank of an SRV record's priority becomes the load.
+  [[nodiscard]] std::map<endpoint, service> services_of(const std::string& type) const {
+    std::map<endpoint, service> all;
+    for (const endpoint& at : watched_.addresses()) all.emplace(at, service_at(at, type));
+    for (const auto& [which, of_name] : preferences_) {
+      std::set<std::uint16_t> priorities;
+      for (const auto& [at, preference] : of_name) priorities.insert(preference.priority);
+      for (const auto& [at, preference] : of_name) {
+        const auto known = all.find(at);
+        if (known == all.end() || !known->second.txt.empty()) continue;
+        const auto rank = std::distance(priorities.begin(), priorities.find(preference.priority));
+        known->second.load = static_cast<std::uint8_t>(std::min<std::ptrdiff_t>(rank, 255));
+        known->second.txt = {{"priority", std::to_string(preference.priority)},
+                             {std::string{seeker::weight_key}, std::to_string(preference.weight)}};
+      }
+    }
+    return all;
   }
 
   [[nodiscard]] std::vector<endpoint> own_addresses(std::string_view type) const {
@@ -137,7 +161,7 @@ private:
   static service service_at(const endpoint& at, const std::string& type) {
     service what;
     what.type = type;
-    what.protocol = "dns";
+    what.protocol = seeker::weighted_protocol;
     what.name = to_string(at);
     what.endpoints = {at};
     return what;
@@ -148,7 +172,8 @@ private:
   watched_names watched_;
   const name_resolver resolver_;
   std::map<node_id, service> own_;
-  std::map<std::string, std::set<endpoint>, std::less<>> reported_;  // for each type that the beacon browses for
+  std::map<std::size_t, std::map<endpoint, net::srv_preference>> preferences_;  // by name
+  std::map<std::string, std::map<endpoint, service>, std::less<>> reported_;    // for each browsed type
 
   // Used only on the strand. Empty after `stop`, since the object may be destroyed after the execution context.
   std::optional<provider_context> context_;

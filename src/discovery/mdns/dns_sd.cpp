@@ -46,8 +46,12 @@ std::string label_of(std::string_view type) {
   return label += type;
 }
 
-/// Parses a type in the format of DNS-SD: `_http._tcp` or `_printer._sub._http._tcp`.
+/// Parses a type in the format of DNS-SD: `_http._tcp` or `_printer._sub._http._tcp`, perhaps with `.local` and a
+/// final dot.
 std::optional<sd_type> parse_sd_type(std::string_view type) {
+  constexpr std::string_view domain = ".local";
+  if (type.ends_with('.')) type.remove_suffix(1);
+  if (lower(type).ends_with(domain)) type.remove_suffix(domain.size());
   auto name = dns_name::parse(type);
   if (!type.starts_with('_') || !name || !name->append("local")) return std::nullopt;
   auto labels = name->labels();

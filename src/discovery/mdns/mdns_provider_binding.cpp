@@ -116,18 +116,32 @@ private:
   void receive(const connection& from, const bytes& message) {
     if (!context_) return;
     const mdns_counters before = core_->counters();
+    const std::uint64_t refused = core_->browser().records().refused();
+    const std::uint64_t foreign = core_->browser().of_other_clusters();
     call([&](mdns_core& c, time_point now) { c.receive(from, message, now, *this); });
     if (!context_) return;
     const mdns_counters& after = core_->counters();
-    if (after.malformed != before.malformed) ignored(from, "is not a valid message");
-    if (after.off_link != before.off_link) ignored(from, "comes from an address outside the network of the interface");
-    if (after.limited != before.limited) ignored(from, "is one of too many: the host sends more than 50 a second");
+    const auto dropped = [&](log_level level, const char* why) {
+      if (is_news(from, why)) context_->log(level, "a message of " + to_string(from.peer) + " was dropped: it " + why);
+    };
+    if (after.malformed != before.malformed) dropped(log_level::info, "is not a valid message");
+    if (after.off_link != before.off_link)
+      dropped(log_level::info, "comes from an address outside the network of the interface");
+    if (after.limited != before.limited)
+      dropped(log_level::warning, "is one of too many: the host sends more than 50 a second");
+    if (core_->browser().of_other_clusters() != foreign && is_news(from, "cluster"))
+      context_->log(log_level::info, "a service of another cluster at " + to_string(from.peer) + " is ignored");
+    if (core_->browser().records().refused() != refused && full_.is_news(true, clock::now())) {
+      context_->log(log_level::warning, "services may be missing: multicast DNS keeps at most " +
+                                            std::to_string(record_cache::records_max) + " records, and " +
+                                            std::to_string(record_cache::records_of_source_max) +
+                                            " of one sender. Browse for fewer types, or use fewer interfaces");
+    }
   }
 
-  /// Logs why messages of a host are dropped, once for as long as it lasts.
-  void ignored(const connection& from, const std::string& why) {
-    if (dropped_.is_news({from.peer.with_port(0), why}, clock::now()))
-      context_->log(log_level::info, "a message of " + to_string(from.peer) + " was dropped: it " + why);
+  /// Returns true once for as long as this problem with a host lasts.
+  bool is_news(const connection& from, const char* problem) {
+    return dropped_.is_news({from.peer.with_port(0), problem}, clock::now());
   }
 
   // Effects of the core.
@@ -143,8 +157,8 @@ private:
     } else if (auto* gone = std::get_if<lost>(&what)) {
       context_->lost(std::move(gone->what), gone->node);
     } else if (const auto* renamed = std::get_if<mdns_renamed>(&what)) {
-      context_->log(log_level::info, "the name '" + renamed->from + "' is in use on the network: this node uses '" +
-                                         renamed->to + "' instead");
+      context_->log(log_level::warning, "the name '" + renamed->from + "' is in use on the network: this node uses '" +
+                                            renamed->to + "' instead");
     } else if (const auto* ended = std::get_if<mdns_withdrawn>(&what)) {
       if (auto done = withdrawing_.extract(ended->instance)) done.mapped()();
     }
@@ -158,6 +172,7 @@ private:
   std::optional<time_point> deadline_;
   std::map<node_id, std::function<void()>> withdrawing_;
   net::recurring<std::pair<endpoint, std::string>> dropped_{std::chrono::minutes{10}};
+  net::recurring<bool> full_{std::chrono::minutes{10}};
 };
 
 }  // namespace

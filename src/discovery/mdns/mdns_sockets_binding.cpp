@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "discovery/interface_choice_binding.hpp"
 #include "net/port_holders.hpp"
 #include "net/shortage.hpp"
 
@@ -100,14 +101,14 @@ void mdns_sockets::look() {
 
 bool mdns_sockets::is_suitable(const net::network_interface& one) const {
   if (!one.up || !one.running || one.addresses.empty()) return false;
-  if (!interfaces_.empty()) return std::find(interfaces_.begin(), interfaces_.end(), one.name) != interfaces_.end();
+  if (!interfaces_.empty()) return !one.bridge_port || std::ranges::count(interfaces_, one.name) != 0;
   // Each container of a host has a port of a bridge; the bridge reaches them all.
   return one.loopback || (one.multicast && !one.point_to_point && !one.bridge_port);
 }
 
 std::vector<mdns_link> mdns_sockets::usable_links() {
   std::error_code error;
-  const std::vector<net::network_interface> all = net::list_interfaces(error);
+  const std::vector<net::network_interface> all = selected_interfaces(net::list_interfaces(error), interfaces_);
   if (error) {
     refused({}, "the list of interfaces", error);
     return usable_;  // most likely file descriptors are short, which says nothing about the interfaces

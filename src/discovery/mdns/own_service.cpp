@@ -7,10 +7,20 @@
 namespace artillery::discovery {
 namespace {
 
-dns_record address_record(const dns_name& host, const endpoint& at) {
+/// Returns the ttl of the SRV record in seconds, which ends the service when its host has failed. The PTR record keeps
+/// its long ttl: with it, browsers soon ask for the service again after lost messages.
+std::uint32_t server_ttl(const service& what) {
+  // A record is asked for again after 80 % of its ttl, and the answer needs time.
+  constexpr std::chrono::seconds shortest{3};
+  if (what.ttl == duration::zero()) return mdns_host_ttl;
+  return static_cast<std::uint32_t>(std::max(std::chrono::ceil<std::chrono::seconds>(what.ttl), shortest).count());
+}
+
+dns_record address_record(const own_service& of, const endpoint& at) {
   const auto& raw = at.address();
-  if (at.is_v6()) return {host, dns_type::aaaa, dns_class_in, true, mdns_host_ttl, raw};
-  return {host, dns_type::a, dns_class_in, true, mdns_host_ttl, dns_v4{raw[0], raw[1], raw[2], raw[3]}};
+  const std::uint32_t ttl = std::max(server_ttl(of.what), mdns_host_ttl);  // other services may have the same host
+  if (at.is_v6()) return {of.host, dns_type::aaaa, dns_class_in, true, ttl, raw};
+  return {of.host, dns_type::a, dns_class_in, true, ttl, dns_v4{raw[0], raw[1], raw[2], raw[3]}};
 }
 
 /// Returns true if other hosts on the link can use this address.
@@ -21,7 +31,7 @@ bool is_useful_on(const mdns_link& link, const endpoint& at) noexcept {
 std::vector<dns_record> address_records(const own_service& of, const mdns_link& link, const mdns_links& links) {
   std::vector<dns_record> all;
   const auto add = [&](const endpoint& at) {
-    dns_record record = address_record(of.host, at);
+    dns_record record = address_record(of, at);
     if (std::find(all.begin(), all.end(), record) == all.end()) all.push_back(std::move(record));
   };
   for (const endpoint& e : of.what.endpoints) {
@@ -45,7 +55,7 @@ std::vector<dns_record> all_records(const own_service& of, const mdns_link& link
   const std::uint16_t port = of.what.endpoints.front().port();
   std::vector<dns_record> all{
       {of.type.type, dns_type::ptr, dns_class_in, false, mdns_other_ttl, of.instance},
-      {of.instance, dns_type::srv, dns_class_in, true, mdns_host_ttl, dns_srv{0, 0, port, of.host}},
+      {of.instance, dns_type::srv, dns_class_in, true, server_ttl(of.what), dns_srv{0, 0, port, of.host}},
       {of.instance, dns_type::txt, dns_class_in, true, mdns_other_ttl, of.txt},
       {sd_listing(), dns_type::ptr, dns_class_in, false, mdns_other_ttl, of.type.type}};
   if (!of.type.subtype.is_root())

@@ -55,6 +55,7 @@ bool record_cache::add(std::uint64_t link, const dns_record& record, const endpo
     ++of_source_[host];
   }
   entry& e = at->second;
+  const bool is_change = is_new || is_superseded(e);
   e.record = record;
   e.link = link;
   e.received = now;
@@ -63,7 +64,16 @@ bool record_cache::add(std::uint64_t link, const dns_record& record, const endpo
   e.refreshes = 0;
   e.replaced = false;
   look_at(next_change(e));
-  return is_new;
+  return is_change;
+}
+
+/// Returns true if another record counts instead of this one. Of the SRV or TXT records of a name, the newest counts.
+bool record_cache::is_superseded(const entry& e) const {
+  bool result = e.replaced;
+  if (e.record.type != dns_type::srv && e.record.type != dns_type::txt) return result;
+  for_each(e.record.name, e.record.type,
+           [&](const entry& other) { result = result || (&other != &e && other.received >= e.received); });
+  return result;
 }
 
 /// Lets the other records of this name and type expire, unless they arrived within the last second.

@@ -17,8 +17,9 @@ namespace artillery::discovery {
 /// Records that other hosts sent, for each link, until their ttl has passed (RFC 6762, section 10).
 class record_cache {
 public:
-  static constexpr std::size_t records_max = 8192;
-  static constexpr std::size_t records_of_source_max = 1024;
+  static constexpr std::size_t records_max = 16'384;
+  /// A reflector is the source of all records of another network. A device has about six.
+  static constexpr std::size_t records_of_source_max = 12'288;
   /// Longer ttls are shortened to this one, which is the usual one.
   static constexpr duration ttl_max = std::chrono::seconds{4500};
 
@@ -47,7 +48,7 @@ public:
   /// `variation`: 0 to 20. Hosts with different values ask for expiring records at different times.
   explicit record_cache(int variation) noexcept : variation_{variation} {}
 
-  /// Returns true if the record is new.
+  /// Returns true if the record is new, or takes the place of another one again.
   bool add(std::uint64_t link, const dns_record& record, const endpoint& source, time_point now);
 
   /// Removes records whose time is over, and appends them to `gone`. Appends records that soon expire, so that they
@@ -94,6 +95,7 @@ private:
 
   map::iterator remove(map::iterator at);
   void flush(const key& latest, time_point now);
+  [[nodiscard]] bool is_superseded(const entry& e) const;
   void make_room();
   [[nodiscard]] time_point next_change(const entry& e) const noexcept;
   void look_at(time_point when) noexcept { next_ = std::min(next_, when); }

@@ -105,6 +105,7 @@ void responder::announce(const service& what, const mdns_step& step) {
     own->renamed = 0;
     set_names(*own);
     update_records(*own, step.links);
+    if (own->renamed > 0) step.out.deliver(mdns_renamed{what.name, std::string{own->instance.first()}});
     return start_claims(*own, milliseconds{random_.below(first_probe_ms_max)}, step);
   }
   own->host = host_for(*own);

@@ -250,7 +250,9 @@ std::optional<sd_service> sd_browser::resolve(const dns_name& instance, const md
   if (srv.port == 0 || srv.target.is_root()) return std::nullopt;  // the service is not offered (RFC 2782)
   const auto* txt = text == nullptr ? nullptr : std::get_if<dns_txt>(&text->record.data);
   sd_service known = describe(instance, srv.target, txt == nullptr ? dns_txt{} : *txt);
-  if (known.node == node_ || (known.cluster != 0 && known.cluster != cluster_)) return std::nullopt;
+  const bool is_foreign = known.cluster != 0 && known.cluster != cluster_;
+  if (is_foreign) ++of_other_clusters_;
+  if (known.node == node_ || is_foreign) return std::nullopt;
   known.what.endpoints = endpoints_of(srv, step.links);
   if (known.what.endpoints.empty()) {
     ask(srv.target, dns_type::a, step.now);

@@ -39,6 +39,8 @@ public:
 
   [[nodiscard]] const record_cache& records() const noexcept { return cache_; }
   [[nodiscard]] std::size_t services_known() const noexcept { return reported_.size(); }
+  /// How often a service was ignored because it belongs to another cluster.
+  [[nodiscard]] std::uint64_t of_other_clusters() const noexcept { return of_other_clusters_; }
   [[nodiscard]] std::uint64_t questions_sent() const noexcept { return questions_sent_; }
 
 private:
@@ -80,6 +82,7 @@ private:
   std::map<std::pair<dns_name, std::string>, found> reported_;  // by instance name and type
   std::map<dns_name, time_point> awaiting_;  // new services that may get a better address until this time
   std::uint64_t questions_sent_ = 0;
+  std::uint64_t of_other_clusters_ = 0;
 };
 
 }  // namespace artillery::discovery

@@ -92,16 +92,14 @@ artillery::node_config configuration_of(const agent_options& options, std::share
     config.advertise = artillery::endpoint::v6({}, options.advertise.port());
   }
   config.tags = options.tags;
-  // An agent on loopback cannot be reached from elsewhere.
-  std::vector<std::string> interfaces;
-  if (options.bind.is_loopback()) interfaces = {"lo"};
-  provider_set providers = make_providers(options.providers, interfaces);
+  config.relay = options.relay;
+  config.discovery_interfaces = options.discovery_interfaces;
+  provider_set providers = make_providers(options.providers, config.interfaces_of_discovery());
   config.discover = options.discover && providers.links;
   config.discovery_providers = std::move(providers.others);
   config.discovery_port = options.discovery_port;
   config.remote_links = options.remote_links;
   check_remote_links(config.remote_links, config.discover);
-  config.relay = options.relay;
   config.timings = options.preset;
   config.expect = options.expect;
   config.value_size_max = options.value_size_max;

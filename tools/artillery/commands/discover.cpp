@@ -181,7 +181,7 @@ void service_list::draw() {
   is_drawn_soon_ = false;
   std::string text = std::to_string(known_.size()) + (known_.size() == 1 ? " service " : " services ") + run_.where();
   if (!remark_.empty()) text += '\n' + remark_;
-  if (const std::string others = run_.other_clusters(); known_.empty() && !others.empty()) text += '\n' + others;
+  if (const std::string others = run_.possible_causes(); known_.empty() && !others.empty()) text += '\n' + others;
   if (const auto size = output::screen()) output::write(output::drawn(text + "\n\n" + table_text(sorted()), *size));
   draw_after(redrawn_every);
 }
@@ -202,7 +202,7 @@ void service_list::explain_absence() {
 }
 
 std::string service_list::absence(const std::string& what) const {
-  const std::string others = run_.other_clusters();
+  const std::string others = run_.possible_causes();
   return what + ' ' + run_.where() + (others.empty() ? "" : ". " + others);
 }
 

@@ -45,10 +45,19 @@ discovery::config discovery_run::configuration() {
   config.providers = std::move(providers.others);
   config.keys = read_keys(options_.key_file);
   config.log = [this](artillery::log_level level, std::string_view, std::string_view message) {
-    if (level >= artillery::log_level::warning) remark(std::string{message});
+    take_log(level, message);
   };
   if (std::string problem = config.validate(); !problem.empty()) throw failure{exit_code::wrong_use, problem};
   return config;
+}
+
+void discovery_run::take_log(artillery::log_level level, std::string_view message) {
+  constexpr std::size_t notes_max = 3;
+  if (level >= artillery::log_level::warning) return remark(std::string{message});
+  const auto is_author = [&](const provider_choice& one) { return message.starts_with(one.name + ": "); };
+  if (level < artillery::log_level::info || std::ranges::none_of(options_.providers, is_author)) return;
+  if (notes_.size() >= notes_max) notes_.erase(notes_.begin());
+  notes_.push_back(output::printable(std::string{message}));
 }
 
 void discovery_run::remark(const std::string& text) const {
@@ -104,6 +113,12 @@ void discovery_run::report_isolation() {
 
 std::string discovery_run::where() const {
   return "in the cluster '" + output::printable(options_.cluster) + "'";
+}
+
+std::string discovery_run::possible_causes() const {
+  std::string text = other_clusters();
+  for (const std::string& note : notes_) text += (text.empty() ? "" : ". ") + note;
+  return text;
 }
 
 std::string discovery_run::other_clusters() const {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "artillery/discovery.hpp"
 #include "exit_code.hpp"
@@ -32,19 +33,22 @@ public:
   void show_remarks(std::function<void(const std::string& text)> show) { show_ = std::move(show); }
   /// Returns where it looks for services: "in the cluster 'shop'".
   [[nodiscard]] std::string where() const;
-  /// Names the machines with programs of other clusters, which may be the reason that a service is not found. Empty if
-  /// there are none.
-  [[nodiscard]] std::string other_clusters() const;
+  /// Names what may be the reason that a service is not found: programs of other clusters or with other keys, and what
+  /// the providers have ignored. Empty if there is none.
+  [[nodiscard]] std::string possible_causes() const;
 
 private:
   [[nodiscard]] artillery::discovery::config configuration();
   void remark(const std::string& text) const;
+  [[nodiscard]] std::string other_clusters() const;
+  void take_log(artillery::log_level level, std::string_view message);
   void next_event();
   void report_isolation();
 
   const discovery_options options_;
   std::function<void(const std::string& text)> show_;
   event_handler take_;
+  std::vector<std::string> notes_;  ///< the latest that providers have logged below the level of a warning
   bool is_isolated_ = false;
   std::optional<exit_code> result_;
   std::optional<failure> failure_;

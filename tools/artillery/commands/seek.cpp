@@ -17,7 +17,7 @@ namespace {
 using artillery::discovery::service;
 
 std::string absence(const seek_options& options, const discovery_run& run) {
-  const std::string others = run.other_clusters();
+  const std::string others = run.possible_causes();
   return "no service of the type " + options.type + " answered within " + to_text(options.timeout) + ' ' + run.where() +
          (others.empty() ? "" : ". " + others);
 }
