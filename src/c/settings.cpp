@@ -113,6 +113,8 @@ constexpr auto known_settings = std::to_array<setting>({
      [](settings& all, std::string_view text) { all.node.store_bytes_max = number_in<std::size_t>(text); }},
     {"history_bytes_max",
      [](settings& all, std::string_view text) { all.node.history_bytes_max = number_in<std::size_t>(text); }},
+    {"events_bytes_max",
+     [](settings& all, std::string_view text) { all.node.events_bytes_max = number_in<std::size_t>(text); }},
     {"events_max", [](settings& all, std::string_view text) { all.node.events_max = number_in<std::size_t>(text); }},
     {"start_patience_ms",
      [](settings& all,

@@ -175,6 +175,7 @@ void core::restart_of(member_row& row, const claim& heard, time_point now, effec
   row.path = {};
   row.other = {};
   row.streams = {};
+  end_events_of(row, now, out);
   if (row.announced) {
     row.announced = false;
     member old = to_member(row);
@@ -200,6 +201,16 @@ void core::restart_of(member_row& row, const claim& heard, time_point now, effec
   }
 }
 
+/// Delivers the held events of a process that was restarted, and reports the missing ones. They are not fetched any
+/// more, since they would arrive after events of the next process.
+void core::end_events_of(const member_row& row, time_point now, effects_type& out) {
+  if (!row.introduced) return ended_.remove(row.key, row.standing.boot);
+  std::vector<event> events;
+  user_events_.end_life(row.key, events);
+  hand_on(events, now, out);
+  ended_.add(row.key, row.standing.boot, user_events_.base_of(row.key));
+}
+
 /// Applies a newer claim about the known process of a member.
 void core::change(member_row& row, const standing& next, const claim& heard, time_point now, effects_type& out) {
   const member_state before = row.standing.state;
@@ -215,7 +226,11 @@ void core::change(member_row& row, const standing& next, const claim& heard, tim
   if (said != row.facts) members_.set_facts(row, said);
   ++revision_;
   tell(row.key);
+  // Failures come in large numbers when the network splits. Without events in the cluster they cause no questions.
+  const bool has_ended = next.state == member_state::left || (!row.present() && user_events_.is_in_use());
+  if (has_ended && row.introduced) ended_.add(row.key, next.boot, user_events_.base_of(row.key));
   if (row.present() && was_gone) {
+    ended_.remove(row.key, next.boot);
     announce_joined(row, out);
     // The network was split, or one of the two was away. One exchange repairs the rest of both views.
     if (phase_ == phase::running && now >= heal_allowed_at_) {
@@ -435,6 +450,7 @@ void core::reap(time_point now) {
   for (const node_id& id : forgotten) {
     stop_gossip_about(id);
     user_events_.forget(id);
+    ended_.forget(id);
     messages_.forget(id);
     members_.erase(id);
   }

@@ -5,6 +5,7 @@
 #include <asio/post.hpp>
 #include <filesystem>
 
+#include "membership/event_size.hpp"
 #include "membership/member_snapshot_binding.hpp"
 
 namespace artillery::membership {
@@ -131,7 +132,9 @@ cluster::state::state(asio::any_io_executor executor, config given, identity ide
       options{std::move(given)},
       who{identity},
       seen{driver::core()},
-      events{options.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; }},
+      events{options.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; },
+             options.event_queue_bytes_max, payload_size_of},
+      answers{options.event_queue_bytes_max},
       advertise_{options.advertise.without_scope()} {}
 
 std::error_code cluster::state::on_start() {

@@ -22,7 +22,7 @@ core::core(config settings, identity who, detail::random random)
       random_{random},
       awareness_{config_.awareness_max},
       members_{random_.fork("members").next()},
-      user_events_{random_.fork("user_events").next(), config_.events_kept_max, config_.events_kept_bytes_max},
+      user_events_{random_.fork("user_events").next(), config_},
       budget_{config_.bytes_per_second_max},
       messages_{random_.fork("messages").next()} {
   ARTILLERY_INVARIANT(!who.id.is_none());
@@ -409,6 +409,7 @@ std::uint64_t core::hash(time_point now) const {
   claims_.hash(h);
   events_.hash(h);
   user_events_.hash(h, now);
+  ended_.hash(h, now);
   messages_.hash(h, now);
   queries_.hash(h, now);
   fetches_.hash(h, now);

@@ -13,6 +13,7 @@
 #include "base/random.hpp"
 #include "membership/byte_budget.hpp"
 #include "membership/counters.hpp"
+#include "membership/ended_processes.hpp"
 #include "membership/fetches.hpp"
 #include "membership/gossip.hpp"
 #include "membership/group_news.hpp"
@@ -213,6 +214,7 @@ private:
   void meet(const claim& heard, path how, time_point now, effects_type& out);
   void change(member_row& row, const standing& next, const claim& heard, time_point now, effects_type& out);
   void restart_of(member_row& row, const claim& heard, time_point now, effects_type& out);
+  void end_events_of(const member_row& row, time_point now, effects_type& out);
   void keep_failures_quiet();
   void begin_suspicion(const member_row& row, short_name accuser, bool look_into, time_point now);
   void tell_conflict(member one, member other, effects_type& out);
@@ -304,6 +306,8 @@ private:
   // repair.cpp: digests, and repair of what they show to be missing
   [[nodiscard]] membership::digests own_digests() const;
   void compare(const membership::digests& theirs, const endpoint& from, time_point now, effects_type& out);
+  void ask_about_ended(const member_row& peer, time_point now, effects_type& out);
+  void compare_ended(const endpoint& from, const event_summary& m, time_point now, effects_type& out);
   [[nodiscard]] view_summary summarize_view(std::uint64_t first, std::uint64_t last);
   [[nodiscard]] bucket_sums own_buckets() const;
   [[nodiscard]] bucket_set differing(const bucket_sums& theirs) const;
@@ -419,6 +423,7 @@ private:
   transmit_queue<node_id> claims_;
   transmit_queue<std::uint64_t> events_;
   user_events user_events_;
+  ended_processes ended_;
   user_events::unsaid own_unsaid_;     ///< own events, from the oldest one that was not sent often enough
   std::deque<time_point> own_recent_;  ///< when the recent own events were sent (see `own_events_at_a_time`)
   fetches fetches_;

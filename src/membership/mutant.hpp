@@ -55,6 +55,7 @@ enum class mutation : std::uint8_t {
   moves_the_beginning,       ///< events that are sent while a member is being introduced do not reach it
   believes_any_beginning,    ///< start positions from any member count as firm, even from a new one
   answers_as_of_now,         ///< a new member starts at its partner's present event, not at the one when they met
+  forgets_ended_processes,   ///< no member is asked for the last events of a process that has ended
   shortage_is_refusal,       ///< a stream that this machine could not open counts as refused by the peer
 };
 

@@ -20,6 +20,10 @@ class query_streams {
 public:
   using waiting = detail::completion<void(std::error_code, query_progress)>;
 
+  /// The answers that wait have at most `bytes_max` bytes together, but each query can hold one. Further answers are
+  /// dropped, and counted in `query_end::lost`.
+  explicit query_streams(std::size_t bytes_max) : bytes_max_{bytes_max} {}
+
   /// Returns a number for a query, or for an operation that waits for answers.
   [[nodiscard]] std::uint64_t reserve() noexcept { return waiting_.reserve(); }
   [[nodiscard]] std::size_t size() const noexcept { return streams_.size(); }
@@ -29,12 +33,14 @@ public:
     if (found == streams_.end()) return;
     const stream gone = std::move(found->second);
     streams_.erase(found);
+    for (const query_progress& each : gone.ready) bytes_ -= answer_size(each);
     for (const std::uint64_t number : gone.waiting) waiting_.complete(number, errc::invalid_argument, query_end{});
   }
 
   void push(query_news news) {
     const auto found = streams_.find(news.call);
     if (found == streams_.end()) return;
+    if (auto* end = std::get_if<query_end>(&news.what)) end->lost = found->second.lost;
     std::deque<std::uint64_t>& waits = found->second.waiting;
     while (!waits.empty()) {
       const std::uint64_t number = std::exchange(waits.front(), 0);
@@ -42,6 +48,12 @@ public:
       if (!waiting_.complete(number, {}, news.what)) continue;  // cancelled meanwhile
       return finish(found->first, news.what);
     }
+    const std::size_t added = answer_size(news.what);
+    if (added > 0 && bytes_ + added > bytes_max_ && !found->second.ready.empty()) {
+      ++found->second.lost;
+      return;
+    }
+    bytes_ += added;
     found->second.ready.push_back(std::move(news.what));
   }
 
@@ -55,6 +67,7 @@ public:
     }
     const query_progress first = std::move(found->second.ready.front());
     found->second.ready.pop_front();
+    bytes_ -= answer_size(first);
     what({}, first);
     finish(query, first);
   }
@@ -62,18 +75,26 @@ public:
   void close(std::error_code error) {
     waiting_.close(error);
     streams_.clear();
+    bytes_ = 0;
   }
 
 private:
   struct stream {
     std::deque<query_progress> ready;
     std::deque<std::uint64_t> waiting;
+    std::uint64_t lost = 0;
   };
 
+  [[nodiscard]] static std::size_t answer_size(const query_progress& what) noexcept {
+    const auto* one = std::get_if<answer>(&what);
+    return one == nullptr ? 0 : one->payload.size();
+  }
   void finish(std::uint64_t query, const query_progress& fetched) {
     if (std::holds_alternative<query_end>(fetched)) drop(query);
   }
 
+  std::size_t bytes_max_;
+  std::size_t bytes_ = 0;
   std::map<std::uint64_t, stream> streams_;
   detail::waiting_list<void(std::error_code, query_progress)> waiting_;
 };

@@ -46,6 +46,7 @@ void core::compare(const membership::digests& theirs, const endpoint& from, time
                                    : begin_datagram(summarize_view(0, ~std::uint64_t{0}));
     send_datagram(from, writer, out);
   }
+  if (row != nullptr) ask_about_ended(*row, now, out);
   if (theirs.events == ours.events) events_agreed_at_ = now;
   // If there is always news, a difference that lasts this long is not in transit but missed.
   const bool missed = events_.empty() || now - events_agreed_at_ >= config_.gap_wait;
@@ -58,6 +59,45 @@ void core::compare(const membership::digests& theirs, const endpoint& from, time
         begin_datagram(user_events_.summarize(shorten(self_.id), self_.boot, members_, event_entries_max(safe_size())));
     send_datagram(from, writer, out);
   }
+}
+
+/// Asks a member from which a probe or its answer has just arrived for the last events of ended processes.
+void core::ask_about_ended(const member_row& peer, time_point now, effects_type& out) {
+  if (!budget_.allows_events(config_.datagram_max)) return;
+  event_summary question{
+      .answer = false,
+      .complete = false,
+      .sender = shorten(self_.id),
+      .entries = ended_.take_question(peer.key, event_entries_max(safe_size()), now, config_.probe_interval / 2)};
+  if (question.entries.empty()) return;
+  for (event_entry& entry : question.entries) {
+    // Until a member restarts, its missing events still arrive.
+    const auto current = user_events_.summarize(members_.find(entry.origin)->key);
+    if (current && current->boot == entry.boot) entry = *current;
+  }
+  datagram_writer writer = begin_datagram(question);
+  send_datagram(peer.at(), writer, out);
+}
+
+/// Reports the missed events of restarted processes that a summary shows. Answers a question with the positions that
+/// are higher here.
+void core::compare_ended(const endpoint& from, const event_summary& m, time_point now, effects_type& out) {
+  std::vector<event> gaps;
+  event_summary higher{.answer = true, .complete = false, .sender = shorten(self_.id), .entries = {}};
+  for (const event_entry& entry : m.entries) {
+    const member_row* origin = members_.find(entry.origin);
+    if (origin == nullptr) continue;
+    const bool is_current = origin->standing.boot == entry.boot;
+    if (const auto missed = is_current ? std::nullopt : ended_.learn(entry)) gaps.emplace_back(*missed);
+    const std::uint64_t last = is_current ? user_events_.base_of(origin->key) : ended_.last_of(entry);
+    if (last > entry.base && higher.entries.size() < event_entries_max(safe_size())) {
+      higher.entries.push_back({.origin = entry.origin, .boot = entry.boot, .base = last});
+    }
+  }
+  hand_on(gaps, now, out);
+  if (m.answer || m.complete || higher.entries.empty()) return;
+  datagram_writer writer = begin_datagram(higher);
+  send_datagram(from, writer, out);
 }
 
 bucket_sums core::own_buckets() const {
@@ -214,6 +254,7 @@ void core::on_event_summary(const endpoint& from, const event_summary& m, time_p
     }
   }
   if (go_on && writer.size() > empty) send_datagram(from, writer, out);
+  compare_ended(from, m, now, out);
   if (m.answer || !m.complete) return;
   event_summary ours = user_events_.summarize(me, self_.boot, members_, event_entries_max(safe_size()));
   ours.answer = true;

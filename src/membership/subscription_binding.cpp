@@ -12,7 +12,7 @@ struct subscription::inner {
 };
 
 subscription cluster::subscribe(std::string topic) {
-  auto stream = std::make_shared<topic_stream>(std::move(topic), state_->options.event_queue_max);
+  auto stream = std::make_shared<topic_stream>(std::move(topic), state_->options);
   net::submit(state_, [stream](state& of) { of.topics.add(stream); });
   return {executor_, std::make_shared<subscription::inner>(subscription::inner{state_, std::move(stream)})};
 }

@@ -7,14 +7,17 @@
 #include <vector>
 
 #include "artillery/membership/types.hpp"
+#include "membership/event_size.hpp"
 #include "net/event_queue.hpp"
 
 namespace artillery::membership {
 
 /// The events of one subscription.
 struct topic_stream {
-  topic_stream(std::string of, std::size_t events_max)
-      : topic{std::move(of)}, events{events_max, [](std::uint64_t lost) { return event{overflow{lost}}; }} {}
+  topic_stream(std::string of, const config& limits)
+      : topic{std::move(of)},
+        events{limits.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; },
+               limits.event_queue_bytes_max, payload_size_of} {}
 
   const std::string topic;
   net::event_queue<event> events;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.hpp"
+#include "membership/event_size.hpp"
 #include "membership/mutant.hpp"
 
 namespace artillery::membership {
@@ -29,6 +30,13 @@ event event_of(const node_id& origin, const event_record& record) {
 }
 
 }  // namespace
+
+user_events::user_events(std::uint64_t hash_key, const config& limits)
+    : origins_{hash_key},
+      kept_max_{limits.events_kept_max},
+      kept_bytes_max_{limits.events_kept_bytes_max},
+      held_share_{
+          std::max({limits.events_kept_bytes_max, limits.event_size_max, events_ahead_max * limits.datagram_max})} {}
 
 // ---- own events ----
 
@@ -133,6 +141,10 @@ void user_events::begin_life(const node_id& id, std::uint64_t boot, std::uint64_
   o.known = events_sent;
 }
 
+void user_events::end_life(const node_id& id, std::vector<event>& out) {
+  if (origin_row* o = origins_.find(id)) skip_to(*o, o->known, out);
+}
+
 void user_events::adopt_base(const node_id& id, std::uint64_t boot, std::uint64_t base, bool lower, time_point now) {
   if (base == 0 && origins_.find(id) == nullptr) return;
   origin_row& o = origin(id, boot);
@@ -230,6 +242,7 @@ user_events::reception user_events::receive(const member_row& from, event_record
                                       .wanted = wanted,
                                       .event = event_of(from.key, record)});
   settle(o, out);
+  limit_held_bytes(o, out);
   note_missing(o, now);
   ARTILLERY_INVARIANT(o.ahead.size() <= events_ahead_max);
   place = keep(std::move(record), false);
@@ -266,9 +279,18 @@ void user_events::skip_to(origin_row& o, std::uint64_t base, std::vector<event>&
   while (o.base < base) {
     const std::uint64_t last_missing = o.ahead.empty() ? base : std::min(o.ahead.front().sequence - 1, base);
     ARTILLERY_INVARIANT(last_missing > o.base);
-    if (!mutant(mutation::untold_gaps)) out.push_back(gap{o.key, o.base + 1, last_missing - o.base});
+    if (!mutant(mutation::untold_gaps)) out.push_back(gap{o.key, o.base + 1, last_missing - o.base, o.boot});
     o.base = last_missing;
     settle(o, out);
+  }
+}
+
+void user_events::limit_held_bytes(origin_row& o, std::vector<event>& out) const {
+  while (true) {
+    std::size_t held = 0;
+    for (const held_event& h : o.ahead) held += payload_size_of(h.event);
+    if (held / held_bytes_factor <= held_share_) return;
+    skip_to(o, o.ahead.front().sequence - 1, out);
   }
 }
 

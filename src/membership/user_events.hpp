@@ -15,6 +15,9 @@ namespace artillery::membership {
 /// Number of an origin's events that are held or remembered beyond the first missing one. If a still later one arrives,
 /// missing events are skipped.
 inline constexpr std::uint64_t events_ahead_max = 256;
+/// The payloads of an origin's held events may have this many times the bytes that a member keeps for repair. Beyond
+/// that, missing events are skipped, too: no member has them any more.
+inline constexpr std::size_t held_bytes_factor = 4;
 /// Largest accepted jump of the Lamport clock. Times further ahead do not move it, so that one forged message cannot
 /// freeze it.
 inline constexpr std::uint64_t lamport_jump_max = std::uint64_t{1} << 40U;
@@ -32,8 +35,7 @@ inline constexpr std::size_t topics_max = 1'024;
 /// event also names the previous one on its topic. That is the only event it must wait for.
 class user_events {
 public:
-  user_events(std::uint64_t hash_key, std::size_t kept_max, std::size_t kept_bytes_max)
-      : origins_{hash_key}, kept_max_{kept_max}, kept_bytes_max_{kept_bytes_max} {}
+  user_events(std::uint64_t hash_key, const config& limits);
 
   /// Numbers, stamps and keeps an own event. Returns its place among the kept events.
   std::uint64_t compose(short_name self, std::uint64_t boot, std::string topic, bytes payload,
@@ -75,6 +77,11 @@ public:
 
   /// Starts the record of an origin's new process. The events that it had already sent are not expected here.
   void begin_life(const node_id& origin, std::uint64_t boot, std::uint64_t events_sent);
+  /// Stops waiting for the missing events of a process that was restarted: adds each `gap`, and the events that waited
+  /// for it, to `out`.
+  void end_life(const node_id& origin, std::vector<event>& out);
+  /// True if this node has sent or received any event or query.
+  [[nodiscard]] bool is_in_use() const noexcept { return lamport_ > 0; }
   /// True if the origin may have sent this many events. Without a limit a forged number would make all real ones look
   /// old.
   [[nodiscard]] bool may_have_sent(const member_row& origin, std::uint64_t number) const noexcept {
@@ -172,6 +179,7 @@ private:
   [[nodiscard]] std::uint64_t believed_max(const member_row& from, std::uint64_t base) const noexcept;
   static void settle(origin_row& o, std::vector<event>& out);
   static void skip_to(origin_row& o, std::uint64_t base, std::vector<event>& out);
+  void limit_held_bytes(origin_row& o, std::vector<event>& out) const;
   void skip_missing(origin_row& o, time_point now, std::vector<event>& out);
   void note_missing(origin_row& o, time_point now);
   static void update_deadline(origin_row& o, duration wait) noexcept;
@@ -187,6 +195,7 @@ private:
   std::size_t kept_bytes_ = 0;
   std::size_t kept_max_;
   std::size_t kept_bytes_max_;
+  std::size_t held_share_;  // an origin's held events may have `held_bytes_factor` times this many bytes
   std::map<std::string, std::uint64_t, std::less<>> last_by_topic_;
   std::uint64_t topics_floor_ = 0;
   std::uint64_t sent_ = 0;

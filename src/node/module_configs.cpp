@@ -96,6 +96,7 @@ membership::config membership_config_of(const node_config& node) {
   if (!node.directory.empty()) config.snapshot = node.directory + "/members";
   config.snapshot_after_leave = true;
   config.event_queue_max = node.events_max;
+  config.event_queue_bytes_max = node.events_bytes_max;
   config.log = node.log;
   config.keys = node.keys;
   return config;

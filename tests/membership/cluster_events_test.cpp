@@ -1,4 +1,5 @@
 // Tests what an application receives that is slow to fetch events, and which address and name a cluster announces.
+#include "membership/query_streams_binding.hpp"
 #include "membership/running_cluster.hpp"
 
 using namespace running;
@@ -53,6 +54,62 @@ TEST_CASE("a full event queue drops new events, and an overflow event reports th
   REQUIRE(run_until(context, [&] { return std::holds_alternative<membership::user_event>(events.back()); }));
   CHECK(std::get<membership::user_event>(events.back()).payload.text() == "later");
   CHECK(slow.members().size() == 2);  // the list of members is still complete
+}
+
+TEST_CASE("payloads beyond event_queue_bytes_max are dropped and counted, also for a subscription",
+          "[membership][socket][overflow]") {
+  asio::io_context context;
+  membership::config config = quick("slow");
+  config.event_queue_bytes_max = 250;
+  membership::cluster slow{context.get_executor(), config};
+  auto subscribed = slow.subscribe("subscribed");
+  node talker{context, quick("talker")};
+  slow.async_run([](std::error_code) {});
+  slow.add_seed(ready(context, talker));
+  REQUIRE(run_until(context, [&] { return slow.members().size() == 2; }));
+  const std::string topic = GENERATE("plain", "subscribed");
+  std::uint64_t sent = 0;
+  const auto send = [&](const std::vector<std::size_t>& sizes) {
+    for (const std::size_t size : sizes)
+      talker.cluster.async_broadcast(topic, std::string(size, 'x'), [](std::error_code) {});
+    sent += sizes.size();
+    REQUIRE(run_until(context, [&] { return figure_of(slow, "membership.events_received") == sent; }));
+  };
+  const auto fetch = [&](std::size_t count) {
+    std::vector<std::string> got;
+    while (got.size() < count) {
+      const auto next = std::make_shared<std::optional<membership::event>>();
+      const auto take = [next](std::error_code, membership::event event) { *next = std::move(event); };
+      topic == "plain" ? slow.async_next_event(take) : subscribed.async_next(take);
+      REQUIRE(run_until(context, [&] { return next->has_value(); }));
+      if (const auto* e = std::get_if<membership::user_event>(&**next))
+        got.push_back(std::to_string(e->payload.size()));
+      if (const auto* o = std::get_if<membership::overflow>(&**next)) got.push_back("lost " + std::to_string(o->lost));
+    }
+    return got;
+  };
+  send({100, 100, 100, 100, 50});
+  CHECK(fetch(4) == std::vector<std::string>{"100", "100", "lost 2", "50"});
+  send({300, 1});
+  CHECK(fetch(2) == std::vector<std::string>{"300", "lost 1"});
+}
+
+TEST_CASE("answers that are not fetched are dropped beyond the limit, and the end of the query counts them",
+          "[membership][overflow]") {
+  asio::io_context context;
+  membership::query_streams streams{250};
+  for (std::uint64_t query = 1; query <= 2; ++query) {  // the first one frees its bytes
+    streams.open(query);
+    for (int i = 0; i < 5; ++i) streams.push({query, membership::answer{{}, bytes{std::string(100, 'x')}}});
+    streams.push({query, membership::query_end{5, 5, 5}});
+    std::vector<membership::query_progress> got;
+    const auto take = [&](std::error_code, membership::query_progress what) { got.push_back(std::move(what)); };
+    for (int i = 0; i < 3; ++i) streams.next(query, streams.reserve(), {take, context.get_executor()});
+    context.restart();
+    context.poll();
+    REQUIRE(got.size() == 3);
+    CHECK(std::get<membership::query_end>(got.back()).lost == 3);
+  }
 }
 
 TEST_CASE("a node announces config.advertise, with the bound port, instead of its listening address",

@@ -72,6 +72,71 @@ TEST_CASE("a missing event is skipped once 256 later events wait for it", "[memb
   CHECK(t.out.count<membership::user_event>() == 256);
 }
 
+TEST_CASE("a missing event is skipped once the payloads that wait for it exceed their limit", "[membership][events]") {
+  membership::config limits;
+  limits.events_kept_bytes_max = limits.event_size_max = std::size_t{1} << 20U;
+  membership::user_events events{1, limits};
+  const peer p = make_peer(1);
+  const membership::member_row origin{.key = p.id, .standing = {.boot = p.boot}, .facts = p.claim().facts, .since = {}};
+  const bytes large{std::string(limits.event_size_max, 'x')};
+  std::vector<membership::event> out;
+  for (std::uint64_t number = 2; number <= 2 + membership::held_bytes_factor; ++number) {
+    CHECK(out.empty());
+    membership::event_record record = numbered(p, number, number - 1);
+    record.payload = large;
+    std::uint64_t place = 0;
+    events.receive(origin, std::move(record), true, bench::begin, out, place);
+  }
+  REQUIRE(out.size() == 2 + membership::held_bytes_factor);
+  CHECK(std::get<membership::gap>(out.front()).count == 1);
+}
+
+TEST_CASE("when a sender restarts, its missing events are reported and those that waited are delivered",
+          "[membership][events]") {
+  table t;
+  peer p = make_peer(1);
+  t.meet(p);
+  t.receive(p.at, membership::gossip{}, {}, {numbered(p, 3, 2)});
+  ++p.boot;
+  t.receive(p.at, membership::gossip{}, {p.claim()}, {numbered(p, 1, 0)});
+  CHECK(heard(t.out) == "gap(1+2) 3 1 ");
+}
+
+TEST_CASE("after a restart, other members are asked a few times for the last event of the earlier process",
+          "[membership][events]") {
+  table t;
+  const peer earlier = make_peer(1);
+  const peer witness = make_peer(2);
+  t.meet(earlier);
+  t.meet(witness);
+  t.receive(earlier.at, membership::gossip{}, {}, {numbered(earlier, 1, 0)});
+  peer later = earlier;
+  ++later.boot;
+  t.meet(later);
+  std::size_t questions = 0;
+  for (int probe = 0; probe < 40; ++probe) {
+    t.answer(t.next_ping());
+    questions += t.out.all<membership::event_summary>().size();
+  }
+  CHECK(questions == membership::questions_per_ended_process);
+
+  const auto say = [&](std::uint64_t last, bool is_answer) {
+    t.out.clear();
+    const membership::event_entry entry{.origin = membership::shorten(earlier.id), .boot = earlier.boot, .base = last};
+    t.receive(witness.at, membership::event_summary{is_answer, false, membership::shorten(witness.id), {entry}});
+    return heard(t.out);
+  };
+  CHECK(say(4 + membership::sequence_jump_max, true).empty());
+  REQUIRE(say(3, true) == "gap(2+2) ");
+  CHECK(std::get<membership::gap>(t.out.events.front()).boot == earlier.boot);
+  CHECK(say(3, true).empty());
+  // This node now answers the same question of others.
+  CHECK(say(0, false).empty());
+  const auto answers = t.out.all<membership::event_summary>();
+  REQUIRE(answers.size() == 1);
+  CHECK(std::get<membership::event_summary>(answers.front().message.body).entries.at(0).base == 3);
+}
+
 TEST_CASE("under constant traffic a missing event is requested once digests have differed for gap_wait",
           "[membership][events]") {
   const auto questions_within = [](duration length) {

@@ -93,6 +93,7 @@ TEST_CASE("each check of the membership simulation detects its mutant", "[member
       trial{mutation::answers_as_of_now, "knew each other", none},
       trial{mutation::believes_any_beginning, "is new and was told event", none},
       trial{mutation::renews_suspicions, "not every death is known", none},
+      trial{mutation::forgets_ended_processes, "before it restarted, nor a gap", none},
       trial{mutation::keeps_old_events, "things when idle", none});
   CAPTURE(mutation_names[static_cast<std::size_t>(each.mistake)], each.words);
   CHECK(seed_that_finds(each, seeds_max) != 0);

@@ -139,12 +139,13 @@ struct lent_query {
   duration timeout{};
 };
 /// `count` events of the member `origin` are missing, and could not be fetched. `first` is the number of the first
-/// missing event. Each member numbers its events from 1, over all topics. The member's later events are delivered after
-/// the gap.
+/// missing event. Each process numbers its events from 1, over all topics. Its later events are delivered after the
+/// gap. A gap in the last events before a restart may be reported after events of the member's next process.
 struct gap {
   node_id origin;
   std::uint64_t first = 0;
   std::uint64_t count = 0;
+  std::uint64_t boot = 0;  ///< `member::boot` of the process that sent the missing events
 };
 /// This process was stopped, or this machine was suspended, for the time `length`. Pauses shorter than
 /// `config::probe_interval` are not reported. Other members may have declared this node failed during the pause. After
@@ -205,6 +206,8 @@ struct query_end {
   std::uint64_t asked = 0;
   std::uint64_t heard = 0;
   std::uint64_t answered = 0;
+  /// Number of answers that were dropped, because they were not fetched in time (`config::event_queue_bytes_max`).
+  std::uint64_t lost = 0;
 };
 using query_progress = std::variant<answer, query_end>;
 
@@ -428,6 +431,11 @@ struct config {
   /// Keys that protect everything this member sends: see docs/security.md. Only members with one of these keys can take
   /// part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
+
+  /// Maximum size of all payloads in the queue of events, in bytes (default: 64 MiB). An event that does not fit is
+  /// dropped, as with `event_queue_max`. A single payload may be larger. The same limit applies to each subscription,
+  /// and to the answers of all open queries together.
+  std::size_t event_queue_bytes_max = std::size_t{64} << 20U;
 
   /// Checks the configuration. Returns a description of the first problem, for example "seeds_max must be at least 1".
   /// Returns an empty string if the configuration is valid.

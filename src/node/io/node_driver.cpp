@@ -9,6 +9,7 @@
 
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
+#include "membership/event_size.hpp"
 #include "net/driver.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
@@ -20,6 +21,11 @@ namespace {
 
 constexpr std::string_view binding_remark = "binding the sockets";
 constexpr std::string_view down_remark = "the node is not running";
+
+std::size_t payload_size_in(const node_event& what) {
+  const auto* of_membership = std::get_if<membership::event>(&what);
+  return of_membership == nullptr ? 0 : membership::payload_size_of(*of_membership);
+}
 
 }  // namespace
 
@@ -41,7 +47,8 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
               }},
       first_tags_{modules_.config.tags},
       timer_{on_strand_.strand()},
-      events_{modules_.config.events_max, [](std::uint64_t lost) { return node_event{node_overflow{lost}}; }} {}
+      events_{modules_.config.events_max, [](std::uint64_t lost) { return node_event{node_overflow{lost}}; },
+              modules_.config.events_bytes_max, payload_size_in} {}
 
 node_impl::~node_impl() {
   const std::error_code aborted = asio::error::operation_aborted;

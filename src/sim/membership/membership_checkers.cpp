@@ -121,6 +121,7 @@ void membership_checkers::saw(std::size_t process, const membership::event& even
   if (const auto* e = std::get_if<membership::joined>(&event)) {
     ++totals_.joined;
     check_is_one_of_us(process, e->member, now);
+    check_earlier_process(process, e->member, now);
     check_transition(process, told::alive, e->member, now);
     check_no_resurrection(process, e->member, now);
   } else if (const auto* s = std::get_if<membership::suspected>(&event)) {
@@ -245,7 +246,7 @@ void membership_checkers::check_event_order(std::size_t process, const membershi
 /// Events in a gap were neither delivered nor in an earlier gap.
 void membership_checkers::check_gap(std::size_t process, const membership::gap& gap, time_point now) {
   process_state& p = processes_[process];
-  const auto life = by_life_.find({gap.origin, p.sights[gap.origin].boot});
+  const auto life = by_life_.find({gap.origin, gap.boot});
   if (life == by_life_.end() || gap.count == 0) {
     return violate(now, process_name(process) + " was told of a gap in nobody's events");
   }
@@ -259,6 +260,20 @@ void membership_checkers::check_gap(std::size_t process, const membership::gap& 
                      std::to_string(last) + " of " + process_name(life->second) + ", of which it knew some");
   }
   a.missed.insert({gap.first, last});
+}
+
+/// When a member has restarted, no event of its earlier process is missing before one that was delivered.
+void membership_checkers::check_earlier_process(std::size_t process, const membership::member& about, time_point now) {
+  process_state& p = processes_[process];
+  const auto life = by_life_.find({about.id, p.sights[about.id].boot});
+  if (life == by_life_.end() || life->first.second >= about.boot) return;
+  const std::set<std::uint64_t>& given = p.events[life->second].given;
+  const std::string lost = given.empty() ? "" : unaccounted(process, life->second, *given.rbegin());
+  if (!lost.empty()) violate(now, lost + " when its sender restarted");
+}
+
+bool membership_checkers::is_accounted(std::size_t process, std::size_t origin, std::uint64_t number) const {
+  return first_known(process, origin) <= number && unaccounted(process, origin, number).empty();
 }
 
 std::uint64_t membership_checkers::first_known(std::size_t process, std::size_t origin) const {

@@ -55,6 +55,8 @@ public:
   /// Checks that `process` received each event of `origin` or missed it with a `gap`, from the first known one up to
   /// `last`. Returns an empty string if so, otherwise a description of the first other event.
   [[nodiscard]] std::string unaccounted(std::size_t process, std::size_t origin, std::uint64_t last) const;
+  /// True if `process` received this event of `origin`, or missed it with a `gap`.
+  [[nodiscard]] bool is_accounted(std::size_t process, std::size_t origin, std::uint64_t number) const;
 
   void violate(time_point now, std::string what);
   [[nodiscard]] const std::vector<std::string>& violations() const noexcept { return violations_; }
@@ -119,6 +121,7 @@ private:
                      time_point now);
   void check_event_order(std::size_t process, const membership::user_event& event, time_point now);
   void check_gap(std::size_t process, const membership::gap& gap, time_point now);
+  void check_earlier_process(std::size_t process, const membership::member& about, time_point now);
   void check_second(std::size_t process, time_point now);
   void note_gone(std::size_t process, const membership::member& about);
 

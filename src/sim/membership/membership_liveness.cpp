@@ -457,4 +457,41 @@ void membership_liveness::memory() {
   }
 }
 
+void membership_liveness::last_event() {
+  auto members = world_.members();
+  if (broken() || members.size() < 3 || members.size() > talkers_max) return;
+  detail::random random = random_.fork("last event");
+  random.shuffle(members);
+  const host from = members[0];
+  const host cut_off = members[1];
+  const std::size_t origin = world_.process(from);
+  const duration told = world_.stretched(dissemination_bound(world_.settings(), world_.size()));
+  const duration away = random.chance(1, 2) ? told : world_.settings().probe_interval;
+  world_.checkers().expect_no_suspicions(false);
+  world_.disturb_network(now() + away * 2);
+  world_.world().isolate(cut_off);
+  world_.broadcast(from, "last");
+  const std::uint64_t number = world_.core(from)->events_base(world_.id(from));
+  world_.run_for(away);
+  const bool others_have_it = std::all_of(members.begin() + 2, members.end(), [&](host h) {
+    return !world_.checkers().events_seen(world_.process(h), origin, "last").empty();
+  });
+  const bool restarts = random.chance(2, 3);
+  if (restarts) {
+    world_.crash(from);
+    world_.restart(from, {members[2]});
+    ++figures_.restarts;
+  } else {
+    world_.leave(from);
+  }
+  world_.run_for(away);
+  world_.world().heal();
+  convergence("after a member was cut off", away * 2);
+  world_.run_for(world_.stretched(dissemination_bound(world_.settings(), world_.size()) + world_.settings().gap_wait));
+  if (others_have_it && !world_.checkers().is_accounted(world_.process(cut_off), origin, number)) {
+    violate(host_name(cut_off) + " got neither the last event of " + host_name(from) + " before it " +
+            (restarts ? "restarted" : "left") + ", nor a gap");
+  }
+}
+
 }  // namespace artillery::sim

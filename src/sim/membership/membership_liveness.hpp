@@ -44,6 +44,9 @@ public:
   void completeness();
   /// M6: idle members hold nothing that is no longer needed.
   void memory();
+  /// A member sends an event while a receiver is cut off, and then restarts or leaves. If the other members have the
+  /// event, that receiver gets it or a `gap`.
+  void last_event();
 
   struct figures {
     std::uint64_t operations = 0;

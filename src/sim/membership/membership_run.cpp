@@ -56,6 +56,7 @@ public:
     demands_.leaving();
     demands_.completeness();
     demands_.memory();
+    demands_.last_event();
     return summary();
   }
 
