@@ -1,4 +1,4 @@
-"""Reload, event scripts, the live log and unusual input of real agents.
+"""Reload, stored tags, limits, event scripts, the live log and unusual input of real agents.
 
 Arguments: the command, the command of release 27cdf93, and the classes of tests to run.
 """
@@ -173,6 +173,86 @@ class Reload(WithAgents):
             (self.scratch / "file").write_text(text)
             shown = subprocess.check_output([ARTILLERY, "config", "check", "-o", "json", self.scratch / "file", *options])
             self.assertEqual(len(json.loads(shown)["settings"]), len(re.findall(r"(?m)^\w", text)))
+
+
+class StoredTags(WithAgents):
+    def restart(self, agent, *tags):
+        if agent:
+            agent.ask("leave")
+        return Agent(self, "a", "--dir", "data", "--expect", "0", file=f"tag = [{', '.join(tags)}]\n")
+
+    def assert_tags(self, agent, **wanted):
+        published = agent.ask("members")[0]["tags"]
+        self.assertEqual({key: value for key, value in published.items() if len(key) == 1}, wanted)
+
+    def test_the_later_change_of_each_key_wins(self):
+        agent = self.restart(None, "a=1", "b=1", "c=1")
+        agent.ask("tags", "a=own", "b=own", "d=own", "--remove", "c")
+        agent.process.kill()
+        agent.process.wait()
+        agent = self.restart(None, "a=1", "b=1", "c=1")
+        self.assert_tags(agent, a="own", b="own", d="own")
+        agent = self.restart(agent, "a=1", "b=2", "c=1", "e=1")
+        self.assert_tags(agent, a="own", b="2", d="own", e="1")
+        agent = self.restart(agent, "a=1", "b=1", "c=1")
+        self.assert_tags(agent, a="own", b="1", d="own")
+        agent.reload("tag = [a=2, b=1, c=1]")
+        self.assert_tags(self.restart(agent, "a=1", "b=1", "c=1"), a="1", b="1", d="own")
+
+    def test_an_unusable_file_is_named_and_the_agent_starts(self):
+        agent = self.restart(None, "a=1")
+        agent.ask("tags", "b=" + "x" * 150)
+        agent = self.restart(agent, "a=" + "y" * 150)
+        agent.log.until("data/tags cannot be used .together with --tag")
+        for text, reason in (('{"format":1,"conf', "damaged"), ('{"format":2}', "newer release")):
+            (self.scratch / "data/tags").write_text(text)
+            agent = self.restart(agent, "a=1")
+            agent.log.until("data/tags cannot be used .*" + reason)
+            self.assert_tags(agent, a="1")
+        (self.scratch / "data/tags.new").mkdir()
+        self.assert_fails(agent.run("tags", "b=1"), 1, "the tags are in force, but a restart may undo the change")
+
+
+class Limits(WithAgents):
+    def test_a_full_socket_refuses_all_but_status_and_leave(self):
+        agent = Agent(self, "a", "--commands-max", "2")
+        held = [agent.connect() for _ in range(2 + 100)]  # more than the reserve takes
+        self.assertEqual(json.loads(held[2][1].readline())["error"]["code"], "too_many_connections")
+        for words in (["put", "k", "v"], ["put", "k", "v" * 100_000], ["lock", "k"], ["members"]):
+            self.assert_fails(agent.run(*words), 1, "nothing was changed: the agent has reached its limit of 2 ")
+        self.assertIn("--commands-max", agent.log.until("commands are refused").string)
+        agent.ask("status")
+        agent.ask("status", "--wait")
+        held[0][1].close()
+        held[1][0](op="status")  # the agent has now seen that end
+        self.assertFalse(held[-1][0](op="get", key="k")["found"])
+        agent.ask("leave")
+
+    def test_the_limit_follows_the_open_files(self):
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        if files < 4096:
+            self.skipTest("too few open files")
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+        for limit, commands in ((4096, 2172), (1024, 256)):
+            agent = Agent(self, str(limit),
+                          preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit)))
+            held = [agent.connect() for _ in range(commands)]
+            self.assertTrue(held[-1][0](op="members")["ok"])
+            self.assert_fails(agent.run("members"), 1, "ulimit -Hn")
+            agent.ask("leave")
+            held.clear()
+
+    def test_a_listener_that_does_not_read_gets_the_newest_16_mib(self):
+        agent = Agent(self, "a")
+        watch, events = agent.connect()
+        watch(op="watch", kinds=["user"])
+        _, requests = agent.connect()
+        for number in range(20):
+            requests.write(b'{"op":"event","topic":"%d","body":1000000}\n' % number + b"x" * 1_000_000)
+            requests.flush()
+            self.assertTrue(json.loads(requests.readline())["ok"])
+        got = [json.loads(events.readline()) for _ in range(18)]
+        self.assertEqual([event.get("topic") or event["lost"] for event in got], ["0", 3, *map(str, range(4, 20))])
 
 
 class Scripts(WithAgents):

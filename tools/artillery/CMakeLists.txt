@@ -134,6 +134,7 @@ artillery_program(artillery
     agent/member_lookup.cpp
     agent/object_replies.cpp
     agent/object_request.cpp
+    agent/own_tags.cpp
     agent/question.cpp
     agent/redis_server.cpp
     agent/redis_service.cpp
@@ -146,6 +147,7 @@ artillery_program(artillery
     agent/script_runner.cpp
     agent/session.cpp
     agent/state_times.cpp
+    agent/tag_file.cpp
     agent/talk_request.cpp
     main.cpp
   LINKS artillery_command node)

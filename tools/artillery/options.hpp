@@ -102,6 +102,7 @@ struct agent_options {
   std::optional<artillery::endpoint> http;   ///< where metrics, health checks and the live page are served
   std::size_t threads = 1;
   artillery::duration busy_poll{0};
+  std::size_t commands_max = 4096;  ///< connections at the control socket
   std::vector<event_script> scripts;
   artillery::duration script_timeout = std::chrono::seconds{30};
 };

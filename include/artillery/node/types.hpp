@@ -207,13 +207,13 @@ struct node_config {
   /// `discovery::config::interfaces`. If the list is empty (default), `interfaces_of_discovery` chooses them.
   std::vector<std::string> discovery_interfaces = {};
 
-  /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
-  /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.
-  [[nodiscard]] std::vector<std::string> interfaces_of_discovery() const;
-
   /// Maximum size of all payloads in the queue of events, in bytes (default: 64 MiB). An event that does not fit is
   /// dropped, as with `events_max`. A single payload may be larger.
   std::size_t events_bytes_max = std::size_t{64} << 20U;
+
+  /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
+  /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.
+  [[nodiscard]] std::vector<std::string> interfaces_of_discovery() const;
 
   /// Returns the maximum size of the user's tags in bytes, counted as for `membership::tags_size_max`.
   /// `has_keys`: whether `keys` is set. Then the user's tags have less space.

@@ -23,6 +23,7 @@
 #include "agent/event_loops.hpp"
 #include "agent/feed.hpp"
 #include "agent/line_printer.hpp"
+#include "agent/own_tags.hpp"
 #include "agent/redis_server.hpp"
 #include "agent/reloader.hpp"
 #include "agent/report.hpp"
@@ -74,10 +75,15 @@ public:
               options.threads > 1 ? loops_.executors() : std::vector<asio::any_io_executor>{}},
         socket_path_{prepared_socket_path(options.common)},
         listener_{socket_path_, options.start_timeout},
-        handler_{{node_, feed_, *log_, times_, keys_, socket_path_, options.value_size_max,
+        handler_{{node_, feed_, *log_, times_, tags_, keys_, socket_path_, options.value_size_max,
                   [this](std::string reason, bool force) { leave(std::move(reason), force); },
                   [this] { return leaving_; }, [this] { return reloader_.reload(); }}},
-        server_{io_.get_executor(), listener_.release(), handler_, feed_, options.value_size_max, *log_},
+        server_{io_.get_executor(),
+                listener_.release(),
+                handler_,
+                feed_,
+                {options.value_size_max, clients_.of_commands, clients_.of_commands < options.commands_max},
+                *log_},
         printer_{options.common.format} {
     agent::add_seeds(options, node_);
     if (options.redis) redis_.emplace(loops_.executors(), options, node_, clients_.of_redis, *log_);
@@ -104,9 +110,11 @@ private:
   // Begins before the limit on open files is raised, and ends when the ports and the socket are free.
   agent::script_runner scripts_{options_, *log_};
   const std::shared_ptr<artillery::cluster_keys> keys_ = read_keys(options_.key_file);  ///< null: none
-  const agent::client_limits clients_ = agent::make_room_for_clients(options_.redis.has_value(), options_.threads);
+  const agent::client_limits clients_ =
+      agent::make_room_for_clients(options_.redis.has_value(), options_.threads, options_.commands_max);
   agent::event_loops loops_{options_.threads, options_.busy_poll};
   asio::io_context& io_ = loops_.main();
+  agent::own_tags tags_{options_, keys_ != nullptr, io_.get_executor(), *log_};
   artillery::node node_;
   std::string socket_path_;
   control::listener listener_;
@@ -114,7 +122,7 @@ private:
     scripts_.offer(what);
     if (http_) http_->note(what);
   }};
-  agent::reloader reloader_{options_, keys_, node_, *log_, scripts_};
+  agent::reloader reloader_{options_, keys_, node_, *log_, scripts_, tags_};
   agent::state_times times_;
   agent::request_handler handler_;
   agent::control_server server_;
@@ -134,6 +142,7 @@ private:
 artillery::node_config agent_process::node_configuration() {
   artillery::node_config config = agent::configuration_of(options_, log_, keys_);
   config.clients_max = clients_.of_replica;
+  config.tags = tags_.current();
   return config;
 }
 
@@ -217,6 +226,7 @@ void agent_process::next_event() {
     times_.note(event);
     agent::report made = agent::event_report(event, node_.self().id);
     if (std::holds_alternative<artillery::node_started>(event)) {
+      tags_.node_started();
       report_ready();
       handler_.node_started();
       progress_timer_.cancel();

@@ -39,8 +39,9 @@ void agent_log::pass_on(log_level level, std::string_view component, std::string
   if (monitors_.empty()) return;
   const report made{
       "log", {{"event", "log"}, {"time", time}, {"level", name}, {"component", component}, {"message", message}}};
+  subscription::shared_line line;
   for (const reader& one : monitors_) {
-    if (const auto queue = one.queue.lock(); queue && level >= one.least) queue->offer(made);
+    if (const auto queue = one.queue.lock(); queue && level >= one.least) queue->offer(made, line);
   }
   update_readers();
 }

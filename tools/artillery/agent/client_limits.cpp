@@ -10,14 +10,14 @@
 
 namespace tool::agent {
 
-client_limits make_room_for_clients(bool has_redis, std::size_t threads) {
+client_limits make_room_for_clients(bool has_redis, std::size_t threads, std::size_t commands_max) {
   // Clients leave this many open files to the node, or half of all, if that is less.
   constexpr rlim_t files_of_node = 2048;
   constexpr rlim_t wanted = client_limits::wanted;
   const rlim_t of_threads = 3 * (threads - 1);  // for the event loop of each further one
   rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return {wanted, wanted};
-  const rlim_t needed = (has_redis ? 2 : 1) * wanted + files_of_node + of_threads;
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return {wanted, wanted, commands_max};
+  const rlim_t needed = (has_redis ? 2 : 1) * wanted + files_of_node + of_threads + commands_max;
   const rlimit raised{std::clamp(needed, files.rlim_cur, files.rlim_max), files.rlim_max};
   if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
   if (of_threads > files.rlim_cur / 2)
@@ -28,7 +28,12 @@ client_limits make_room_for_clients(bool has_redis, std::size_t threads) {
   const rlim_t left = files.rlim_cur - of_threads;
   const rlim_t room = left - std::min(files_of_node, left / 2);
   const rlim_t of_redis = has_redis ? std::min(wanted, room) : 0;
-  return {of_redis, std::clamp<rlim_t>(room - of_redis, artillery::node_config{}.clients_max, wanted)};
+  // Commands get half of the node's files, and then those that the replica does not need for its minimum.
+  const rlim_t replica_min = artillery::node_config{}.clients_max;
+  const rlim_t from_node = std::min<rlim_t>(commands_max, (left - room) / 2);
+  const rlim_t rest = room - of_redis;
+  const rlim_t from_rest = std::min<rlim_t>(commands_max - from_node, rest - std::min(rest, replica_min));
+  return {of_redis, std::clamp(rest - from_rest, replica_min, wanted), from_node + from_rest};
 }
 
 }  // namespace tool::agent

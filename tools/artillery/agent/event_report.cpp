@@ -70,7 +70,8 @@ struct event_reporter {
             {{"event", "gap"},
              {"origin", artillery::to_string(happened.origin)},
              {"first", happened.first},
-             {"count", happened.count}}};
+             {"count", happened.count},
+             {"boot", happened.boot}}};
   }
   report operator()(const membership::paused& happened) const {
     return {

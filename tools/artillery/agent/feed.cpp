@@ -16,16 +16,17 @@ bool interest::covers(const report& what) const {
   return bytes_from_json(what.event.at("topic")) == topic;
 }
 
-void subscription::offer(const report& what) {
+void subscription::offer(const report& what, shared_line& line) {
   if (!wanted_.covers(what)) return;
-  std::string line = to_line(what.event) + '\n';
+  if (line == nullptr) line = std::make_shared<const std::string>(to_line(what.event) + '\n');
   std::unique_lock guard{mutex_};
   const bool was_empty = lines_.empty();
-  if (lines_.size() >= events_max) {
+  bytes_ += line->size();
+  for (; !lines_.empty() && (lines_.size() >= events_max || bytes_ > bytes_max); ++lost_) {
+    bytes_ -= lines_.front()->size();
     lines_.pop_front();
-    ++lost_;
   }
-  lines_.push_back(std::move(line));
+  lines_.push_back(line);
   guard.unlock();
   if (was_empty) wake_();
 }
@@ -35,8 +36,9 @@ std::optional<std::string> subscription::take() {
   if (const std::uint64_t lost = std::exchange(lost_, 0); lost > 0)
     return to_line({{"event", "overflow"}, {"lost", lost}, {"time", time_text()}}) + '\n';
   if (lines_.empty()) return std::nullopt;
-  std::string line = std::move(lines_.front());
+  std::string line = *lines_.front();
   lines_.pop_front();
+  bytes_ -= line.size();
   return line;
 }
 
@@ -49,8 +51,9 @@ std::shared_ptr<subscription> feed::subscribe(interest wanted, std::function<voi
 void feed::publish(const report& what) {
   observer_(what);
   std::erase_if(subscriptions_, [](const auto& one) { return one.expired(); });
+  subscription::shared_line line;
   for (const auto& one : subscriptions_) {
-    if (const auto alive = one.lock()) alive->offer(what);
+    if (const auto alive = one.lock()) alive->offer(what, line);
   }
 }
 

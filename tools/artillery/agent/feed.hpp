@@ -28,11 +28,16 @@ struct interest {
 class subscription {
 public:
   static constexpr std::size_t events_max = 1024;
+  /// Maximum size of the lines that wait, in bytes. A single line may be larger.
+  static constexpr std::size_t bytes_max = std::size_t{16} << 20U;
+  /// An event as a line of JSON. All subscriptions share it.
+  using shared_line = std::shared_ptr<const std::string>;
 
   /// Calls `wake` when an event is added to an empty queue.
   subscription(interest wanted, std::function<void()> wake) : wanted_{std::move(wanted)}, wake_{std::move(wake)} {}
 
-  void offer(const report& what);
+  /// Queues the event if it is wanted. Sets `line` if it is needed and still null.
+  void offer(const report& what, shared_line& line);
   /// Takes the next line, with its newline. Returns nothing if the queue is empty.
   [[nodiscard]] std::optional<std::string> take();
 
@@ -40,7 +45,8 @@ private:
   interest wanted_;
   std::function<void()> wake_;
   std::mutex mutex_;
-  std::deque<std::string> lines_;
+  std::deque<shared_line> lines_;
+  std::size_t bytes_ = 0;
   std::uint64_t lost_ = 0;
 };
 

@@ -36,6 +36,7 @@ std::string question::line_of(const query_progress& what) const {
   nlohmann::json line;
   if (const auto* end = std::get_if<query_end>(&what)) {
     line = {{"event", "query_end"}, {"asked", end->asked}, {"heard", end->heard}, {"answered", end->answered}};
+    if (end->lost > 0) line["lost"] = end->lost;
   } else {
     const auto& one = std::get<answer>(what);
     const auto name = names_.find(one.from);

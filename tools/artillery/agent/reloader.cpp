@@ -29,14 +29,14 @@ bool has_all(const std::vector<std::string>& all, const std::vector<std::string>
 }  // namespace
 
 reloader::reloader(const agent_options& started, std::shared_ptr<artillery::cluster_keys> keys, artillery::node& node,
-                   agent_log& log, script_runner& scripts)
+                   agent_log& log, script_runner& scripts, own_tags& tags)
     : started_{started},
       keys_{std::move(keys)},
       node_{node},
       log_{log},
       scripts_{scripts},
-      values_{started.config.values},
-      tags_{started.tags} {}
+      tags_{tags},
+      values_{started.config.values} {}
 
 nlohmann::json reloader::reload() {
   using artillery::log_level;
@@ -67,20 +67,6 @@ bool reloader::can_apply(const std::string& name, const agent_options& fresh) co
   return name == "log-level" || name == "on-event" || name == "on-event-timeout" || name == "seed" || name == "tag";
 }
 
-/// The node's tags with the changes of the file. Other tags, which `artillery tags` has set, stay.
-artillery::membership::tag_map reloader::tags_after(const agent_options& fresh) const {
-  artillery::membership::tag_map tags = node_.self().tags;
-  for (const std::string_view name : artillery::node_config::reserved_tags(keys_ != nullptr))
-    tags.erase(std::string{name});
-  for (const auto& [key, value] : tags_) {
-    if (!fresh.tags.contains(key)) tags.erase(key);
-  }
-  for (const auto& [key, value] : fresh.tags) {
-    if (const auto former = tags_.find(key); former == tags_.end() || former->second != value) tags[key] = value;
-  }
-  return tags;
-}
-
 nlohmann::json reloader::apply(const agent_options& fresh) {
   auto values = values_;
   setting_names applied;
@@ -102,13 +88,12 @@ nlohmann::json reloader::apply(const agent_options& fresh) {
 
   // Only a thread and the tags can still be refused, so they come first.
   scripts_.prepare(fresh);
-  if (const auto error = fresh.tags == tags_ ? std::error_code{} : node_.set_tags(tags_after(fresh))) {
+  if (const auto error = tags_.configure(node_, fresh.tags)) {
     throw config::located(fresh.config, failure{exit_code::failed,
                                                 "--tag: together with those of `artillery tags`, the agent cannot "
                                                 "have these tags: " +
                                                     error.message() + ". Remove some"});
   }
-  tags_ = fresh.tags;
   scripts_.configure(fresh);
   log_.set_level(fresh.log_level);
   if (has_all(applied, {"seed"})) add_seeds(fresh, node_);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/agent_log.hpp"
+#include "agent/own_tags.hpp"
 #include "agent/script_runner.hpp"
 #include "artillery/node.hpp"
 #include "options.hpp"
@@ -18,7 +19,7 @@ class reloader {
 public:
   /// The references must outlive this object. `keys` is null if there are none.
   reloader(const agent_options& started, std::shared_ptr<artillery::cluster_keys> keys, artillery::node& node,
-           agent_log& log, script_runner& scripts);
+           agent_log& log, script_runner& scripts, own_tags& tags);
 
   /// Returns the reply to a `reload` request, and logs it. After an error nothing has changed. Call it only when the
   /// node has started.
@@ -27,15 +28,14 @@ public:
 private:
   [[nodiscard]] nlohmann::json apply(const agent_options& fresh);
   [[nodiscard]] bool can_apply(const std::string& name, const agent_options& fresh) const;
-  [[nodiscard]] artillery::membership::tag_map tags_after(const agent_options& fresh) const;
 
   const agent_options& started_;
   const std::shared_ptr<artillery::cluster_keys> keys_;
   artillery::node& node_;
   agent_log& log_;
   script_runner& scripts_;
+  own_tags& tags_;
   std::map<std::string, std::vector<std::string>> values_;  ///< in force
-  artillery::membership::tag_map tags_;                     ///< those of the configuration in force
 };
 
 }  // namespace tool::agent

@@ -101,7 +101,7 @@ void request_handler::members(const control::message&, const answer& done) {
 }
 
 void request_handler::tags(const control::message& request, const answer& done) {
-  artillery::membership::tag_map tags = of_.node.self().tags;
+  artillery::membership::tag_map tags = of_.tags.current();
   const json set = request.head.value("set", json::object());
   const std::vector<std::string> removed = texts_field(request.head, "remove");
   if (!set.is_object()) throw bad_field{"'set' must be an object"};
@@ -109,7 +109,6 @@ void request_handler::tags(const control::message& request, const answer& done) 
     const std::string reserved{name};
     if (set.contains(reserved))
       throw bad_field{"the tag '" + reserved + "' is reserved for the agents: choose another"};
-    tags.erase(reserved);
   }
   for (const std::string& key : removed) tags.erase(key);
   for (const auto& [key, value] : set.items()) {
@@ -119,15 +118,17 @@ void request_handler::tags(const control::message& request, const answer& done) 
   }
   json now = json::object();
   for (const auto& [key, value] : tags) now[key] = bytes_to_json(value);
-  const bool changes = !set.empty() || !removed.empty();
+  const json reply{{"ok", true}, {"tags", std::move(now)}};
+  if (set.empty() && removed.empty()) return done(reply, std::nullopt);
   const std::size_t size = artillery::membership::size_of(tags);
-  const auto error = changes ? of_.node.set_tags(std::move(tags)) : std::error_code{};
+  const auto error = of_.tags.set(of_.node, std::move(tags), [done, reply](const std::string& problem) {
+    done(problem.empty() ? reply : control::error_reply(control::not_stored, problem), std::nullopt);
+  });
   if (error == artillery::errc::too_large)
     return done(
         too_large_tags(size, artillery::node_config::tags_size_max(of_.node.status().expect, of_.keys != nullptr)),
         std::nullopt);
-  if (error) return done(control::error_reply(error), std::nullopt);
-  done({{"ok", true}, {"tags", std::move(now)}}, std::nullopt);
+  if (error) done(control::error_reply(error), std::nullopt);
 }
 
 void request_handler::join(const control::message& request, const answer& done) {

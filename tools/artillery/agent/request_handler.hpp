@@ -11,6 +11,7 @@
 
 #include "agent/agent_log.hpp"
 #include "agent/feed.hpp"
+#include "agent/own_tags.hpp"
 #include "agent/question.hpp"
 #include "agent/state_times.hpp"
 #include "artillery/node.hpp"
@@ -33,6 +34,7 @@ public:
     feed& events;
     agent_log& log;
     state_times& times;
+    own_tags& tags;
     std::shared_ptr<artillery::cluster_keys> keys;  ///< null: none
     std::string socket;
     std::size_t value_size_max = 0;

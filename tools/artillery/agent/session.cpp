@@ -1,5 +1,6 @@
 #include "agent/session.hpp"
 
+#include <array>
 #include <asio/buffer.hpp>
 #include <asio/post.hpp>
 #include <asio/write.hpp>
@@ -14,6 +15,9 @@
 namespace tool::agent {
 
 namespace {
+
+constexpr std::size_t read_size_min = std::size_t{2} << 10U;
+constexpr std::size_t read_size_max = std::size_t{64} << 10U;
 
 /// Returns the limits of requests. The body of most requests is one value.
 control::decoder::limits request_limits(std::size_t value_size_max) {
@@ -30,7 +34,24 @@ control::decoder::limits request_limits(std::size_t value_size_max) {
 }  // namespace
 
 session::session(socket_type socket, request_handler& handler, feed& events, std::size_t value_size_max)
-    : socket_{std::move(socket)}, handler_{handler}, events_{events}, decoder_{request_limits(value_size_max)} {}
+    : socket_{std::move(socket)},
+      handler_{handler},
+      events_{events},
+      decoder_{request_limits(value_size_max)},
+      piece_(read_size_min) {}
+
+void session::start(admission admit) {
+  admit_ = std::move(admit);
+  proceed();
+}
+
+void session::turn_away(const std::string& reason) {
+  const std::string refusal = control::encode(control::error_reply(control::too_many_connections, reason));
+  std::error_code ignored;
+  socket_.non_blocking(true, ignored);
+  socket_.write_some(asio::buffer(refusal), ignored);
+  stop();
+}
 
 void session::stop() {
   std::error_code ignored;
@@ -79,6 +100,7 @@ void session::read() {
   socket_.async_read_some(asio::buffer(piece_), [self = shared_from_this()](std::error_code error, std::size_t size) {
     if (error) return self->stop();
     self->decoder_.feed({self->piece_.data(), size});
+    if (size == self->piece_.size()) self->piece_.resize(read_size_max);
     self->proceed();
   });
 }
@@ -95,6 +117,7 @@ void session::proceed() {
 }
 
 void session::handle(const control::message& request) {
+  if (!socket_.is_open()) return;  // the request was read just before `turn_away`
   const auto version = request.head.find("version");
   if (version != request.head.end() && *version != control::protocol_version) {
     return finish_with(control::other_protocol,
@@ -103,6 +126,10 @@ void session::handle(const control::message& request) {
   }
   const auto op = request.head.find("op");
   const bool is_named = op != request.head.end() && op->is_string();
+  if (admit_ && !(is_named && (*op == "status" || *op == "leave"))) {
+    if (const std::string refusal = admit_(shared_from_this()); !refusal.empty()) return turn_away(refusal);
+    admit_ = nullptr;
+  }
   if (is_named && !handler_.takes(op->get_ref<const std::string&>())) {
     return handler_.wait_for_start([self = shared_from_this(), request] { self->handle(request); });
   }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <asio/local/stream_protocol.hpp>
 #include <cstddef>
 #include <deque>
@@ -8,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "agent/feed.hpp"
 #include "agent/request_handler.hpp"
@@ -23,10 +23,15 @@ class long_request;
 class session : public std::enable_shared_from_this<session> {
 public:
   using socket_type = asio::local::stream_protocol::socket;
+  /// Asks for a place within the limit of connections. Returns the reason for a refusal, or an empty text.
+  using admission = std::function<std::string(const std::shared_ptr<session>&)>;
 
   session(socket_type socket, request_handler& handler, feed& events, std::size_t value_size_max);
 
-  void start() { proceed(); }
+  /// If `admit` is set, it must succeed before any request other than `status` and `leave` is handled.
+  void start(admission admit);
+  /// Closes the connection at once, with a refusal as the reply to the next request.
+  void turn_away(const std::string& reason);
   /// Closes the connection.
   void stop();
 
@@ -59,7 +64,8 @@ private:
   request_handler& handler_;
   feed& events_;
   control::decoder decoder_;
-  std::array<char, std::size_t{64} << 10U> piece_{};
+  admission admit_;
+  std::vector<char> piece_;  ///< small until a read fills it, since thousands of sessions may be idle
   std::string outgoing_;
   artillery::bytes outgoing_body_;
   std::shared_ptr<subscription> subscription_;

@@ -53,6 +53,17 @@ private:
   std::string shown_;
 };
 
+/// Subscribes to changes of the chain. Returns false if the agent refuses that, since it has too many connections.
+bool watch_chain(control::client& events, artillery::duration timeout) {
+  try {
+    (void)events.request({{"op", "watch"}, {"kinds", {"chain", "member"}}}, timeout);
+    return true;
+  } catch (const failure& failed) {
+    if (failed.code() != exit_code::failed) throw;
+    return false;
+  }
+}
+
 /// Waits until the agent's chain serves. Returns nothing if the agent ended: another one may take its place.
 std::optional<json> wait_at(const std::string& path, const status_options& options, artillery::time_point deadline,
                             progress_line& progress) {
@@ -60,7 +71,8 @@ std::optional<json> wait_at(const std::string& path, const status_options& optio
   control::client agent = control::connect_when_there(path, deadline);
   control::client events{path};
   try {
-    (void)events.request({{"op", "watch"}, {"kinds", {"chain", "member"}}}, options.common.timeout);
+    // Without events, each wait lasts its longest time.
+    control::client& news = watch_chain(events, options.common.timeout) ? events : agent;
     while (true) {
       json status = ask_status(agent, options);
       const bool is_leaving = status.value("leaving", false);
@@ -70,7 +82,7 @@ std::optional<json> wait_at(const std::string& path, const status_options& optio
       if (artillery::clock::now() >= deadline)
         throw failure{exit_code::timed_out, is_leaving ? "the agent is leaving" : remark_of(is_formed(status), remark)};
       progress.show(is_leaving ? "the agent is leaving" : remark);
-      events.wait_for_news(deadline);
+      news.wait_for_news(deadline);
     }
   } catch (const failure& failed) {
     if (failed.code() != exit_code::unreachable || !agent.wait_for_end(deadline)) throw;

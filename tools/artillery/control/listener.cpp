@@ -114,7 +114,7 @@ void listener::remove_stale() const {
 }
 
 void listener::bind() {
-  constexpr int backlog = 64;
+  constexpr int backlog = SOMAXCONN;
   socket_ = file_descriptor{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   if (!socket_) fail("cannot create a socket");
   // Done before the file exists, so that other users can never connect.

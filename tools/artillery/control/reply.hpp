@@ -33,5 +33,7 @@ void require_ok(const nlohmann::json& reply);
 inline constexpr std::string_view bad_request = "bad_request";
 inline constexpr std::string_view other_protocol = "other_protocol";
 inline constexpr std::string_view lock_lost = "lock_lost";
+inline constexpr std::string_view too_many_connections = "too_many_connections";
+inline constexpr std::string_view not_stored = "not_stored";
 
 }  // namespace tool::control

@@ -50,7 +50,10 @@ std::string answer_text(const json& event) {
 
 std::string end_text(const json& event) {
   return field_text(event, "answered") + " of " + field_text(event, "asked") + " answered, " +
-         field_text(event, "heard") + " received the query";
+         field_text(event, "heard") + " received the query" +
+         (event.contains("lost")
+              ? "; " + field_text(event, "lost") + " answers were lost, since they were not read in time"
+              : "");
 }
 
 std::string ready_text(const json& event) {

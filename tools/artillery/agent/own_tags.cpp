@@ -1,0 +1,99 @@
+#include "agent/own_tags.hpp"
+
+#include <asio/post.hpp>
+#include <exception>
+#include <string_view>
+#include <utility>
+
+namespace tool::agent {
+
+namespace {
+
+/// Applies the keys that a new configuration adds, changes or no longer has.
+tag_record reconfigured(const tag_record& former, const own_tags::tag_map& configured) {
+  tag_record next{configured, former.current};
+  for (const auto& [key, value] : former.configured) {
+    if (!configured.contains(key)) next.current.erase(key);
+  }
+  for (const auto& [key, value] : configured) {
+    const auto before = former.configured.find(key);
+    if (before == former.configured.end() || before->second != value) next.current[key] = value;
+  }
+  return next;
+}
+
+}  // namespace
+
+own_tags::own_tags(const agent_options& options, bool has_keys, asio::any_io_executor executor, agent_log& log)
+    : directory_{options.directory}, executor_{std::move(executor)}, log_{log}, record_{options.tags, options.tags} {
+  std::string problem;
+  try {
+    const auto former = directory_.empty() ? std::nullopt : read_tag_file(directory_);
+    if (!former) return;
+    tag_record next = reconfigured(*former, options.tags);
+    for (const std::string_view name : artillery::node_config::reserved_tags(has_keys)) {
+      if (!options.tags.contains(std::string{name})) next.current.erase(std::string{name});
+    }
+    const std::size_t size = artillery::membership::size_of(next.current);
+    const std::size_t most = artillery::node_config::tags_size_max(options.expect, has_keys);
+    if (size <= most) {
+      is_file_outdated_ = former->configured != options.tags;
+      record_ = std::move(next);
+      return;
+    }
+    problem = "together with --tag, the tags have " + std::to_string(size) + " bytes; at most " + std::to_string(most) +
+              " are allowed";
+  } catch (const std::exception& unusable) {
+    problem = unusable.what();
+  }
+  log_.write(artillery::log_level::warning, "agent",
+             "the file " + directory_ + "/tags cannot be used (" + problem +
+                 "), so the agent has only the configured tags. Set the others again with `artillery tags`, or remove "
+                 "the file");
+}
+
+own_tags::~own_tags() {
+  if (writer_) writer_->join();
+}
+
+void own_tags::node_started() {
+  if (is_file_outdated_) store([](const std::string&) {});
+}
+
+std::error_code own_tags::set(artillery::node& node, tag_map tags, stored done) {
+  if (const auto error = node.set_tags(tags)) return error;
+  record_.current = std::move(tags);
+  store(std::move(done));
+  return {};
+}
+
+std::error_code own_tags::configure(artillery::node& node, const tag_map& configured) {
+  if (configured == record_.configured) return {};
+  tag_record next = reconfigured(record_, configured);
+  if (const auto error = node.set_tags(next.current)) return error;
+  record_ = std::move(next);
+  store([](const std::string&) {});
+  return {};
+}
+
+void own_tags::store(stored done) {
+  if (directory_.empty()) return done({});
+  auto report = [this, done = std::move(done)](std::error_code error) {
+    if (!error) return done({});
+    const std::string problem = "the tags are in force, but a restart may undo the change: cannot write " + directory_ +
+                                "/tags: " + error.message() + ". Correct that, and set them again";
+    log_.write(artillery::log_level::warning, "agent", problem);
+    done(problem);
+  };
+  try {
+    if (!writer_) writer_.emplace(1);
+  } catch (const std::system_error& no_thread) {
+    return report(no_thread.code());
+  }
+  asio::post(*writer_, [this, record = record_, report = std::move(report)]() mutable {
+    const std::error_code error = write_tag_file(directory_, record);
+    asio::post(executor_, [error, finish = std::move(report)] { finish(error); });
+  });
+}
+
+}  // namespace tool::agent

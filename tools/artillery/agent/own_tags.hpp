@@ -1,0 +1,52 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <asio/thread_pool.hpp>
+#include <functional>
+#include <optional>
+#include <string>
+#include <system_error>
+
+#include "agent/agent_log.hpp"
+#include "agent/tag_file.hpp"
+#include "artillery/node.hpp"
+#include "options.hpp"
+
+namespace tool::agent {
+
+/// The agent's tags: those of its configuration, with the changes of `artillery tags`. For each key the later change
+/// wins. With a directory, the changes survive a restart. Not thread-safe.
+class own_tags {
+public:
+  using tag_map = artillery::membership::tag_map;
+  /// Receives an empty text, or one that explains why the tags are in force but not stored.
+  using stored = std::function<void(const std::string& problem)>;
+
+  /// Reads the stored changes. If they cannot be used, logs that and starts with the configured tags.
+  own_tags(const agent_options& options, bool has_keys, asio::any_io_executor executor, agent_log& log);
+  own_tags(const own_tags&) = delete;
+  own_tags& operator=(const own_tags&) = delete;
+  /// Waits until the last change is stored.
+  ~own_tags();
+
+  [[nodiscard]] const tag_map& current() const noexcept { return record_.current; }
+  /// Call it before any change. The file is written only while the node has locked the directory.
+  void node_started();
+  /// Replaces the tags, and calls `done` when they are stored. Returns the error of `node::set_tags`: then nothing has
+  /// changed, and `done` is not called.
+  [[nodiscard]] std::error_code set(artillery::node& node, tag_map tags, stored done);
+  /// Applies the differences between `configured` and the former configuration. Errors as for `set`.
+  [[nodiscard]] std::error_code configure(artillery::node& node, const tag_map& configured);
+
+private:
+  void store(stored done);
+
+  const std::string directory_;  ///< empty: nothing is stored
+  asio::any_io_executor executor_;
+  agent_log& log_;
+  tag_record record_;
+  bool is_file_outdated_ = false;            ///< the configuration has changed while the agent was down
+  std::optional<asio::thread_pool> writer_;  ///< one thread, so that a slow disk does not block the node
+};
+
+}  // namespace tool::agent
