@@ -287,7 +287,7 @@ typedef struct artillery_step {
   int64_t number;
 } artillery_step;
 
-/** Changes several objects together: all or nothing, exactly once. There may be 256 conditions, and 256 operations on
+/** Changes several objects together: all or nothing, exactly once. There may be 10,000 conditions, and as many operations on
  * each side of `ARTILLERY_STEP_OTHERWISE`. Sets `applied`, `version`, and `numbers` for the operations that were
  * applied. */
 artillery_call artillery_transact(artillery_node* node, const artillery_step* steps, size_t count,

@@ -159,6 +159,11 @@ enum class errc {
   budget_exceeded,
   /// The large value was overwritten or erased while it was being read. Begin again to get the new value.
   value_replaced,
+  /// The write would take the chain's keys and values above `replica_config::store_bytes_max`. Erase objects, or raise
+  /// the limit at all replicas.
+  store_full,
+  /// The replica already holds `replica_config::watches_max` watches. End other watches, or raise the limit.
+  too_many_watches,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

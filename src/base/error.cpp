@@ -19,6 +19,11 @@ const char* describe_data_model(errc code) noexcept {
     case errc::command_failed: return "the command threw an exception, and changed nothing";
     case errc::budget_exceeded: return "the command needed more steps than command_steps_max, and changed nothing";
     case errc::value_replaced: return "the value was overwritten or erased while it was being read: read it again";
+    case errc::store_full:
+      return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
+             "(artillery agent --memory-max) at all replicas";
+    case errc::too_many_watches:
+      return "the replica holds as many watches as watches_max allows: end other watches, or raise that limit";
     default: return "unknown error";
   }
 }
@@ -37,7 +42,9 @@ const char* describe(errc code) noexcept {
     case errc::malformed: return "the bytes are not a valid message";
     case errc::unsupported_version:
       return "the other side runs a release that lacks this operation or wire version: upgrade the older one";
-    case errc::wrong_cluster: return "the message belongs to another cluster";
+    case errc::wrong_cluster:
+      return "the other side belongs to another cluster: give both the same `cluster`. The default is 'default' for a "
+             "node, and 'artillery' for a client or a replica";
     case errc::checksum_mismatch: return "the checksum does not match";
     case errc::has_left: return "this node has left the cluster";
     case errc::unknown_member: return "no such member is known";

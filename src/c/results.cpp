@@ -69,8 +69,10 @@ int status_of(std::error_code error) noexcept {
     case errc::invalid_configuration:
     case errc::directory_in_use:
     case errc::foreign_data: return ARTILLERY_INVALID_CONFIGURATION;
+    case errc::store_full:
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
+    case errc::too_many_watches:
     case errc::busy: return ARTILLERY_BUSY;
     case errc::timed_out: return ARTILLERY_TIMED_OUT;
     case errc::outcome_unknown: return ARTILLERY_OUTCOME_UNKNOWN;

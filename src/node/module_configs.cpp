@@ -113,6 +113,7 @@ replication::replica_config replica_config_of(const node_config& node, std::uint
   config.clients_max = node.clients_max;
   config.history_bytes_max = node.history_bytes_max;
   config.large_value_size_max = node.large_value_size_max;
+  config.watches_max = node.watches_max;
   config.commands = node.commands;
   config.command_steps_max = node.command_steps_max;
   config.tags = node.tags;

@@ -155,6 +155,7 @@ std::string node_config::validate() const {
     return out_of_range("value_size_max", value_size_max, 1, value_size_most);
   if (events_max < 16 || events_max > 1'000'000) return out_of_range("events_max", events_max, 16, 1'000'000);
   if (command_steps_max == 0) return "command_steps_max is 0; a command needs at least one step";
+  if (watches_max == 0) return "watches_max is 0; it must be at least 1";
   if (waiting_calls_max == 0 || waiting_calls_max > 1'000'000)
     return out_of_range("waiting_calls_max", waiting_calls_max, 1, 1'000'000);
   if (clients_max == 0) return "clients_max is 0; at least 1 is needed, for this node itself";

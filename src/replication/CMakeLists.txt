@@ -29,7 +29,7 @@ artillery_library(replication
     operations/composed_binding.cpp operations/download_binding.cpp operations/lock_binding.cpp
     operations/object_operations_binding.cpp operations/session_binding.cpp operations/upload_binding.cpp
     operations/watch_binding.cpp
-    branch_history.cpp reading_replica.cpp restart_election.cpp
+    branch_history.cpp reading_replica.cpp record_limits.cpp model/appends.cpp restart_election.cpp
   LINKS base net)
 # This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.
 set_source_files_properties(memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -129,8 +129,7 @@ public:
   [[nodiscard]] const replica_counters& counters() const noexcept;
 
   [[nodiscard]] std::uint64_t hash(time_point now, detail::state_hash into = {}) const;
-  /// Hashes what the core would use an answer to this request for. This replaces the request's id in hashes that leave
-  /// out names.
+  /// Hashes what the core would use an answer to this request for: that replaces its id in hashes without names.
   [[nodiscard]] std::uint64_t hash_of(const authority_question& asked) const;
 
   // --- for checks of invariants ---
@@ -353,7 +352,7 @@ private:
   void reconcile(const welcome& peer, const step_context& at);
   void handle_append(const connection& from, const bytes& frame, const step_context& at);
   void handle_ack(const connection& from, const bytes& frame, const step_context& at);
-  [[nodiscard]] bool admissible(const record& next) const;
+  [[nodiscard]] bool admit(record& next, const step_context& at);
   void take(record&& next, detail::short_list<asker> waiting, const step_context& at);
   void advance_commit(std::uint64_t watermark, const step_context& at);
   void send_records(const step_context& at);
@@ -479,6 +478,7 @@ private:
   std::uint64_t looked_at_last_ = 0;
   still_questions stills_;
   lifetimes lifetimes_;
+  append_buffers appends_;
   time_point expiry_pause_until_{};
   change_history history_;
   waiting_watches watches_;

@@ -131,7 +131,8 @@ void core::send_records(const step_context& at) {
     while (sent_ < log_.last_seq() && records.count() < records_at_once()) {
       const record& next = log_.at(sent_ + 1).record;
       if (records.count() > 0 && records.size() + next.weight() > config_.append_bytes_max) break;
-      records.add(next);
+      const bool sends_suffixes = successor_speaks_ >= stream_version_with_large_records && has_appends(next);
+      sends_suffixes ? records.add(with_suffixes(next)) : records.add(next);
       sent_weight_ += next.weight();
       ++sent_;
     }
@@ -141,10 +142,22 @@ void core::send_records(const step_context& at) {
   }
 }
 
-bool core::admissible(const record& next) const {
-  return std::all_of(next.effects.begin(), next.effects.end(), [](const object_effect& effect) {
-    return effect.what == object_effect::kind::erase || detail::crc32c(effect.value) == effect.checksum;
-  });
+/// Checks the values of the next record, and completes those of its appends.
+bool core::admit(record& next, const step_context& at) {
+  for (object_effect& effect : next.effects) {
+    if (effect.is_suffix) {
+      stored before = at.objects.fetch(effect.key.text());
+      // The store may have this very record from an earlier attempt, which failed.
+      if (before.value && before.version == next.version()) {
+        before.value = before.value->slice(0, effect.kept);
+        before.checksum = detail::crc32c(*before.value);
+      }
+      if (!make_whole(effect, before, appends_)) return false;
+    } else if (effect.what == object_effect::kind::put && detail::crc32c(effect.value) != effect.checksum) {
+      return false;
+    }
+  }
+  return true;
 }
 
 void core::handle_append(const connection& from, const bytes& frame, const step_context& at) {
@@ -158,7 +171,7 @@ void core::handle_append(const connection& from, const bytes& frame, const step_
     if (i == prefetched && at.direct != nullptr) prefetched += at.direct->prefetch(std::span{*records}.subspan(i));
     record& next = (*records)[i];
     if (is_again_ && next.seq <= log_.last_seq()) continue;  // taken before the store failed
-    if (!admissible(next)) {
+    if (!admit(next, at)) {
       ++counters_.checksum_mismatches;
       return drop(from, at);
     }
@@ -190,7 +203,11 @@ void core::take(record&& next, detail::short_list<asker> waiting, const step_con
   if (disk_.on_disk()) {
     // With an engine, only the engine knows what it has.
     if (!disk_.has_engine() && disk_.notes_commit(commit_)) keep(kept_committed{commit_}, at);
-    if (has_short_deadlines(next)) {
+    // At a restart, an engine or a copy may already have a later version of the object.
+    const bool has_former = !disk_.has_engine() && (!disk_copy_.is_under_way() || mutant(mutation::suffix_beside_copy));
+    if (has_former && has_appends(next)) {
+      keep(kept_record{in_long_form(with_suffixes(next))}, at);
+    } else if (has_short_deadlines(next)) {
       keep(kept_record{in_long_form(next)}, at);
     } else {
       kept_item kept = kept_record{std::move(next)};

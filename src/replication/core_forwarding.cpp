@@ -50,6 +50,7 @@ void core::handle_forwarded_reply(const connection& from, const bytes& frame, co
   if (!reply || from.number != predecessor_) return malformed(from, at);
   const auto who = forwarded_.take(reply->request);
   if (!who) return;
+  if (reply->status == reply_status::full) return answer_write(*who, reply->status, {}, at);
   reply->request = who->request;
   encode(scratch_, epoch(), *reply);
   send(who->stream, at);

@@ -7,9 +7,9 @@
 #include "base/assert.hpp"
 #include "base/crc32c.hpp"
 #include "replication/core.hpp"
-#include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
 #include "replication/next_view.hpp"
+#include "replication/record_limits.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -18,9 +18,10 @@ constexpr std::size_t candidates_max = 32;
 /// The tail stops committing to promote a learner only if the learner lags by fewer records than this.
 constexpr std::uint64_t lag_max = 256;
 
-/// Whether a record after `seq` has more effects than a replica of an older release takes.
-bool has_large_record(const log& records, std::uint64_t seq) {
-  const auto is_large = [](const record& each) { return effects_in_long_form(each) > effects_of_older_max; };
+/// Whether a record after `seq` is larger than a replica that speaks this version takes.
+bool has_large_record(const log& records, std::uint64_t seq, std::uint8_t speaks) {
+  if (speaks >= stream_version_with_large_records) return false;
+  const auto is_large = [speaks](const record& each) { return !takes_record(effects_of_version(speaks), each); };
   while (seq < records.committed().seq) {
     const std::vector<record> some = records.committed_after(seq);
     if (std::any_of(some.begin(), some.end(), is_large)) return true;
@@ -114,8 +115,7 @@ void core::handle_position(const connection& from, const bytes& frame, const ste
 /// Decides how a learner that has just connected continues. If all that it lacks is in memory here, these records
 /// follow. Otherwise the learner begins anew.
 void core::place(learner_feed& feed, const learner_position& stands) const {
-  const bool is_older = feed.version < stream_version_with_plans;
-  if (!log_.can_continue(stands.last) || (is_older && has_large_record(log_, stands.last.seq))) {
+  if (!log_.can_continue(stands.last) || has_large_record(log_, stands.last.seq, feed.version)) {
     feed.state = learner_feed::phase::waits;
     feed.position = 0;
     return;
@@ -153,10 +153,7 @@ void core::begin_checkpoint(learner_feed& feed, const step_context& at) {
   ++counters_.checkpoints;
   feed.state = learner_feed::phase::checkpoint;
   if (!mutant(mutation::checkpoint_without_sessions)) feed.sessions = sessions_.rows();
-  for (session_row& row : feed.sessions) {
-    if (feed.version >= stream_version_with_plans) break;
-    for (replication::answered& each : row.kept) each.outcome = {};
-  }
+  for (session_row& row : feed.sessions) drop_large_outcomes(effects_of_version(feed.version), row);
   feed.next_part = 0;
   feed.next_from.clear();
   feed.parts = at.objects.parts();

@@ -23,6 +23,7 @@
 #include "replication/local_read.hpp"
 #include "replication/log.hpp"
 #include "replication/message.hpp"
+#include "replication/model/appends.hpp"
 #include "replication/model/change_history.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/lifetimes.hpp"

@@ -6,8 +6,8 @@
 
 #include "replication/core.hpp"
 #include "replication/model/evaluation.hpp"
-#include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
+#include "replication/record_limits.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -22,9 +22,9 @@ constexpr duration expiry_retry_pause = std::chrono::milliseconds{10};
 /// Returns how many effects this replica and all behind it take in one record; 0 if that is not known yet.
 std::size_t core::effects_taken() const noexcept {
   if (has_successor()) return static_cast<std::size_t>(std::min<std::uint64_t>(behind_.effects_max, effects_max));
-  const bool has_older = std::any_of(feeds_.begin(), feeds_.end(),
-                                     [](const learner_feed& each) { return each.version < stream_version_with_plans; });
-  return has_older ? effects_of_older_max : effects_max;
+  std::size_t least = effects_max;
+  for (const learner_feed& each : feeds_) least = std::min(least, effects_of_version(each.version));
+  return least;
 }
 
 head_state core::newest_state(const step_context& at) const {
@@ -51,13 +51,11 @@ void core::write_plan_of(const asker& who, const write_request& request, const s
               .effects = {}};
   // Do not run a command while no record is taken at all.
   if (!window_takes(next)) return refuse_busy(who, at);
-  evaluate_plan(*plan, newest_state(at), random_, next);
-  if (effects_in_long_form(next) > std::max(effects_taken(), effects_of_older_max)) {
+  const head_state state = newest_state(at);
+  evaluate_plan(*plan, state, appends_, random_, next);
+  if (std::string text = objection_of_older(state.effects_max, state.value_size_max, next); !text.empty()) {
     if (effects_taken() == 0) return refuse_busy(who, at);
-    refuse_plan({errc::too_large, "the chain has a replica of an older release, which takes at most " +
-                                      std::to_string(effects_of_older_max) +
-                                      " changes in one write; a lifetime counts as a change. Upgrade that replica"},
-                next);
+    refuse_plan({errc::too_large, std::move(text)}, next);
   }
   if (!window_takes(next)) return refuse_busy(who, at);
   if (next.outcome.view().front() != std::byte{0}) {

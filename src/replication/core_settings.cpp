@@ -133,6 +133,7 @@ void core::answer_other_cluster(const connection& from, const bytes& frame, cons
                  .from = config_.self,
                  .last = {},
                  .commit = 0});
+  add_cluster_name(scratch_, config_.cluster);
   send(from.number, at);
 }
 

@@ -91,8 +91,8 @@ void core::commit_object(const object_effect& effect, const record& of, const st
 
 /// The answer `busy` does not end the write, since an earlier attempt may still be in flight and may succeed.
 void core::refuse_write(const asker& who, const bytes& key, const store_failure& why, const step_context& at) {
-  const bool is_sound = why.why() == store_failure::kind::copying || why.why() == store_failure::kind::full;
-  if (!is_sound) trouble_.refused(key, at.now);
+  if (why.why() == store_failure::kind::full) return answer_write(who, reply_status::full, {}, at);
+  if (why.why() != store_failure::kind::copying) trouble_.refused(key, at.now);
   refuse_busy(who, at);
 }
 

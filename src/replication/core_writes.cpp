@@ -1,4 +1,5 @@
 // Writes at the head: evaluated against its newest state, exactly once (R10 of docs/replication.md).
+#include <algorithm>
 #include <utility>
 
 #include "base/crc32c.hpp"
@@ -157,7 +158,9 @@ bool core::window_takes(const record& next) const noexcept {
   if (mutant(mutation::no_window)) return true;
   // After a restart, this replica would not know an epoch that is not on disk, and could assign a place twice.
   if (is_short_of_replicas() || !disk_.knows_epoch() || is_new_chain() || lacks_records()) return false;
-  return log_.empty() || log_.weight() + next.weight() <= config_.window_bytes_max;
+  // A record of about the window's size would otherwise wait until nobody else writes.
+  constexpr std::size_t counted_max = std::size_t{4} << 20U;
+  return log_.empty() || log_.weight() + std::min(next.weight(), counted_max) <= config_.window_bytes_max;
 }
 
 /// Session ids are random. If a chain that begins anew counted from the start again, it would take a client of its
@@ -208,6 +211,11 @@ void core::answer_record(const asker& who, const record& done, const step_contex
 }
 
 void core::answer_write(const asker& who, reply_status status, const write_result& result, const step_context& at) {
+  if (status == reply_status::full) {
+    const accepted_link* const to = accepted_.find(who.stream);
+    if ((to != nullptr ? to->version : successor_speaks_) < stream_version_with_large_records)
+      status = reply_status::busy;
+  }
   encode(scratch_, epoch(), write_reply{.request = who.request, .status = status, .result = result, .session = 0});
   send(who.stream, at);
 }

@@ -54,7 +54,7 @@ inline reply_status take_status(reader& in) noexcept {
 
 inline constexpr std::size_t varint_size_max = 10;
 /// Maximum size of the outcome of a plan, with room for later releases.
-inline constexpr std::size_t outcome_size_limit = std::size_t{32} << 10U;
+inline constexpr std::size_t outcome_size_limit = std::size_t{128} << 10U;
 
 /// Copies a key and a small value into one block of memory.
 inline void copy_both(bytes_view key, bytes_view value, bytes& key_out, bytes& value_out) {

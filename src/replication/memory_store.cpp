@@ -58,14 +58,14 @@ struct memory_store::table final : direct_store {
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
   std::function<void(bool is_full)> full_changed;
-  std::atomic<bool> is_full{false};
+  mutable std::atomic<bool> is_full{false};
 
   void weigh(std::size_t more, std::size_t less) noexcept {
     const std::size_t now = weight.load(std::memory_order_relaxed) + more - less;
     weight.store(now, std::memory_order_relaxed);
     if (is_full.load(std::memory_order_relaxed) && now <= weight_max - weight_max / 10) set_full(false);
   }
-  void set_full(bool now) noexcept {
+  void set_full(bool now) const noexcept {
     if (is_full.exchange(now) != now && full_changed) full_changed(now);
   }
   [[nodiscard]] std::size_t counted() const noexcept { return objects.load(std::memory_order_relaxed); }
@@ -92,6 +92,7 @@ struct memory_store::table final : direct_store {
   found_version write(const new_version& next, bool commits) override;
   void commit_version(std::string_view key, std::uint64_t seq) override;
   [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
+  void expect_room(std::size_t more) const override;
   std::size_t prefetch(std::span<const replication::record> next) const noexcept override;
   void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
 };
@@ -162,6 +163,14 @@ direct_store::found_version memory_store::table::find(std::string_view key, std:
   const std::uint64_t hashed = hash(key);
   const place found = shards[shard_of(hashed)].find(hashed, key);
   return found_in(found ? version_at(found.block(), watermark) : nullptr);
+}
+
+void memory_store::table::expect_room(std::size_t more) const {
+  const std::size_t held = weight.load(std::memory_order_relaxed);
+  if (weight_max == 0 || held + more <= weight_max) return;
+  set_full(true);
+  throw store_failure{store_failure::kind::full,
+                      "it holds " + std::to_string(held) + " of at most " + std::to_string(weight_max) + " bytes"};
 }
 
 std::size_t memory_store::table::prefetch(std::span<const replication::record> next) const noexcept {
@@ -312,12 +321,11 @@ void memory_store::limit(std::size_t bytes_max, std::function<void(bool is_full)
 
 /// Throws, since a refusal by an error has to be the same at every replica.
 std::error_code memory_store::admits(std::string_view key, const bytes& value) const {
-  const std::size_t most = table_->weight_max;
-  const std::size_t held = bytes_held();
-  if (most == 0 || held + key.size() + value.size() <= most) return {};
-  table_->set_full(true);
-  throw store_failure{store_failure::kind::full,
-                      "it holds " + std::to_string(held) + " of at most " + std::to_string(most) + " bytes"};
+  const std::size_t size = key.size() + value.size();
+  if (table_->weight_max == 0 || bytes_held() + size <= table_->weight_max) return {};
+  const std::optional<bytes> before = fetch(key).value;
+  if (!before || before->size() < value.size()) table_->expect_room(before ? value.size() - before->size() : size);
+  return {};
 }
 
 std::size_t memory_store::bytes_held() const noexcept {

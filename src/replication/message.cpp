@@ -82,6 +82,7 @@ struct view_body {
 constexpr std::uint8_t record_is_applied = 1;
 constexpr std::uint8_t record_has_outcome = 2;
 constexpr unsigned effect_has_deadline = 32;
+constexpr unsigned effect_is_suffix = 64;
 
 void put_handshake_start(writer& out, frame_kind kind, std::uint32_t cluster, std::uint8_t newest) {
   detail::put_handshake(out, {detail::module::replication, static_cast<std::uint8_t>(kind), 0}, cluster, newest);
@@ -131,6 +132,7 @@ std::error_code to_error(reply_status status) noexcept {
     case reply_status::invalid: return errc::invalid_argument;
     case reply_status::token_void: return errc::token_void;
     case reply_status::unsettled: return errc::outcome_unknown;
+    case reply_status::full: return errc::store_full;
   }
   return errc::malformed;
 }
@@ -194,6 +196,18 @@ std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std:
   return std::nullopt;
 }
 
+void add_cluster_name(frame& welcome, std::string_view name) {
+  writer{welcome.header}.put_sized(as_bytes(name));
+}
+
+std::string cluster_name_of(bytes_view welcome) {
+  constexpr std::size_t before_it = 76;
+  constexpr std::size_t name_size_max = 255;
+  reader body{welcome};
+  static_cast<void>(body.take_raw(before_it));
+  return std::string{as_text(body.take_sized(name_size_max))};
+}
+
 std::uint32_t cluster_of(bytes_view first_frame) noexcept {
   constexpr std::size_t before_it = detail::wire_prefix_size + 1;  // and the key id
   reader body{first_frame};
@@ -223,7 +237,7 @@ namespace {
 void put_record_fields(frame& out, std::uint64_t epoch, const record& next, bool knows_plans) {
   const bool has_outcome = knows_plans && !next.outcome.empty();
   constexpr std::size_t fields_size_max = 2 + 8 * varint_size_max;
-  constexpr std::size_t effect_fields_size_max = 1 + sizeof(std::uint32_t) + 3 * varint_size_max;
+  constexpr std::size_t effect_fields_size_max = 1 + sizeof(std::uint32_t) + 4 * varint_size_max;
   std::size_t size_max = fields_size_max + next.outcome.size();
   for (const object_effect& effect : next.effects) {
     size_max += effect_fields_size_max + effect.key.size() + std::min(effect.value.size(), inline_value_max);
@@ -237,11 +251,13 @@ void put_record_fields(frame& out, std::uint64_t epoch, const record& next, bool
   if (has_outcome) fields.put_varint(next.outcome.size()).put_raw(next.outcome);
   fields.put_varint(next.effects.size());
   for (const object_effect& effect : next.effects) {
-    const unsigned tag = effect.tag() | (effect.deadline ? effect_has_deadline : 0U);
+    const unsigned tag =
+        effect.tag() | (effect.deadline ? effect_has_deadline : 0U) | (effect.is_suffix ? effect_is_suffix : 0U);
     fields.put(static_cast<std::uint8_t>(knows_plans ? tag : static_cast<unsigned>(effect.what)));
     fields.put_varint(effect.key.size()).put_raw(effect.key);
     if (effect.what == object_effect::kind::erase) continue;
     if (effect.deadline) fields.put_varint(static_cast<std::uint64_t>(effect.deadline->count()));
+    if (effect.is_suffix) fields.put_varint(effect.kept);
     fields.put_u32(effect.checksum).put_varint(effect.value.size());
     if (effect.value.size() <= inline_value_max) {
       fields.put_raw(effect.value);
@@ -295,12 +311,18 @@ struct record_source {
 /// Returns the size of a value that follows all headers of the frame, or 0.
 std::size_t take_effect(reader& body, const record_source& from, object_effect& effect) {
   const unsigned tag = body.take<std::uint8_t>();
-  if (!effect.set_tag(tag & ~effect_has_deadline)) body.fail();
+  if (!effect.set_tag(tag & ~(effect_has_deadline | effect_is_suffix))) body.fail();
   const bytes_view key = body.take_sized(key_size_max);
   if (key.empty()) body.fail();
   if ((tag & effect_has_deadline) != 0) {
     if (key.size() > expiring_key_size_max || is_reserved(as_text(key))) body.fail();
     effect.deadline = effect.what == object_effect::kind::put ? take_time(body) : duration{0};
+  }
+  if ((tag & effect_is_suffix) != 0) {
+    const std::uint64_t kept = body.take_varint();
+    if (effect.what != object_effect::kind::put || kept == 0 || kept > value_size_limit) body.fail();
+    effect.kept = static_cast<std::uint32_t>(kept);
+    effect.is_suffix = true;
   }
   bytes_view value;
   std::size_t trails = 0;

@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <system_error>
 #include <vector>
 
@@ -60,6 +62,10 @@ inline constexpr std::uint8_t stream_version_with_plans = 5;
 /// The oldest version in which a welcome describes the log to a restarted replica, a learner or a spare.
 inline constexpr std::uint8_t stream_version_with_branches = 6;
 
+/// The oldest version with records of more than `effects_of_version_5_max` effects, appends as suffixes, the status
+/// `full`, and the refusal of a watch.
+inline constexpr std::uint8_t stream_version_with_large_records = 6;
+
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
 enum class reply_status : std::uint8_t {
   ok = 0,
@@ -74,8 +80,9 @@ enum class reply_status : std::uint8_t {
   // Of a write, since version 3: it may have been accepted; to be repeated under the same number.
   // Of a welcome, since version 6: the sender is passive (R14).
   unsettled = 9,
+  full = 10,  // of a write, since version 6
 };
-inline constexpr std::uint8_t reply_status_max = 9;
+inline constexpr std::uint8_t reply_status_max = 10;
 
 [[nodiscard]] std::error_code to_error(reply_status status) noexcept;
 
@@ -85,7 +92,9 @@ inline constexpr std::size_t inline_value_max = 512;
 /// Maximum number of records in one append.
 inline constexpr std::size_t append_records_max = 4096;
 /// Maximum number of effects of one record.
-inline constexpr std::size_t effects_max = 1024;
+inline constexpr std::size_t effects_max = 32'768;
+/// The same before `stream_version_with_large_records`.
+inline constexpr std::size_t effects_of_version_5_max = 1024;
 /// The same before `stream_version_with_plans`.
 inline constexpr std::size_t effects_of_older_max = 64;
 inline constexpr std::size_t frame_header_size = 12;
@@ -202,6 +211,10 @@ struct write_reply {
 // --- encoding: each clears `out` first ---
 void encode(frame& out, std::uint32_t cluster, const hello& message);
 void encode(frame& out, std::uint32_t cluster, const welcome& message);
+/// Adds the sender's cluster to its welcome for a peer of another cluster.
+void add_cluster_name(frame& welcome, std::string_view name);
+/// Returns that name. Empty if an older release has sent the welcome.
+[[nodiscard]] std::string cluster_name_of(bytes_view welcome);
 /// Appends a record without its seq. Its epoch is at most `epoch`. `speaks`: the version of the stream.
 void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uint8_t speaks = stream_version);
 /// Decodes `count` consecutive records that were encoded one after another with the epoch of the first.

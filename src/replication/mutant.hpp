@@ -105,6 +105,7 @@ enum class mutation : std::uint8_t {
   deadline_from_reading,        ///< a lifetime counts from up to a second before the write
   new_head_never_expires,       ///< nothing expires after the first change of the view
   pieces_end_with_upload,       ///< the pieces of a large value keep the deadline of their upload
+  suffix_beside_copy,           ///< the log has only the suffix of an append, though a copy may have a later version
   session_row_stays,            ///< the reserved object of a session is left behind when the session ends
   deadline_stays,               ///< a replica reports a deadline for work that it never does, so it stays in the past
   refuses_larger_records,       ///< a replica refuses records with values above its own limit

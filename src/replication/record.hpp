@@ -27,7 +27,11 @@ struct object_effect {
   std::uint32_t checksum = 0;  // of the value, computed by the client
   effect_remark remark{};
   bool is_first = false;  // the direct store had no version of the object, not even an erase
-  version former{};       // of the object; each replica notes it for its own watches
+  /// Of an append: the size of the former value, with which the new one begins. 0 for all others, and if it is not
+  /// known.
+  std::uint32_t kept = 0;
+  bool is_suffix = false;  // `value` lacks these bytes: see model/appends.hpp
+  version former{};        // of the object; each replica notes it for its own watches
   /// If set, the effect also replaces the object's terms: by this deadline, or with 0 by none. That is short for a
   /// second effect on a reserved object: see model/short_deadlines.hpp.
   std::optional<duration> deadline{};

@@ -57,8 +57,8 @@ TEST_CASE("a transaction with a fault names the cause and changes nothing", "[tr
       for (std::size_t i = 0; i < count; ++i) t.put(std::to_string(i), std::string(size, 'x'));
     };
   };
-  refused(many(256, 1), errc::too_large, "257 operations; the limit is 256");
-  refused(many(20, 2000), errc::too_large, "the limit is 34768");
+  refused(many(10'000, 1), errc::too_large, "10001 operations; the limit is 10000");
+  refused(many(9000, 2000), errc::too_large, "the limit is 16777216");
   CHECK(chain.attempt<write_result>([&](auto done) { chain.at(0).async_put(reserved_prefix, "x", done); }).error ==
         errc::invalid_argument);
 }
@@ -79,7 +79,46 @@ TEST_CASE("the largest transaction, in which every object expires, reaches all r
   for (std::size_t i = 0; i < transaction::operations_max; ++i) all.put(std::to_string(i), "v", expires_after(1h));
   const version written = chain.transact(all).version;
   for (std::size_t i = 0; i < 3; ++i)
-    CHECK(chain.eventually([&] { return chain.at(i).try_read("255").version == written; }));
+    CHECK(chain.eventually([&] { return chain.at(i).try_read("9999").version == written; }));
+}
+
+TEST_CASE("a transaction of 16 MiB reaches all replicas while others write", "[transactions]") {
+  data_nodes chain{3};
+  bool has_ended = false;
+  std::function<void()> write_again = [&] {
+    chain.at(0).async_put("busy", "v", [&](std::error_code error, const write_result&) {
+      if (!error && !has_ended) write_again();
+    });
+  };
+  for (int i = 0; i < 4; ++i) write_again();
+  transaction all;
+  const bytes value{std::string((1U << 20U) - 2, 'x')};
+  for (int i = 10; i < 26; ++i) all.put(std::to_string(i), value);
+  const version written = chain.transact(all).version;
+  has_ended = true;
+  for (std::size_t i = 0; i < 3; ++i)
+    CHECK(chain.eventually([&] { return chain.at(i).try_read("25").version == written; }));
+}
+
+TEST_CASE("at the memory limit, only writes that need more memory fail, and at once", "[transactions]") {
+  data_nodes chain{2, [](node_config& config, std::size_t) { config.store_bytes_max = 10'000; }};
+  const auto of_size = [](std::size_t size) { return bytes{std::string(size, 'x')}; };
+  const auto put = [&](const bytes& key, std::size_t size) {
+    return chain
+        .attempt<write_result>([&](auto done) { chain.tail().async_put(key, of_size(size), call_options{1h}, done); })
+        .error;
+  };
+  REQUIRE_FALSE(put("a", 9000));
+  CHECK(put("b", 1000) == errc::store_full);
+  CHECK(chain.try_transact(transaction{}.append("a", of_size(1000))).error == errc::store_full);
+  const auto together = chain.try_transact(transaction{}.put("b", of_size(600)).put("c", of_size(600)));
+  CHECK(together.error == errc::store_full);
+  CHECK(mentions(together.result.problem, "store_bytes_max"));
+  CHECK(chain.value_of("b") == "(absent)");
+
+  CHECK_FALSE(put("a", 8999));
+  chain.transact(transaction{}.set_lifetime("a", expires_after(1h)));
+  chain.transact(transaction{}.erase("a").put("b", of_size(8000)));
 }
 
 TEST_CASE("additions that are in flight while the head fails count exactly once", "[transactions]") {

@@ -1,3 +1,4 @@
+#include <array>
 #include <asio/bind_cancellation_slot.hpp>
 #include <asio/cancellation_signal.hpp>
 #include <asio/detached.hpp>
@@ -38,6 +39,24 @@ std::uint64_t metric_of_all(data_nodes& chain, std::string_view name) {
 }
 
 }  // namespace
+
+TEST_CASE("a watch above the limit fails at once, and the others go on", "[watches]") {
+  data_nodes chain{1, [](node_config& config, std::size_t) { config.watches_max = 2; }};
+  client remote = remote_client(chain);
+  const version start = chain.put("other", "v");
+  watch first = chain.at(0).watch(key_range::only("a"), start);
+  watch second = remote.watch(key_range::only("a"), start);
+  const std::array<pending<change_batch>, 2> waiting;
+  first.async_next(waiting[0]);
+  second.async_next(waiting[1]);
+  REQUIRE(chain.eventually([&] { return chain.at(0).status().replica.watches == 2; }));
+  watch here = chain.at(0).watch(key_range::only("b"), start);
+  CHECK(chain.next(here).error == errc::too_many_watches);
+  watch elsewhere = remote.watch(key_range::only("b"), start);
+  CHECK(chain.next(elsewhere).error == errc::too_many_watches);
+  chain.put("a", "v");
+  for (const auto& each : waiting) CHECK(chain.wait_for(each).result.changes.size() == 1);
+}
 
 TEST_CASE("a watch reports each later change of its range, with the former version", "[watches]") {
   data_nodes chain{3};

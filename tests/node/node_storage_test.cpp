@@ -37,6 +37,32 @@ TEST_CASE("a node that is a chain of its own has its data after a restart", "[no
   }
 }
 
+TEST_CASE("each replica logs only what is appended, and has the whole value after a restart", "[node][storage]") {
+  storing_nodes of;
+  std::vector<watched*> three;
+  for (const char* name : {"a", "b", "c"}) three.push_back(&of.start(name, 3));
+  of.put(*three[0], "other", "v");
+  std::string whole;
+  std::size_t ended = 0;
+  constexpr std::size_t appends = 200;
+  const std::string part(1000, 'x');
+  for (std::size_t i = 0; i < appends; ++i) {
+    whole += part;
+    three[0]->node->async_transact(replication::transaction{}.append("k", part), call_options{30s},
+                                   [&](std::error_code error, auto&&...) { ended += error ? 0U : 1U; });
+  }
+  REQUIRE(of.all.until([&] { return ended == appends; }, 30s));
+  for (watched* one : three) of.kill(*one);
+  for (const char* name : {"a", "b", "c"}) {
+    std::ifstream log{of.folder(name) + "/chain/log-0000000000000001", std::ios::binary};
+    const auto logged = static_cast<std::size_t>(std::count(std::istreambuf_iterator<char>{log}, {}, 'x'));
+    CHECK(logged >= whole.size());
+    CHECK(logged < 2 * whole.size());
+  }
+  three = {&of.start("a", 3), &of.start("b", 3), &of.start("c", 3)};
+  for (watched* one : three) CHECK(of.read(*one, "k") == whole);
+}
+
 TEST_CASE("a node whose data on disk was damaged sets it aside, and gets a copy from the chain", "[node][storage]") {
   storing_nodes of;
   std::vector<watched*> three;

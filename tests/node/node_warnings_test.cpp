@@ -174,11 +174,11 @@ TEST_CASE("a chain at its memory limit refuses writes and says why, and accepts 
   const auto put = [&](const char* key) {
     return all
         .result_of<replication::write_result>(
-            [&](auto done) { one.node->async_put(key, value, call_options{300ms}, std::move(done)); })
+            [&](auto done) { one.node->async_put(key, value, call_options{15s}, std::move(done)); })
         .first;
   };
   REQUIRE_FALSE(put("a"));
-  CHECK(put("b") == errc::timed_out);
+  CHECK(put("b") == errc::store_full);
   CHECK(warns_of(one, "erase objects, or raise `store_bytes_max`"));
   REQUIRE_FALSE(all.result_of<replication::write_result>(
                        [&](auto done) { one.node->async_erase("a", call_options{15s}, std::move(done)); })

@@ -157,9 +157,10 @@ TEST_CASE("connections with a different cluster name, module or protocol version
   config.cluster = "another cluster";
   client stranger{chain.io().get_executor(), config};
   stranger.async_run(asio::detached);
-  const auto read = chain.wait([&](read_outcome done) { stranger.async_read("k", strong, read_options{200ms}, done); },
-                               read_outcome{});
-  REQUIRE(read.error() == errc::timed_out);
+  const auto read =
+      chain.wait([&](read_outcome done) { stranger.async_read("k", strong, read_options{1h}, done); }, read_outcome{});
+  REQUIRE(read.error() == errc::wrong_cluster);
+  CHECK(stranger.status().other_cluster == "test");
 }
 
 TEST_CASE("invalid frames after a valid handshake do not affect other connections", "[replication][trouble]") {

@@ -202,6 +202,7 @@ struct node_config {
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
   replication::command_map commands = {};
   std::size_t command_steps_max = 10'000;
+  std::size_t watches_max = 65'536;
 
   /// Network interfaces on which the node announces itself and looks for others, as in
   /// `discovery::config::interfaces`. If the list is empty (default), `interfaces_of_discovery` chooses them.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "artillery/clock.hpp"
 
@@ -63,6 +64,8 @@ struct client_status {
   /// Start time of the earliest write without an answer, including writes that are still in progress. Writes that were
   /// given up count only until another write is answered.
   std::optional<time_point> unanswered_since;
+  /// The cluster of the replica that last refused this client for its `cluster`. Empty if none did, or it did not say.
+  std::string other_cluster = {};
 };
 
 /// Counters of a client. They only increase.

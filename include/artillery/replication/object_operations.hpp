@@ -85,7 +85,7 @@ public:
                           std::forward<Token>(token));
   }
 
-  /// Erases all objects of a range, in ascending order. Each batch of up to `transaction::operations_max` objects is
+  /// Erases all objects of a range, in ascending order. Each batch of up to 256 objects is
   /// one write, with its own timeout. Signature: void(std::error_code, erase_result). Errors: `errc::invalid_range`.
   template <class Token>
   auto async_erase_range(key_range range, const write_options& options, Token&& token) {

@@ -69,10 +69,12 @@ private:
 /// Each of the two lists may name a key only once. All changed objects get the same version.
 class transaction {
 public:
-  static constexpr std::size_t conditions_max = 256;
+  static constexpr std::size_t conditions_max = 10'000;
   /// Maximum number of operations in each of the two lists.
-  static constexpr std::size_t operations_max = 256;
-  /// All keys and values of a transaction together may exceed the chain's `value_size_max` by this many bytes.
+  static constexpr std::size_t operations_max = 10'000;
+  /// Maximum size of all keys and values together. docs/data-model.md has the limits while older releases are replicas.
+  static constexpr std::size_t bytes_max = std::size_t{16} << 20U;
+  /// If that is more, they may exceed the chain's `value_size_max` by this many bytes.
   static constexpr std::size_t extra_bytes_max = std::size_t{32} << 10U;
 
   struct test {

@@ -278,16 +278,16 @@ struct replica_config {
   /// this long. See `event::kind::chain_stopped`.
   duration stopped_after = std::chrono::seconds{1};
 
-  /// Maximum number of bytes of all keys and values in the replica's own `memory_store` (0: no limit). Above it, the
-  /// head refuses to write objects, and writes end with `errc::timed_out`. Objects can still be erased. Set the same
-  /// limit at all replicas.
+  /// Maximum number of bytes of all keys and values in the replica's own `memory_store` (0: no limit). A write that
+  /// needs more fails with `errc::store_full`. Objects can still be made smaller, and erased. Set the same limit at all
+  /// replicas.
   std::size_t store_bytes_max = 0;
 
   /// Maximum size in bytes of the newest changes that the replica keeps for watches (default: 16 MiB). A watch that
   /// falls further behind fails with `errc::compacted`. To know the former version, the replica reads each object
   /// before it is written. With 0, it spares these reads, and all watches fail. The newest 16 KiB are always kept.
   std::size_t history_bytes_max = std::size_t{16} << 20U;
-  /// Maximum number of watches that wait at this replica. Further ones wait at another replica, or try again later.
+  /// Maximum number of watches that wait at this replica. A new one then fails with `errc::too_many_watches`.
   std::size_t watches_max = 65'536;
   /// Maximum size in bytes of a value that is written as a stream (default: 1 GiB). The limit of the head applies.
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;

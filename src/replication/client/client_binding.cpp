@@ -67,7 +67,11 @@ void client_binding::core_transfer(const connection& which, transfer what, time_
 }
 
 void client_binding::sink::differs(const settings_difference& what, const endpoint& who) {
-  owner_.log(log_level::warning, explain(what, "the replica at " + to_string(who)));
+  std::string text = explain(what, "the replica at " + to_string(who));
+  if (const client_core& core = owner_.core_; what.setting == "cluster" && !core.status().other_cluster.empty())
+    text +=
+        ". It is " + text_of_key(core.status().other_cluster) + " there, and " + text_of_key(core.cluster()) + " here";
+  owner_.log(log_level::warning, text);
 }
 
 void client_binding::sink::answer(request_id request, std::error_code error, const read_result& result) {

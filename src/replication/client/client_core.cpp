@@ -180,7 +180,7 @@ void client_core::welcomed(peer& which, const certified_peer& by, const bytes& f
                            client_effects& out) {
   std::error_code error;
   const auto message = decode_welcome(frame, cluster_, error);
-  if (error == errc::wrong_cluster) note_difference({"cluster", cluster_, cluster_of(frame)}, which.link.to(), out);
+  if (error == errc::wrong_cluster) return refused_by_other_cluster(which, frame, now, out);
   if (!message) return malformed(which, now, out);
   note_difference({"chain", config_.chain, message->chain}, which.link.to(), out);
   if (!may_be(by, message->from.node)) {
@@ -397,8 +397,9 @@ std::optional<time_point> client_core::next_deadline() const {
   return next;
 }
 
-client_status client_core::status() const noexcept {
-  client_status now{.cut_off_since = cut_off_since(), .unanswered_since = unanswered_since_};
+client_status client_core::status() const {
+  client_status now{
+      .cut_off_since = cut_off_since(), .unanswered_since = unanswered_since_, .other_cluster = other_cluster_};
   for (const operation& op : operations_) {
     if (!op.is_read && (!now.unanswered_since || op.asked_at < *now.unanswered_since))
       now.unanswered_since = op.asked_at;

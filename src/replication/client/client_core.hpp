@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string>
 #include <system_error>
 #include <vector>
 
@@ -49,6 +50,7 @@ public:
 ///
 /// Errors of reads and writes:
 /// - `invalid_argument` (an empty or too long key), `too_large`, `would_overflow` (the queue is full): nothing changed.
+/// - `wrong_cluster`: the replicas at all configured addresses belong to another cluster.
 /// - `timed_out`: there was no answer by the deadline. A write was not sent, or was refused each time.
 /// - `outcome_unknown`, only of writes: the write may or may not have happened.
 /// - `token_void`, `not_head`, only of reads: see `core::read`.
@@ -96,7 +98,8 @@ public:
   };
   /// Returns the plain writes that have no answer yet, ordered by their ids.
   [[nodiscard]] std::vector<open_write> open_writes() const;
-  [[nodiscard]] client_status status() const noexcept;
+  [[nodiscard]] client_status status() const;
+  [[nodiscard]] const std::string& cluster() const noexcept { return config_.cluster; }
   [[nodiscard]] const client_counters& counters() const noexcept;
   /// The view that operations use. Its epoch is 0 until the first view arrives.
   [[nodiscard]] const replication::view& view() const noexcept;
@@ -114,10 +117,11 @@ private:
     request_id key = 0;
     bool is_read = false;
     phase state = phase::queued;
-    bool is_encoded = false;   // a query in `object`, or a plan in `what.value`
-    bool is_poll = false;      // a query for changes: its answer may take long
-    bool has_answers = false;  // of a poll: some have come, and more follow
-    version reached;           // of a poll: its position
+    bool is_encoded = false;    // a query in `object`, or a plan in `what.value`
+    bool is_poll = false;       // a query for changes: its answer may take long
+    bool has_answers = false;   // of a poll: some have come, and more follow
+    bool is_continued = false;  // of a poll: see `query::is_continued`
+    version reached;            // of a poll: its position
     acknowledgement ack = acknowledgement::all;
     bytes object;
     consistency level;             // of a read
@@ -145,6 +149,7 @@ private:
     std::uint64_t reads_asked = 0;
     std::uint64_t reads_answered = 0;
     bool has_polled = false;
+    bool is_of_other_cluster = false;
     time_point part_came_at = time_point::min();  // when part of a long frame last arrived
     std::optional<time_point> pinged_at{};        // to measure the round trip
     std::optional<duration> round_trip{};
@@ -201,6 +206,8 @@ private:
   // client_settings.cpp: the chain's settings, and how they affect this client
   void settings_told(peer& by, const bytes& frame, time_point now, client_effects& out);
   void note_difference(const settings_difference& what, const endpoint& who, client_effects& out);
+  void refused_by_other_cluster(peer& by, const bytes& welcome, time_point now, client_effects& out);
+  [[nodiscard]] bool finds_only_other_clusters() const noexcept;
   [[nodiscard]] bool is_too_large(const replication::write& what) const noexcept;
   [[nodiscard]] std::uint64_t writes_at_once() const noexcept;
   [[nodiscard]] std::optional<time_point> answer_due_at(const operation& read) const noexcept;
@@ -289,6 +296,7 @@ private:
   std::optional<time_point> unanswered_since_;    // start of the first write given up since the last answer
   time_point checks_writes_at_{};                 // when to find out whether writes are answered again
   std::vector<settings_difference> differences_;  // already reported
+  std::string other_cluster_;
   client_counters counters_;
   frame scratch_;  // no state: reused memory for the frame being encoded
 };

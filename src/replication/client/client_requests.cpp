@@ -66,6 +66,7 @@ void client_core::submit(operation&& op, time_point now, client_effects& out) {
   ++queued_;
   (op.is_read ? read_queue_ : write_queue_).push_back(op.key);
   operation& kept = operations_.insert(std::move(op));
+  if (finds_only_other_clusters()) return refuse(kept, errc::wrong_cluster, out);
   if (kept.deadline) arm(kept, *kept.deadline);
   pump(now, out);
 }
@@ -274,8 +275,15 @@ void client_core::write_answered(peer& from, const bytes& frame, time_point now,
 
 void client_core::refused(operation& op, reply_status status, const peer& from, time_point now, client_effects& out) {
   switch (status) {
-    case reply_status::too_large:
     case reply_status::invalid:
+      // Release 054ca21f cannot decode a transaction of more than 256 operations.
+      if (!op.is_read && op.is_encoded && !op.has_stray && from.here.version < stream_version_with_large_records) {
+        refuse(op, errc::unsupported_version, out);
+        return pump(now, out);
+      }
+      [[fallthrough]];
+    case reply_status::too_large:
+    case reply_status::full:
     case reply_status::token_void:
       // Every attempt gets this answer, unless the limit has changed. Then a stray attempt may still be accepted.
       refuse(op, op.has_stray ? make_error_code(errc::outcome_unknown) : to_error(status), out);

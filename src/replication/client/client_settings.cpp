@@ -34,6 +34,21 @@ void client_core::note_difference(const settings_difference& what, const endpoin
   out.differs(what, who);
 }
 
+void client_core::refused_by_other_cluster(peer& by, const bytes& welcome, time_point now, client_effects& out) {
+  by.here.is_of_other_cluster = true;
+  other_cluster_ = cluster_name_of(welcome);
+  note_difference({"cluster", cluster_, cluster_of(welcome)}, by.link.to(), out);
+  malformed(by, now, out);
+  if (!finds_only_other_clusters()) return;
+  while (!operations_.empty()) refuse(operations_[0], errc::wrong_cluster, out);
+}
+
+/// The client goes on connecting, so this ends when one of its own replicas answers.
+bool client_core::finds_only_other_clusters() const noexcept {
+  return view_.epoch == 0 &&
+         std::all_of(peers_.begin(), peers_.end(), [](const peer& each) { return each.here.is_of_other_cluster; });
+}
+
 /// Whether the write exceeds the limit of this client, or that of the head, which would refuse it.
 bool client_core::is_too_large(const replication::write& what) const noexcept {
   const peer* const to = writer();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 #include <string>
 
 #include "base/crc32c.hpp"
@@ -17,18 +18,23 @@ constexpr duration replaced_pieces_stay = std::chrono::seconds{30};
 constexpr duration at_once{1};
 /// Size of a request that its record may keep alive.
 constexpr std::size_t shared_bytes_max = 1024;
+/// Number of changes that are found faster without an index.
+constexpr std::size_t searched_max = 32;
 
 }  // namespace
 
 /// An object has up to three effects: itself, its terms, and the session of its former pieces. Two more are for a
 /// session and the clock.
 std::size_t draft::objects_max() const noexcept {
-  return std::min(transaction::operations_max, (on_.effects_max - 2) / 3);
+  return std::min(erased_at_once_max, (on_.effects_max - 2) / 3);
 }
 
 const draft::changed* draft::find(const bytes& key) const noexcept {
-  const auto found = std::find_if(changes_.begin(), changes_.end(), [&](const changed& c) { return c.key == key; });
-  return found == changes_.end() ? nullptr : &*found;
+  const auto first = std::span{changes_}.first(std::min(changes_.size(), searched_max));
+  const auto found = std::find_if(first.begin(), first.end(), [&](const changed& c) { return c.key == key; });
+  if (found != first.end()) return &*found;
+  const auto place = places_.find(key);
+  return place == places_.end() ? nullptr : &changes_[place->second];
 }
 
 stored draft::get(const bytes& key) const {
@@ -68,6 +74,7 @@ void draft::set(changed next) {
   }
   constexpr std::size_t usual_size = 4;
   if (changes_.empty()) changes_.reserve(usual_size);
+  if (changes_.size() >= searched_max) places_.emplace(next.key, changes_.size());
   changes_.push_back(std::move(next));
 }
 
@@ -95,6 +102,15 @@ void draft::put(const bytes& key, bytes value, const lifetime& lasts, change::ki
   set({key, std::move(value), cause, terms});
 }
 
+void draft::append(const bytes& key, const stored& before, bytes whole) {
+  const bool extends_stored = before.value && find(key) == nullptr;
+  put(key, std::move(whole), lifetime::unchanged(), change::kind::append);
+  if (!extends_stored) return;
+  changed& added = changes_.back();
+  added.kept = before.value->size();
+  added.checksum = detail::crc32c(added.value->view().subspan(added.kept), before.checksum);
+}
+
 void draft::erase(const bytes& key, change::kind cause) {
   set({key, std::nullopt, cause});
 }
@@ -109,6 +125,17 @@ void draft::drop_terms(const bytes& key, bool is_overwritten) {
 }
 
 // --- reserved objects ---
+
+/// Only the growth of all objects together counts. So a write that frees as much as it needs always passes.
+void draft::expect_room() const {
+  std::size_t needed = 0;
+  std::size_t freed = 0;
+  for (const changed& each : changes_) {
+    if (each.value) needed += each.key.size() + each.value->size();
+    if (const auto before = on_.objects.fetch(each.key.text()).value) freed += each.key.size() + before->size();
+  }
+  if (needed > freed) on_.direct->expect_room(needed - freed);
+}
 
 void draft::admit(const bytes& key, const bytes& value) const {
   const std::error_code error = on_.objects.admits(key.text(), value);
@@ -162,7 +189,7 @@ void draft::replace_terms(const bytes& key, const object_terms& next, bool is_ov
   const lifetimes::known_object* const before = on_.lifetimes.find(key);
   if (!next.is_none()) {
     put_reserved(reserved_key(reserved_kind::terms, key.text()), encode_row(next));
-    admit(reserved_.back().key, reserved_.back().value);
+    if (!has_limit()) admit(reserved_.back().key, reserved_.back().value);
     if (next.deadline != duration{0}) tell_time();
   } else if (before != nullptr) {
     erase_reserved(reserved_key(reserved_kind::terms, key.text()));
@@ -186,11 +213,12 @@ bytes draft::for_log(const bytes& part) const {
 }
 
 void draft::finish(record& into) {
+  if (has_limit()) expect_room();
   std::size_t size = 0;
   into.effects.reserve(into.effects.size() + changes_.size() + reserved_.size());
   for (const changed& each : changes_) {
     size += each.key.size();
-    if (each.value) admit(each.key, *each.value);
+    if (each.value && !has_limit()) admit(each.key, *each.value);
     if (each.value || on_.objects.fetch(each.key.text()).value) {
       object_effect& effect = into.effects.emplace_back();
       effect.what = each.value ? object_effect::kind::put : object_effect::kind::erase;
@@ -199,14 +227,15 @@ void draft::finish(record& into) {
       if (each.value) {
         size += each.value->size();
         effect.value = for_log(*each.value);
-        effect.checksum = detail::crc32c(effect.value);
+        effect.kept = static_cast<std::uint32_t>(each.kept);
+        effect.checksum = each.kept != 0 ? each.checksum : detail::crc32c(effect.value);
       }
       if (shorten_terms(each.terms, effect)) continue;
     }
     replace_terms(each.key, each.terms, each.value.has_value());
   }
   const auto is_put = [](const changed& each) { return each.value.has_value(); };
-  const std::size_t size_max = on_.value_size_max + transaction::extra_bytes_max;
+  const std::size_t size_max = write_size_max(on_.value_size_max);
   if (size > size_max && std::any_of(changes_.begin(), changes_.end(), is_put)) {
     throw plan_refused{{errc::too_large, "the changed objects have " + std::to_string(size) +
                                              " bytes of keys and values; the limit is " + std::to_string(size_max)}};

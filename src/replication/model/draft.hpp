@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <exception>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -47,13 +48,15 @@ public:
     std::optional<bytes> value;
     change::kind cause = change::kind::put;
     object_terms terms{};
+    std::size_t kept = 0;        ///< see `object_effect::kept`
+    std::uint32_t checksum = 0;  ///< of the value, if `kept` is not 0
   };
 
   explicit draft(const head_state& on) noexcept : on_{on} {}
 
   [[nodiscard]] const head_state& state() const noexcept { return on_; }
   [[nodiscard]] duration time() const noexcept { return on_.lifetimes.clock.time(on_.now); }
-  /// Number of objects that surely fit into one record.
+  /// Number of objects that one record erases by itself. They surely fit into it.
   [[nodiscard]] std::size_t objects_max() const noexcept;
   /// Number of objects that are changed so far, including reserved ones.
   [[nodiscard]] std::size_t size() const noexcept { return changes_.size() + reserved_.size(); }
@@ -68,6 +71,8 @@ public:
   /// `pieces`: the upload, if `value` stands for a large value.
   void put(const bytes& key, bytes value, const lifetime& lasts, change::kind cause = change::kind::put,
            session_id pieces = session_id::none);
+  /// `whole` is the value of `before`, and more.
+  void append(const bytes& key, const stored& before, bytes whole);
   void erase(const bytes& key, change::kind cause = change::kind::erase);
   /// Erases an object whose lifetime is over. If its terms no longer hold, it erases only these.
   void expire(const bytes& key);
@@ -87,6 +92,8 @@ public:
 private:
   [[nodiscard]] const changed* find(const bytes& key) const noexcept;
   void set(changed next);
+  [[nodiscard]] bool has_limit() const noexcept { return on_.direct != nullptr && on_.config.store_bytes_max != 0; }
+  void expect_room() const;
   void admit(const bytes& key, const bytes& value) const;
   void put_reserved(bytes key, bytes value);
   void erase_reserved(bytes key);
@@ -96,6 +103,7 @@ private:
 
   const head_state& on_;
   std::vector<changed> changes_;
+  std::map<bytes, std::size_t> places_;  ///< in `changes_`, of all but the first few
   std::vector<object_effect> reserved_;
   bool tells_time_ = false;
 };

@@ -48,7 +48,8 @@ std::int64_t number_in(const bytes& key, const bytes& value) {
 /// Evaluates each kind of request.
 class evaluator {
 public:
-  evaluator(draft& changes, detail::random& random) noexcept : changes_{changes}, random_{random} {}
+  evaluator(draft& changes, append_buffers& appends, detail::random& random) noexcept
+      : changes_{changes}, appends_{appends}, random_{random} {}
 
   plan_outcome outcome;
   bool has_succeeded = true;
@@ -171,9 +172,7 @@ private:
           {errc::too_large, "nothing can be appended to the large value " + text_of_key(next.key.text())}};
     const std::size_t size = start.size() + next.value.size();
     expect_no(check_value(next.key, size, on().value_size_max));
-    bytes_buffer whole{size};
-    std::copy_n(next.value.data(), next.value.size(), std::copy_n(start.data(), start.size(), whole.data()));
-    changes_.put(next.key, std::move(whole).freeze(size), lifetime::unchanged(), change::kind::append);
+    changes_.append(next.key, before, appends_.joined(start, next.value));
     return static_cast<std::int64_t>(size);
   }
 
@@ -205,6 +204,7 @@ private:
   }
 
   draft& changes_;
+  append_buffers& appends_;
   detail::random& random_;
 };
 
@@ -236,14 +236,18 @@ void erase_due(const deadline_queue& queue, duration time, std::size_t count_max
 
 }  // namespace
 
-void evaluate_plan(const write_plan& plan, const head_state& on, detail::random& random, record& into) {
+void evaluate_plan(const write_plan& plan, const head_state& on, append_buffers& appends, detail::random& random,
+                   record& into) {
   draft changes{on};
-  evaluator evaluate{changes, random};
+  evaluator evaluate{changes, appends, random};
   try {
     std::visit(evaluate, plan);
     changes.finish(into);
   } catch (const plan_refused& refused) {
     return refuse_plan(refused.why, into);
+  } catch (const store_failure& failure) {
+    if (failure.why() != store_failure::kind::full) throw;
+    return refuse_plan({errc::store_full, make_error_code(errc::store_full).message()}, into);
   }
   into.result = {evaluate.has_succeeded, on.next};
   into.outcome = encode_outcome(evaluate.outcome);

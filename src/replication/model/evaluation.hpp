@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/random.hpp"
+#include "replication/model/appends.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/request.hpp"
 #include "replication/record.hpp"
@@ -12,7 +13,8 @@ namespace artillery::replication {
 /// Sets the effects, the result and the outcome of the record. A refused request has no effects, but is a record all
 /// the same: it may depend on writes that are not committed yet, and a repeated request must get the same answer.
 /// `random` draws the ids of sessions.
-void evaluate_plan(const write_plan& plan, const head_state& on, detail::random& random, record& into);
+void evaluate_plan(const write_plan& plan, const head_state& on, append_buffers& appends, detail::random& random,
+                   record& into);
 
 /// Makes `into` a record that only reports the refusal.
 void refuse_plan(objection why, record& into);

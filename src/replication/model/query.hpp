@@ -29,6 +29,8 @@ struct query {
   version after{};
   /// The replica pushes answers of this weight in all before the last one. With 0, the first answer ends the query.
   std::size_t window = 0;
+  /// The watch has had an answer. So it waits for a place at a full replica, and does not fail. This is not sent.
+  bool is_continued = false;
 };
 
 inline constexpr std::size_t cursor_size_max = key_size_max + 16;
@@ -46,7 +48,7 @@ struct continuation {
 };
 
 struct query_result {
-  /// `too_large`, `invalid_cursor`, `compacted` or `future_version`: repeating the query would not help.
+  /// `too_large`, `invalid_cursor`, `compacted`, `future_version` or `too_many_watches`: the query is not repeated.
   std::error_code refusal{};
   objects_result found{};  // for changes, `as_of` is the new position of the watch
   std::uint64_t count = 0;

@@ -9,7 +9,8 @@ namespace artillery::replication {
 namespace {
 
 /// The position in this list, from 1 on, is the code on the wire.
-constexpr std::array query_errors{errc::too_large, errc::invalid_cursor, errc::compacted, errc::future_version};
+constexpr std::array query_errors{errc::too_large, errc::invalid_cursor, errc::compacted, errc::future_version,
+                                  errc::too_many_watches};
 
 constexpr std::size_t changes_per_reply_max = 1U << 16U;
 constexpr std::uint8_t page_descends = 1;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -16,6 +17,14 @@
 // Writes that the head evaluates to any number of effects and to an outcome (docs/wire-format.md, "Requests").
 
 namespace artillery::replication {
+
+/// Number of objects that one record erases of a range or of a session.
+inline constexpr std::size_t erased_at_once_max = 256;
+
+/// Returns the limit for all keys and values of one write.
+[[nodiscard]] constexpr std::size_t write_size_max(std::size_t value_size_max) noexcept {
+  return std::max(transaction::bytes_max, value_size_max + transaction::extra_bytes_max);
+}
 
 struct command_call {
   std::string name;

@@ -103,7 +103,7 @@ objection check_transaction(const transaction& what, std::size_t value_size_max)
   }
   if (objection why = check_operations(what.on_success(), value_size_max, size)) return why;
   if (objection why = check_operations(what.on_failure(), value_size_max, size)) return why;
-  const std::size_t size_max = value_size_max + transaction::extra_bytes_max;
+  const std::size_t size_max = write_size_max(value_size_max);
   return size <= size_max ? objection{} : above_limit("the transaction", size, "bytes of keys and values", size_max);
 }
 

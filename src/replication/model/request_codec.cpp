@@ -8,9 +8,10 @@ namespace artillery::replication {
 namespace {
 
 /// The errors of an outcome. The position in this list, from 1 on, is the code on the wire.
-constexpr std::array outcome_errors{
-    errc::invalid_argument, errc::too_large,     errc::invalid_range,   errc::duplicate_key,  errc::not_a_number,
-    errc::number_overflow,  errc::session_ended, errc::unknown_command, errc::command_failed, errc::budget_exceeded};
+constexpr std::array outcome_errors{errc::invalid_argument, errc::too_large,       errc::invalid_range,
+                                    errc::duplicate_key,    errc::not_a_number,    errc::number_overflow,
+                                    errc::session_ended,    errc::unknown_command, errc::command_failed,
+                                    errc::budget_exceeded,  errc::store_full};
 constexpr std::size_t usual_plan_size = 1000;
 constexpr std::size_t problem_size_max = 1000;
 constexpr std::size_t command_name_size_max = 255;

@@ -54,7 +54,7 @@ private:
     std::unique_lock guard{mutex_};
     is_asking_ = static_cast<bool>(done_);
     if (!is_asking_) return;
-    query asked{.what = query::kind::changes, .range = range_, .after = reached_};
+    query asked{.what = query::kind::changes, .range = range_, .after = reached_, .is_continued = has_answer_};
     change_receiver early;
     // A replica does not learn that a watch has ended. So one that is used only once gets only one answer.
     if (calls_ > 1) {
@@ -86,6 +86,7 @@ private:
 
   // These two need the mutex.
   void take(query_result&& answer) {
+    has_answer_ = true;
     has_timed_out_ = false;
     reached_ = answer.found.as_of;
     if (unreported_.empty())
@@ -113,6 +114,7 @@ private:
   detail::completion<changes_signature> done_;
   std::uint64_t calls_ = 0;
   bool is_asking_ = false;
+  bool has_answer_ = false;
   bool has_timed_out_ = false;  // the last query
 };
 

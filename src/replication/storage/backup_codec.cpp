@@ -8,6 +8,8 @@
 #include "base/crc32c.hpp"
 #include "base/cursor.hpp"
 #include "replication/frame_parts.hpp"
+#include "replication/message.hpp"
+#include "replication/record_limits.hpp"
 
 namespace artillery::replication {
 
@@ -106,9 +108,15 @@ void backup_writer::seal() {
 }
 
 void backup_writer::add(const kept_item& what) {
-  if (const auto* copy = std::get_if<kept_copy>(&what)) last_ = copy->base;
   if (const auto* next = std::get_if<kept_record>(&what)) last_ = next->record.version();
-  group_.add(what);
+  if (const auto* copy = std::get_if<kept_copy>(&what)) {
+    last_ = copy->base;
+    kept_copy for_any_release = *copy;
+    for (session_row& each : for_any_release.sessions) drop_large_outcomes(effects_of_version_5_max, each);
+    group_.add(for_any_release);
+  } else {
+    group_.add(what);
+  }
   if (group_.size() > backup_group_size) seal();
 }
 

@@ -21,7 +21,8 @@ namespace {
 constexpr std::size_t read_at_once = std::size_t{1} << 20U;
 
 /// Largest group: a record of maximum size, after other items.
-constexpr std::uint64_t items_size_max = 2 * backup_group_size + effects_max * (value_size_limit + 2 * key_size_max);
+constexpr std::uint64_t items_size_max =
+    2 * backup_group_size + effects_of_version_5_max * (value_size_limit + 2 * key_size_max);
 
 std::error_code last_error() {
   return {errno, std::generic_category()};

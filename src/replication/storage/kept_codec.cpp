@@ -30,6 +30,8 @@ enum class item_kind : std::uint8_t {
 
 constexpr std::uint8_t record_applied = 1;
 constexpr std::uint8_t record_with_outcome = 2;
+/// Kind of an effect, beside those of `object_effect::kind`.
+constexpr std::uint8_t effect_of_suffix = 2;
 
 writer begin_item(encoded_items& out, item_kind kind) {
   writer to{out.text};
@@ -151,8 +153,9 @@ void put_item(encoded_items& out, const kept_record& item) {
   if (!next.outcome.empty()) to.put_sized(next.outcome.view());
   to.put_varint(next.effects.size());
   for (const object_effect& effect : next.effects) {
-    to.put(static_cast<std::uint8_t>(effect.what)).put_sized(effect.key.view());
+    to.put(effect.is_suffix ? effect_of_suffix : static_cast<std::uint8_t>(effect.what)).put_sized(effect.key.view());
     if (effect.what == object_effect::kind::erase) continue;
+    if (effect.is_suffix) to.put_varint(effect.kept);
     to.put(effect.checksum);
     put_value(out, effect.value);
   }
@@ -173,10 +176,16 @@ void put_item(encoded_items& out, const kept_part& item) {
 object_effect take_kept_effect(reader& in) {
   object_effect effect;
   const auto kind = in.take<std::uint8_t>();
-  if (kind > static_cast<std::uint8_t>(object_effect::kind::erase)) in.fail();
-  effect.what = static_cast<object_effect::kind>(kind);
+  if (kind > effect_of_suffix) in.fail();
+  effect.is_suffix = kind == effect_of_suffix;
+  effect.what = effect.is_suffix ? object_effect::kind::put : static_cast<object_effect::kind>(kind);
   effect.key = take_key(in);
   if (effect.what == object_effect::kind::erase) return effect;
+  if (effect.is_suffix) {
+    const std::uint64_t kept = in.take_varint();
+    if (kept == 0 || kept > value_size_limit) in.fail();
+    effect.kept = static_cast<std::uint32_t>(kept);
+  }
   effect.checksum = in.take<std::uint32_t>();
   effect.value = take_value(in);
   return effect;

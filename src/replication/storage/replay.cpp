@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
 namespace artillery::replication {
@@ -22,6 +23,7 @@ void replay::add(kept_item what) {
 
 std::optional<restored> replay::finish() {
   if (stage_ == stage::copy) is_sound_ = false;
+  complete_uncommitted();
   if (!is_sound_) return std::nullopt;
   if (stage_ == stage::checkpoint) begin({}, stage::whole);  // it is useless, as if the replica held nothing
   const std::deque<session_row> rows = sessions_.rows();
@@ -66,6 +68,9 @@ void replay::apply_committed() {
   if (stage_ != stage::whole) return;
   for (; !records_.empty() && records_.front().seq <= committed_; records_.pop_front()) {
     record& next = records_.front();
+    for (object_effect& effect : next.effects) {
+      if (effect.is_suffix && !make_whole(effect, into_.fetch(effect.key.text()), appends_)) is_sound_ = false;
+    }
     found_.recent.push(next);
     found_.recent.trim(next.seq, recent_bytes_max);
     sessions_.apply(next);
@@ -76,6 +81,22 @@ void replay::apply_committed() {
       into_.apply_committed(effect.key.text(), written);
     }
     found_.base = next.version();
+  }
+}
+
+/// Gives the appends among the records that are not known to be committed their whole values.
+void replay::complete_uncommitted() {
+  if (std::none_of(records_.begin(), records_.end(), has_appends)) return;
+  std::map<bytes, stored> newer;
+  for (record& next : records_) {
+    for (object_effect& effect : next.effects) {
+      const auto [place, is_new] = newer.try_emplace(effect.key);
+      stored& object = place->second;
+      if (effect.is_suffix && !make_whole(effect, is_new ? into_.fetch(effect.key.text()) : object, appends_))
+        is_sound_ = false;
+      object = {next.version(), std::nullopt, effect.checksum};
+      if (effect.what == object_effect::kind::put) object.value = effect.value;
+    }
   }
 }
 

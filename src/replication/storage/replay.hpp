@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "replication/durability.hpp"
+#include "replication/model/appends.hpp"
 #include "replication/sessions.hpp"
 
 namespace artillery::replication {
@@ -64,10 +65,12 @@ private:
 
   void begin(const version& base, stage next);
   void apply_committed();
+  void complete_uncommitted();
 
   store& into_;
   restored found_;  // without sessions and records
   sessions sessions_{1, 0, 0};
+  append_buffers appends_;
   std::deque<record> records_;  // after the base
   std::uint64_t committed_ = 0;
   std::uint64_t newest_in_parts_ = 0;  // seq of the newest object that a part brought

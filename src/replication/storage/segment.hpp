@@ -16,7 +16,7 @@
 namespace artillery::replication {
 
 /// Newest format that this release reads and writes.
-inline constexpr std::uint16_t segment_format = 4;
+inline constexpr std::uint16_t segment_format = 5;
 inline constexpr std::size_t segment_header_size = 95;
 inline constexpr std::size_t group_header_size = 28;
 

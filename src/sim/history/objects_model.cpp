@@ -7,6 +7,8 @@
 
 #include "artillery/error.hpp"
 
+#include "replication/model/request.hpp"
+
 namespace artillery::sim {
 namespace {
 
@@ -137,14 +139,14 @@ void run_in_model(const model_objects& objects, const objects_call& call, const 
 
 void erase_range_in_model(const model_objects& objects, const replication::key_range& range, model_outcome& into) {
   for (const replication::entry& each : entries_in_model(objects, range, replication::key_order::ascending)) {
-    if (into.changes.size() == transaction::operations_max) return;
+    if (into.changes.size() == replication::erased_at_once_max) return;
     into.changes[std::string{each.key.text()}] = {change_kind::erase};
   }
 }
 
 void close_in_model(const model_objects& objects, replication::session_id session, model_outcome& into) {
   for (const auto& [key, object] : objects) {
-    if (into.changes.size() == transaction::operations_max) return;
+    if (into.changes.size() == replication::erased_at_once_max) return;
     if (object.lifetime == replication::ends_with(session)) into.changes[key] = {change_kind::expire};
   }
 }

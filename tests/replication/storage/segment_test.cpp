@@ -116,7 +116,7 @@ TEST_CASE("the header of a segment and a group have these bytes", "[replication]
   CHECK(written.size() == segment_header_size);
   CHECK(hex(written) ==
         "617274696c6c65727920636861696e0a"  // "artillery chain\n"
-        "0400"
+        "0500"
         "0100000000000000"
         "02000000000000000300000000000000"
         "0400000000000000"
@@ -126,7 +126,7 @@ TEST_CASE("the header of a segment and a group have these bytes", "[replication]
         "0700000000000000"
         "0800000000000000"
         "0900000000000000"
-        "5f5a1a0a");
+        "736c657c");
   segment_header read;
   CHECK(decode_segment_header(written, read) == segment_fault::none);
   CHECK(read == header);

@@ -97,7 +97,7 @@ void add_operation(transaction& to, const control::message& item) {
 
 transaction transaction_of(const control::message& request) {
   // Far above the library's limits, whose errors explain more.
-  constexpr std::size_t items_max = 4096;
+  constexpr std::size_t items_max = 4 * transaction::operations_max;
   transaction made;
   for (const control::message& item : items_of(request, items_max)) {
     if (item.head.contains("if")) {

@@ -22,7 +22,7 @@ constexpr std::size_t read_size_max = std::size_t{64} << 10U;
 /// Returns the limits of requests. The body of most requests is one value.
 control::decoder::limits request_limits(std::size_t value_size_max) {
   const auto body_max_of = [value_size_max](const nlohmann::json& head) {
-    constexpr std::size_t list_bytes_max = std::size_t{8} << 20U;  // 4,096 of the longest keys in base64
+    constexpr std::size_t list_bytes_max = std::size_t{32} << 20U;  // the largest transaction, with its keys in base64
     const auto op = head.find("op");
     if (op == head.end()) return value_size_max;
     if (*op == "piece") return control::piece_size_max;

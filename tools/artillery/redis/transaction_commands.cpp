@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t queued_count_max = 10'000;
 /// The longest request may come on top of this.
-constexpr std::size_t queued_size_max = std::size_t{8} << 20U;
+constexpr std::size_t queued_size_max = artillery::replication::transaction::bytes_max;
 constexpr std::size_t watched_max = artillery::replication::transaction::conditions_max;
 
 /// As in Redis, a request with wrong words is queued. Its error becomes one of the replies of EXEC.
