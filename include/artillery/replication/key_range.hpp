@@ -9,6 +9,7 @@ namespace artillery::replication {
 
 /// Keys that begin with these bytes belong to the library. It keeps expiry times, client sessions and the pieces of
 /// large values under them. Writes of such keys fail with `errc::invalid_argument`. Scans and watches skip them.
+/// They also skip the queues of locks, whose keys have `0` in place of the `/`. Do not write such keys.
 inline constexpr std::string_view reserved_prefix =
     "\xff\xff"
     "artillery/";
