@@ -20,7 +20,7 @@ using done = trial::done;
 /// The largest transaction that a node with the default configuration accepts.
 constexpr struct {
   std::size_t operations = transaction::operations_max;
-  std::size_t bytes = std::size_t{1} << 20U;
+  std::size_t bytes = transaction::bytes_max;
 } largest_transaction;
 
 bytes key_of(std::size_t index) {
