@@ -17,8 +17,8 @@ bool chain_lives::life::is_present() const noexcept {
 }
 
 chain_lives::chain_lives(const std::vector<membership::member>& members, const replication::replica_id& own,
-                         std::vector<key_mismatch> mismatches)
-    : own_{own}, mismatches_{std::move(mismatches)} {
+                         std::vector<key_mismatch> mismatches, std::vector<replication::replica_id> lost_votes)
+    : own_{own}, mismatches_{std::move(mismatches)}, lost_votes_{std::move(lost_votes)} {
   lives_.reserve(members.size());
   for (const membership::member& each : members) {
     life one{each.id, each.name, each.state, 0, 0, true, std::nullopt, std::nullopt, keys_of(each)};
@@ -70,6 +70,10 @@ bool chain_lives::is_present(const node_id& who) const noexcept {
 
 bool chain_lives::is_gone(const node_id& who) const noexcept {
   return who != own_.node && find(who) != nullptr && !is_present(who);
+}
+
+bool chain_lives::has_lost_vote(const replication::member& voter) const noexcept {
+  return std::find(lost_votes_.begin(), lost_votes_.end(), voter.id) != lost_votes_.end();
 }
 
 bool chain_lives::keeps_vote(const node_id& who) const noexcept {
@@ -172,8 +176,9 @@ bool lists_node(const std::vector<replication::member>& members, const node_id& 
 
 bool has_majority(const replication::view& chain, const chain_lives& lives) {
   const std::vector<replication::member>& all = needed_nodes(chain);
-  const auto present =
-      std::count_if(all.begin(), all.end(), [&](const auto& each) { return lives.is_present(each.id.node); });
+  const auto present = std::count_if(all.begin(), all.end(), [&](const auto& each) {
+    return lives.is_present(each.id.node) && !lives.has_lost_vote(each);
+  });
   return static_cast<std::size_t>(present) > all.size() / 2;
 }
 

@@ -29,9 +29,9 @@ enum class replica_fate : std::uint8_t {
 class chain_lives {
 public:
   /// `own` is the current id of this node's replica; its incarnation is 0 if the node hosts none. `mismatches`: see
-  /// `membership::cluster::key_mismatches`.
+  /// `membership::cluster::key_mismatches`. `lost_votes`: see `quorum_status::lost`.
   chain_lives(const std::vector<membership::member>& members, const replication::replica_id& own,
-              std::vector<key_mismatch> mismatches = {});
+              std::vector<key_mismatch> mismatches = {}, std::vector<replication::replica_id> lost_votes = {});
 
   [[nodiscard]] bool is_own(const node_id& who) const noexcept { return who == own_.node; }
   [[nodiscard]] replica_fate fate_of(const replication::replica_id& who) const noexcept;
@@ -41,6 +41,8 @@ public:
   [[nodiscard]] bool is_present(const node_id& who) const noexcept;
   /// Returns true if the node was a member and has failed or left.
   [[nodiscard]] bool is_gone(const node_id& who) const noexcept;
+  /// Returns true if the node of this voter of a view has answered that it does not have that vote.
+  [[nodiscard]] bool has_lost_vote(const replication::member& voter) const noexcept;
   /// Returns false if the node has no directory, so that its vote is lost when it stops.
   [[nodiscard]] bool keeps_vote(const node_id& who) const noexcept;
   /// Returns true if the node was a member and has failed, or cannot be reached. A node that left did not fail.
@@ -97,6 +99,7 @@ private:
   std::vector<life> lives_;
   replication::replica_id own_;
   std::vector<key_mismatch> mismatches_;
+  std::vector<replication::replica_id> lost_votes_;
 };
 
 /// The nodes that held a copy of a chain's data, when no copy is left.
@@ -112,7 +115,8 @@ struct lost_copies {
 [[nodiscard]] const std::vector<replication::member>& needed_nodes(const replication::view& chain) noexcept;
 [[nodiscard]] bool lists_node(const std::vector<replication::member>& members, const node_id& who) noexcept;
 
-/// Returns whether a majority of the chain's voters are members. Of a chain without voters, the replicas count.
+/// Returns whether a majority of the chain's voters are members with their votes. Of a chain without voters, the
+/// replicas count.
 [[nodiscard]] bool has_majority(const replication::view& chain, const chain_lives& lives);
 
 /// Returns no value while a replica of the chain is present, or while no majority of the voters is: a node that is cut

@@ -45,7 +45,8 @@ bool node_step::has_reached(time_point when) noexcept {
 chain_lives lives_of(const node_settings& settings, const node_facts& facts) {
   std::vector<key_mismatch> mismatches = facts.key_mismatches;
   mismatches.insert(mismatches.end(), facts.link_mismatches.begin(), facts.link_mismatches.end());
-  return chain_lives{facts.members, {settings.id, facts.replica.self.incarnation}, std::move(mismatches)};
+  return chain_lives{
+      facts.members, {settings.id, facts.replica.self.incarnation}, std::move(mismatches), facts.votes.lost};
 }
 
 endpoint reached_from_here(const endpoint& at) {

@@ -34,7 +34,8 @@ std::vector<node_id> gone_of(const std::vector<replication::member>& all, const 
                              bool counts_unseen) {
   std::vector<node_id> gone;
   for (const replication::member& each : all) {
-    if (counts_unseen ? !lives.is_present(each.id.node) : lives.is_gone(each.id.node)) gone.push_back(each.id.node);
+    const bool is_away = counts_unseen ? !lives.is_present(each.id.node) : lives.is_gone(each.id.node);
+    if (is_away || lives.has_lost_vote(each)) gone.push_back(each.id.node);
   }
   return gone;
 }
@@ -62,6 +63,10 @@ std::string describe_failed_voters(const replication::view& chain, const chain_l
             verb(lost, " has stopped without a directory, so its vote is",
                  " have stopped without a directory, so their votes are") +
             " lost";
+  for (const replication::member& each : chain.voters) {
+    if (lives.is_present(each.id.node) && lives.has_lost_vote(each))
+      text += "; " + lives.name_of(each.id.node) + " has lost its vote with its directory";
+  }
   return text;
 }
 
@@ -92,7 +97,8 @@ std::string explain_votes_without_directory(const replication::view& chain, cons
          " of its " + std::to_string(chain.voters.size()) + " voters. " + std::string{directories_remedy};
 }
 
-std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives, bool counts_unseen) {
+std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives, bool counts_unseen,
+                                  bool lacks_copy) {
   const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives, counts_unseen);
   if (gone.empty() || needed_nodes(chain).size() - gone.size() > needed_nodes(chain).size() / 2) return {};
   const std::string unanswered = unanswered_without_majority(chain, lives);
@@ -106,8 +112,8 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
     std::string text = "this node reaches no other node of its chain, so " + unanswered +
                        " here: check the network of this machine. If that works, start " + lives.names_of(gone) +
                        " again, with the same " + verb(gone, "directory", "directories");
-    const bool has_copy = std::any_of(chain.replicas.begin(), chain.replicas.end(),
-                                      [&](const auto& each) { return lives.is_own(each.id.node); });
+    const bool has_copy = !lacks_copy && std::any_of(chain.replicas.begin(), chain.replicas.end(),
+                                                     [&](const auto& each) { return lives.is_own(each.id.node); });
     if (has_copy)
       text += ". Only if they are lost for good" + std::string{lives.uses_keys() ? but_not_keys : ""} +
               ", run `artillery chain repair --force` here (in a program: node::async_force_chain)";
@@ -173,8 +179,10 @@ std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, 
                 " are replicas of the chain and are not available") +
            also;
   }
-  const auto voting = static_cast<std::size_t>(std::count_if(
-      chain.voters.begin(), chain.voters.end(), [&](const auto& each) { return lives.is_alive(each.id.node); }));
+  const auto voting =
+      static_cast<std::size_t>(std::count_if(chain.voters.begin(), chain.voters.end(), [&](const auto& each) {
+        return lives.is_alive(each.id.node) && !lives.has_lost_vote(each);
+      }));
   const std::size_t majority = chain.voters.size() / 2 + 1;
   if (chain.voters.empty() || voting > majority) return {};
   return "the chain needs " + std::to_string(majority) + " of its " + std::to_string(chain.voters.size()) +

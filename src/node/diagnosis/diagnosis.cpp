@@ -92,7 +92,8 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   // After a restart of all nodes, membership does not know the nodes that were lost before.
   if (!started_at_) started_at_ = step.now;
   const bool counts_unseen = step.has_reached(*started_at_ + wait_logged_after);
-  const std::string missing = explain_lost_majority(chain, step.lives, counts_unseen);
+  const bool lacks_copy = !step.facts.replica.has_copy && !step.is_chain_replica();
+  const std::string missing = explain_lost_majority(chain, step.lives, counts_unseen, lacks_copy);
   if (missing == lost_majority_) return;
   // Membership forgets failed members after a while. They are missing all the same.
   if (missing.empty() && bootstrap.chain() && !has_majority(chain, step.lives)) return;

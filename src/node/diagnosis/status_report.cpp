@@ -90,25 +90,17 @@ void add_readmissions(node_status& status, const chain_lives& lives, time_point 
   }
 }
 
-/// Names the voters that run without their votes. Returns why no other node can be stopped then, or nothing.
-std::string add_lost_votes(const replication::view& chain, const node_facts& facts, const chain_lives& lives,
-                           node_status& status) {
-  const auto& lost = facts.votes.lost;
-  std::size_t voting = 0;
-  std::string text;
+/// Names the voters that run without their votes.
+void add_lost_votes(const replication::view& chain, const chain_lives& lives, node_status& status) {
+  if (!has_majority(chain, lives)) return;
   for (const replication::member& each : chain.voters) {
-    if (!lives.is_alive(each.id.node)) continue;
-    if (std::find(lost.begin(), lost.end(), each.id) == lost.end()) {
-      ++voting;
-      continue;
-    }
+    if (!lives.is_present(each.id.node) || !lives.has_lost_vote(each)) continue;
     const std::string id = to_short_string(each.id.node);
-    text = "the voter " + lives.name_of(each.id.node) +
-           " has lost its vote with its directory. Once it has a replica, let it vote again: artillery chain replace " +
-           id + " " + id;
-    status.warnings.push_back(text);
+    status.warnings.push_back(
+        "the voter " + lives.name_of(each.id.node) +
+        " has lost its vote with its directory. Once it has a replica, let it vote again: artillery chain replace " +
+        id + " " + id);
   }
-  return voting > chain.voters.size() / 2 + 1 ? std::string{} : text;
 }
 
 /// Names a voter that is gone, or says that one is missing, and a spare node that could vote in its place.
@@ -184,6 +176,7 @@ void add_warnings(node_status& status, const node_settings& settings, const node
   if (chain.epoch == 0) return;
   if (!status.replica.disk_failed) show_newest_view(chain, status, facts.now);
   add_lost_voters(chain, lives, status);
+  add_lost_votes(chain, lives, status);
 }
 
 }  // namespace
@@ -206,7 +199,8 @@ node_status status_of(const node_settings& settings, const node_report& report, 
   status.replica = facts.replica;
   const replication::view chain = served_view(report, facts).value_or(replication::view{});
   // Other clusters on the same links matter only if this node misses nodes of its own.
-  chain_lives lives{facts.members, {settings.id, facts.replica.self.incarnation}, facts.key_mismatches};
+  chain_lives lives{
+      facts.members, {settings.id, facts.replica.self.incarnation}, facts.key_mismatches, facts.votes.lost};
   if (status.chain == chain_state::waiting || (chain.epoch != 0 && !has_majority(chain, lives)))
     lives = lives_of(settings, facts);
   add_warnings(status, settings, facts, chain, lives);
@@ -214,8 +208,6 @@ node_status status_of(const node_settings& settings, const node_report& report, 
     status.stop_remark = "no chain is in force" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);
   else
     status.stop_remark = why_not_to_stop(chain, settings.expect, lives);
-  if (std::string text = add_lost_votes(chain, facts, lives, status); status.stop_remark.empty())
-    status.stop_remark = std::move(text);
   add_nodes_without_storage(status, lives);
   status.vote_remark = explain_votes_without_directory(chain, lives);
   const auto client = report.is_serving ? std::optional{facts.client} : std::nullopt;

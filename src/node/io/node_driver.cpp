@@ -76,7 +76,10 @@ void node_impl::run(done when_over) {
 void node_impl::start() {
   phase_ = phase::running;
   on_strand_.start(weak_from_this());
-  if (modules_.authority != nullptr) relay_votes();
+  if (modules_.authority != nullptr) {
+    relay_votes();
+    pull_alarms();
+  }
   if (modules_.replica != nullptr) pull_replication();
   life_.start(modules_);
 }
@@ -150,6 +153,15 @@ void node_impl::relay_votes() {
                                        membership::send_options{.timeout = node_core::vote_timeout},
                                        [](std::error_code) {});
   });
+}
+
+/// The register logs its alarms itself. They change its status, such as the votes that are lost.
+void node_impl::pull_alarms() {
+  modules_.authority->async_next_event(on_strand_([this](std::error_code error, const replication::quorum_event&) {
+    if (error) return;
+    on_change();
+    pull_alarms();
+  }));
 }
 
 void node_impl::pull_discovery() {

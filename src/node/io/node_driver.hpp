@@ -66,6 +66,7 @@ private:
   void stop(std::error_code why);
   void end_run();
   void relay_votes();
+  void pull_alarms();
   void pull_discovery();
   void pull_membership();
   void pull_replication();

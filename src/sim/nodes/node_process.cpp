@@ -35,7 +35,12 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
                       if (what.what == replication::event::kind::replaced) output.stop = errc::node_id_in_use;
                       carry_out(std::move(output));
                     },
-                .on_alarm = [this](const std::string& text) { notify_.on_log(text); }}},
+                .on_alarm =
+                    [this](const std::string& text) {
+                      notify_.on_log(text);
+                      core_.on_change();
+                      update_soon();
+                    }}},
       settings_{detail::settings_of(modules_.config())},
       core_{settings_, {}, {on.directory.genesis, {}}, modules_.facts(), random.fork("core")} {
   update_soon();
