@@ -95,8 +95,11 @@ const member* core::still_to_ask() const noexcept {
 
 /// Records that this node tried to join over this link and got no answer.
 void core::note_unanswered(const outgoing_link& link, const step_context& at) {
-  if (&link == &to_tail_ && asks_to_be_dropped()) return election_.attempt_ended(at.now);
-  if (&link != &to_tail_ || !wants_feed() || link.open()) return;
+  if (&link != &to_tail_) return;
+  if (asks_to_be_dropped()) election_.attempt_ended(at.now);
+  // A learner that has restarted stays listed for as long as no replica is there to drop it.
+  const bool is_outside = wants_feed() || (asks_to_be_dropped() && !is_replica(view_, config_.self));
+  if (!is_outside || link.open()) return;
   constexpr std::uint32_t rival_attempts_max = 3;
   if (rival_at_ && feed_attempts_ >= rival_attempts_max) return end_rivalry(false, at);
   if (asked_restart() == nullptr) return;

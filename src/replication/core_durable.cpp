@@ -210,6 +210,7 @@ void core::become_passive(const step_context& at) {
 void core::compare_logs(const welcome& peer, const step_context& at) {
   ++counters_.refused_epoch;
   election_.answered(peer, at.now);
+  if (is_replica(view_, peer.from) && !is_replica(view_, config_.self)) replica_answered_at_ = at.now;
   drop_opened(to_tail_, at);
   if (election_.is_urgent()) to_tail_.hurry(at.now);
   // If its own proposal is chosen, no other replica can restart the chain any more. R15 then saves what it lacks.

@@ -208,12 +208,16 @@ void node_checks::check_watches() {
 void node_checks::on_work(const replication::version& token, bool begins) {
   working_.erase(token);
   if (!begins) return;
-  for (const replication::version& other : working_) {
-    if (is_one_history(other.epoch, token.epoch))
+  for (const auto& [other, renewed_in] : working_) {
+    if (is_one_history(renewed_in, token.epoch))
       fail("two holders work under the lock, with the tokens " + text_of_version(other) + " and " +
            text_of_version(token));
   }
-  working_.insert(token);
+  working_.emplace(token, token.epoch);
+}
+
+void node_checks::on_renewal(const replication::version& token, std::uint64_t epoch) {
+  if (const auto holder = working_.find(token); holder != working_.end() && epoch != 0) holder->second = epoch;
 }
 
 // --- disks ---

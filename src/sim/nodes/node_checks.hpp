@@ -43,6 +43,8 @@ public:
                   const replication::version& to);
   /// The work under a lock begins or ends. `token` is the version with which the lock was taken.
   void on_work(const replication::version& token, bool begins);
+  /// The holder's session was renewed in this epoch. After a force, that can be one of another history than its token.
+  void on_renewal(const replication::version& token, std::uint64_t epoch);
 
   // --- what the run does ---
   void on_partition(bool begins) { partition_until_ = begins ? time_point::max() : world_.now(); }
@@ -98,7 +100,7 @@ private:
   std::map<std::uint64_t, std::vector<answered_call>> chains_of_;  ///< by process: its last call in each chain in turn
   std::set<std::string> on_disk_;  ///< keys that were written once, acknowledged, and on a disk then
   std::vector<watched> watched_;
-  std::set<replication::version> working_;
+  std::map<replication::version, std::uint64_t> working_;  ///< by token: the epoch of the last renewal
 };
 
 }  // namespace artillery::sim

@@ -81,6 +81,7 @@ void node_lock_user::advance() {
   const time_point now = world_.now();
   if (const auto timeout = keeper_->advance(now)) {
     execute(replication::session_renewal{session_}, *timeout, [this](const call_answer& answer) {
+      if (holder_ && !answer.error) checks_.on_renewal(token_, answer.write.version.epoch);
       keeper_->on_renewal(answer.error, world_.now());
       advance();
     });

@@ -78,6 +78,11 @@ bool node_operator::follow_advice(bool are_all_up) {
       return one->process->chain() == kept || one->process->chain() == 0;
     });
     empty_directories(others);
+  } else if (auto restored = saying("restored from different backups"); !restored.empty()) {
+    std::erase_if(restored,
+                  [](machine* one) { return !has_text(one->process->status().chain_remark, one->config.name + " ("); });
+    if (restored.size() < 2) return false;
+    empty_directories({restored.begin() + 1, restored.end()});
   } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
     run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
   } else if (const auto lost = saying("artillery chain restart"); !lost.empty()) {
