@@ -6,7 +6,7 @@ namespace data_model {
 namespace {
 
 void add_commands(node_config& config, std::size_t /*index*/) {
-  config.command_steps_max = 1000;
+  config.command_steps_max = 20'000;
   config.commands["pop"] = [](command_context& objects, const bytes& queue) {
     const std::vector<entry> first = objects.scan(key_range::prefix(queue), 1);
     if (first.empty()) return bytes{};
@@ -62,9 +62,9 @@ TEST_CASE("a command that fails names the cause and changes nothing", "[commands
     CHECK(chain.try_scan({}).result.objects.empty());
   };
   fails("faulty", "throws", errc::command_failed, "out of stock");
-  fails("faulty", "loops", errc::budget_exceeded, "1000 steps");
+  fails("faulty", "loops", errc::budget_exceeded, "20000 steps");
   fails("faulty", "hides", errc::invalid_argument, "invalid key");
-  fails("faulty", "spreads", errc::too_large, "256 objects");
+  fails("faulty", "spreads", errc::too_large, "10000 objects");
   fails("faulty", "talks", errc::too_large, "the limit is 16384");
   fails("typo", "", errc::unknown_command, "'typo'");
   fails("", "", errc::invalid_argument, "1 to 255 bytes");

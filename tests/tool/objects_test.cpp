@@ -89,8 +89,8 @@ TEST_CASE("a refused transaction names the cause, and changes nothing", "[tool][
   check_refused(agent.command({"txn", "--put", "a", "1", "--add", "n", "1"}), "64");
   check_refused(agent.command({"txn", "--put", "a", "1", "--put", "b", std::string(1025, 'v')}), "1024");
   std::vector<std::string> many{"txn", "--put", "a", "1"};
-  for (int i = 0; i < 256; ++i) many.insert(many.end(), {"--del", std::to_string(i)});
-  check_refused(agent.command(many), "256");
+  for (int i = 0; i < 10'000; ++i) many.insert(many.end(), {"--del", std::to_string(i)});
+  check_refused(agent.command(many), "10000");
   CHECK(agent.command({"get", "a"}).code == 6);
 }
 

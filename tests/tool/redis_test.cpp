@@ -347,9 +347,9 @@ TEST_CASE("transactions of Redis clients on the same key take turns instead of c
 TEST_CASE("a transaction of a Redis client has limits, and changes nothing above them", "[redis]") {
   client one;
   const auto [count, expected] = GENERATE(table<int, std::string>(
-      {{257, "-ERR a transaction may change 256 keys"}, {10'001, "-EXECABORT Transaction discarded"}}));
+      {{5'001, "-ERR a transaction may change 10000 keys"}, {10'001, "-EXECABORT Transaction discarded"}}));
   one.say("MULTI");
-  for (int i = 0; i < count; ++i) one.say("SET a" + std::to_string(i) + " 1");
+  for (int i = 0; i < count; ++i) one.say("MSET a" + std::to_string(i) + " 1 b" + std::to_string(i) + " 1");
   CHECK(one.say("EXEC").starts_with(expected));
   CHECK(one.say("DBSIZE") == ":0\r\n");
 }
