@@ -14,7 +14,10 @@ namespace artillery::replication {
 /// held: it has no disk, or the chain did not wait for disks.
 bool core::has_lost_copy(bool is_first_view) const noexcept {
   const bool is_new_chain = begins_empty_ || mutant(mutation::trusts_its_name);
-  const bool has_all = passive_ && (view_.storage == storage_mode::disk || mutant(mutation::counts_any_disk));
+  // A log that went on in a forced chain has higher versions than this chain would give to its next writes.
+  const bool is_of_later_chain = log_.last().epoch >= view_.epoch + epoch_jump_min;
+  const bool has_all =
+      passive_ && !is_of_later_chain && (view_.storage == storage_mode::disk || mutant(mutation::counts_any_disk));
   // After `forget_view`, it may hold the log of another chain. That must not become the start of an empty one.
   const bool is_foreign = !passive_ && log_.last_seq() != 0;
   return is_first_view && follows_views() && !has_all && (!is_new_chain || is_foreign);

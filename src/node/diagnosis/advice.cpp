@@ -124,7 +124,7 @@ std::string describe_copies(const std::vector<node_id>& with_copy, const std::ve
 }
 
 std::string explain_lost_data(const lost_copies& lost, const replication::view& chain, const chain_lives& lives,
-                              const std::string& copies, bool has_kept_copy) {
+                              const std::string& copies, const replication::replica_status& here) {
   std::vector<node_id> away = lost.gone;
   away.insert(away.end(), lost.unseen.begin(), lost.unseen.end());
   const bool is_on_disk = chain.storage != replication::storage_mode::memory;
@@ -143,7 +143,9 @@ std::string explain_lost_data(const lost_copies& lost, const replication::view& 
   text +=
       ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "
       "view_change::restart()), or start all nodes with empty directories";
-  if (has_kept_copy)
+  if (here.last_epoch > chain.epoch)
+    text += ". The copy at this node is of a later chain, so run the command at another node";
+  else if (here.role == replication::role::none && here.last > 0)
     text += ". This node kept an older copy: the command continues with that copy if it is run at this node";
   return text;
 }

@@ -45,7 +45,8 @@ inline constexpr std::string_view empty_return_notice =
 [[nodiscard]] std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
                                           const chain_lives& lives);
 [[nodiscard]] std::string explain_lost_data(const lost_copies& lost, const replication::view& chain,
-                                            const chain_lives& lives, const std::string& copies, bool has_kept_copy);
+                                            const chain_lives& lives, const std::string& copies,
+                                            const replication::replica_status& here);
 /// `former_vote`: the file with this node's vote for the lost chain, if there is one.
 [[nodiscard]] std::string explain_overtaken_force(const std::string& former_vote);
 

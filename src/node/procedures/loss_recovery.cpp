@@ -48,9 +48,8 @@ void loss_recovery::update(node_step& step, bool has_chain) {
   if (answered) handle_reply(*answered, *lost, step);
   if (!step.has_reached(loss_.returns_by)) return;
   if (loss_.conflict) {
-    const bool has_kept_copy = step.facts.replica.role == replication::role::none && step.facts.replica.last > 0;
     loss_.conflict = chain_conflict{chain_conflict::reason::data_lost, lost->restarted,
-                                    explain_lost_data(*lost, chain, step.lives, loss_.copies, has_kept_copy)};
+                                    explain_lost_data(*lost, chain, step.lives, loss_.copies, step.facts.replica)};
   }
   const bool is_settled = loss_.conflict || step.has_reached(*loss_.since + settle_time(*lost, chain));
   if (!inquiry_ && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);

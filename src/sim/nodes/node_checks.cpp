@@ -209,7 +209,7 @@ void node_checks::on_work(const replication::version& token, bool begins) {
   working_.erase(token);
   if (!begins) return;
   for (const auto& [other, renewed_in] : working_) {
-    if (is_one_history(renewed_in, token.epoch))
+    if (is_one_history(other.epoch, token.epoch) && is_one_history(renewed_in, token.epoch))
       fail("two holders work under the lock, with the tokens " + text_of_version(other) + " and " +
            text_of_version(token));
   }

@@ -20,6 +20,10 @@ bool has_text(std::string_view all, std::string_view text) noexcept {
   return all.find(text) != std::string_view::npos;
 }
 
+bool says(const machine& at, std::string_view text) {
+  return at.process != nullptr && has_text(at.process->status().chain_remark, text);
+}
+
 /// Of equal copies, that of the first machine ranks highest.
 std::tuple<std::uint64_t, std::uint64_t, std::size_t> extent_of_copy(const machine* at) {
   const replication::replica_status here = at->process->status().replica;
@@ -39,7 +43,7 @@ std::vector<machine*> with_copy(std::vector<machine*> all) {
 std::vector<machine*> node_operator::saying(std::string_view text) const {
   std::vector<machine*> found;
   for (machine& each : cluster_.machines()) {
-    if (each.process != nullptr && has_text(each.process->status().chain_remark, text)) found.push_back(&each);
+    if (says(each, text)) found.push_back(&each);
   }
   std::ranges::sort(found, std::ranges::greater{}, extent_of_copy);
   return found;
@@ -79,13 +83,13 @@ bool node_operator::follow_advice(bool are_all_up) {
     });
     empty_directories(others);
   } else if (auto restored = saying("restored from different backups"); !restored.empty()) {
-    std::erase_if(restored,
-                  [](machine* one) { return !has_text(one->process->status().chain_remark, one->config.name + " ("); });
+    std::erase_if(restored, [](machine* one) { return !says(*one, one->config.name + " ("); });
     if (restored.size() < 2) return false;
     empty_directories({restored.begin() + 1, restored.end()});
   } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
     run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
-  } else if (const auto lost = saying("artillery chain restart"); !lost.empty()) {
+  } else if (auto lost = saying("artillery chain restart"); !lost.empty()) {
+    std::ranges::stable_partition(lost, [](machine* one) { return !says(*one, "run the command at another node"); });
     cluster_.checks().on_restart_command(*lost.front());
     run_command("chain_restarts", *lost.front(), are_all_up,
                 [](node_process& node, auto done) { node.restart_chain(done); });
