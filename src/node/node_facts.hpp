@@ -40,7 +40,7 @@ struct node_facts {
 
   // --- the directory ---
   std::vector<std::string> unused_logs;  ///< folders with objects that this configuration does not use
-  bool had_damaged_log = false;          ///< at this start
+  bool had_damaged_log = false;          ///< at this start, or at any if the node has no record of its chain
 
   // --- discovery ---
   std::vector<key_mismatch> link_mismatches;

@@ -186,6 +186,21 @@ def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):
     wait_until("status names the folder", lambda: a.advice("folder `damaged-"))
 
 
+def test_agents_that_have_only_damaged_logs_found_no_chain(cluster):
+    a, b, c = cluster.found()
+    a.fill(20)
+    cluster.cut_power()
+    for node in (a, b, c):
+        shutil.rmtree(node.directory / "register")
+        log = node.logs()[-1]
+        log.write_bytes(log.read_bytes().replace(b"key/5", b"key/X"))
+    for _ in range(2):  # the first start moves the logs aside
+        cluster.start(a, b, c)
+        wait_until("status names the folder", lambda: a.advice("folder `damaged-"))
+        wait_until("a waits for its chain", lambda: a.advice("an empty directory"))
+        cluster.cut_power()
+
+
 def test_no_agent_can_be_stopped_while_a_voter_lacks_its_vote(cluster):
     a, _, c = cluster.found()
     a.fill(5)

@@ -16,6 +16,7 @@
 #include "node/chain_tags.hpp"
 #include "replication/register/voter_directory_binding.hpp"
 #include "replication/register/voter_state.hpp"
+#include "replication/storage/chain_disk_binding.hpp"
 #include "replication/storage/stored_log_binding.hpp"
 
 namespace artillery::detail {
@@ -192,6 +193,10 @@ joined_chain node_directory::joined() const {
   if (name_at == std::string_view::npos) return {tag->genesis, {}};
   const std::string_view name = text.substr(name_at + before_cluster.size());
   return {tag->genesis, std::string{name.substr(0, name.find_last_not_of("\r\n") + 1)}};
+}
+
+bool node_directory::has_damaged_log() const {
+  return replication::chain_disk::has_set_aside(path_ + "/chain");
 }
 
 std::error_code node_directory::store(const joined_chain& chain) const {

@@ -31,6 +31,8 @@ public:
   void release() noexcept { lock_ = {}; }
 
   [[nodiscard]] joined_chain joined() const;
+  /// Returns true if a damaged log of a chain has been moved aside here.
+  [[nodiscard]] bool has_damaged_log() const;
   [[nodiscard]] std::error_code store(const joined_chain& chain) const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.

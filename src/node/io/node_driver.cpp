@@ -86,9 +86,10 @@ void node_impl::start() {
 
 void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   const node_config& config = modules_.config;
+  const joined_chain joined = modules_.directory ? modules_.directory->joined() : joined_chain{};
+  if (joined.genesis == 0 && modules_.directory && modules_.directory->has_damaged_log()) modules_.note_damaged_log();
   const node_facts facts = modules_.facts();
   const endpoint membership_at = modules_.cluster->local_endpoint();
-  const joined_chain joined = modules_.directory ? modules_.directory->joined() : joined_chain{};
   if (joined.genesis == unreadable_genesis)
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +
                                          ": the file 'register/joined' cannot be read. This node founds no chain. It "

@@ -22,7 +22,7 @@ std::optional<earlier_chain> find_earlier_chain(const node_facts& facts, std::ui
   if (votes.has_served) return earlier_chain{votes.voted_genesis, true};
   if (data.restored != 0 || mutant(node_mutation::spares_found_again)) return std::nullopt;
   const bool knew_later_view = data.stored_epoch != 0 && data.stored_epoch != votes.epoch;
-  if (stored_genesis == 0 && data.last == 0 && !knew_later_view) return std::nullopt;
+  if (stored_genesis == 0 && data.last == 0 && !knew_later_view && !facts.had_damaged_log) return std::nullopt;
   if (votes.voted_genesis != 0) return earlier_chain{votes.voted_genesis, true};
   if (stored_genesis == unreadable_genesis) return earlier_chain{0, false};
   return earlier_chain{stored_genesis, stored_genesis != 0 && data.last != 0};

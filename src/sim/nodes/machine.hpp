@@ -18,6 +18,7 @@ struct simulated_directory {
   std::optional<replication::voter_state> vote;  ///< the file `register/voter`
   std::uint64_t genesis = 0;                     ///< the file `register/joined`
   std::shared_ptr<replica_disk> log;             ///< the folder `chain`; null: there is none
+  bool has_damaged_log = false;                  ///< a folder `chain/damaged-…`
 
   // --- for the checks ---
   bool was_in_chain = false;  ///< a node with this directory has served calls

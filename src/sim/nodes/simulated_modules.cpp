@@ -48,6 +48,7 @@ void simulated_modules::start_replica() {
   std::shared_ptr<replica_disk>& log = machine_.directory.log;
   const bool has_log = detail::settings_of(config_).stores_objects;
   const bool restarts = has_log && log != nullptr && log->was_used() && log->is_readable();
+  if (has_log && !restarts && log != nullptr && log->was_used()) machine_.directory.has_damaged_log = true;
   const std::uint64_t incarnation =
       restarts ? log->incarnation() : detail::incarnation_at(time_of_day(), random_.next());
   if (has_log && !restarts)
@@ -119,6 +120,7 @@ detail::node_facts simulated_modules::facts() const {
   detail::node_facts known;
   known.now = world_.now();
   known.time_of_day = time_of_day();
+  known.had_damaged_log = machine_.directory.has_damaged_log;
   known.self = membership_->core().self();
   known.members = membership_->core().members();
   if (replica_ != nullptr) {
