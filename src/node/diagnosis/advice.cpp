@@ -67,6 +67,12 @@ std::string explain_other_chain(const std::string& names) {
          "an empty directory. To keep its data, first run `artillery backup FILE --dir DIRECTORY`";
 }
 
+std::string explain_left_chain(const std::string& names) {
+  return "this node has left the chain of " + names +
+         " for another one, whose nodes are not available: start those again. To use the earlier chain, which lacks "
+         "the later writes, restart this node";
+}
+
 std::string explain_former_cluster(const std::string& name) {
   return "the directory of this node is of another cluster, '" + name +
          "'. If this node belongs there, start it with that name (artillery agent --cluster). Otherwise: ";

@@ -22,6 +22,8 @@ inline constexpr std::string_view earlier_vote_advice =
 [[nodiscard]] std::string explain_waiting_nodes(const std::string& names, bool is_one);
 /// For a node whose directory belongs to another chain than that of the nodes `names`.
 [[nodiscard]] std::string explain_other_chain(const std::string& names);
+/// For a spare node that has gone on to another chain, if only the earlier one of the nodes `names` is present.
+[[nodiscard]] std::string explain_left_chain(const std::string& names);
 /// Precedes the remark of a node that waits, if its directory was used in the cluster `name`.
 [[nodiscard]] std::string explain_former_cluster(const std::string& name);
 /// Empty if there are no such nodes.

@@ -271,7 +271,7 @@ void chain_bootstrap::decide(time_point now) {
 
 /// Chooses the chain to use. A node's own chain stays for good. Another chain stays while one of its nodes is present.
 /// If it was reached, it stays longer: until exactly one other chain is present. The chain of the directory comes
-/// first.
+/// first. A node with a replica never returns to a chain that it has left: that chain lacks the node's later writes.
 void chain_bootstrap::find_chain() {
   if (own_ != 0 || is_unused_backup()) {
     found_ = 0;
@@ -282,7 +282,8 @@ void chain_bootstrap::find_chain() {
     if (config_.earlier && (is_bound() || on(all, config_.earlier->genesis)))
       std::erase_if(all, [this](std::uint64_t each) { return each != config_.earlier->genesis; });
     const bool is_there = std::find(all.begin(), all.end(), found_) != all.end();
-    if (!is_there && all.size() == 1) {
+    if (!is_there && all.size() == 1 && !on(left_, all.front())) {
+      if (reached_ && config_.expect != 0) left_.push_back(found_);
       found_ = all.front();
       found_is_single_ = !singles.empty();
       reached_ = false;

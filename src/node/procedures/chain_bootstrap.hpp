@@ -198,6 +198,7 @@ private:
   std::uint64_t found_ = 0;       ///< genesis of a chain that other nodes belong to; 0: none
   bool found_is_single_ = false;  ///< that chain is a node which expects no others
   bool reached_ = false;
+  std::vector<std::uint64_t> left_;  ///< geneses of the chains that this node has used before `found_`
   std::vector<replication::member> reachable_;
 
   std::vector<replication::replica_id> last_candidates_;

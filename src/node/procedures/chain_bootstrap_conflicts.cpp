@@ -53,6 +53,11 @@ std::optional<chain_conflict> chain_bootstrap::find_conflict() const {
     std::string explanation = explain_other_chain(names_of(others));
     return chain_conflict{chain_conflict::reason::two_chains, std::move(others), std::move(explanation)};
   }
+  if (own_ == 0 && all.size() == 1 && std::find(left_.begin(), left_.end(), all.front()) != left_.end()) {
+    std::vector<node_id> others = present_nodes([](const life& one) { return one.genesis != 0; });
+    std::string explanation = explain_left_chain(names_of(others));
+    return chain_conflict{chain_conflict::reason::two_chains, std::move(others), std::move(explanation)};
+  }
   if (all.size() < 2) return chain() ? std::nullopt : find_conflict_of_lists();
   std::string explanation =
       "there are " + std::string{all.size() == 2 ? "two" : std::to_string(all.size())} + " chains";

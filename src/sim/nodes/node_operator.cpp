@@ -72,6 +72,9 @@ bool node_operator::follow_advice(bool are_all_up) {
   if (const auto stuck = saying("stop all of these nodes"); !stuck.empty()) {
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
     for (machine& each : cluster_.machines()) cluster_.start(each);
+  } else if (const auto astray = saying("restart this node"); !astray.empty()) {
+    for (machine* each : astray) cluster_.kill(*each, false);
+    for (machine* each : astray) cluster_.start(*each);
   } else if (const auto foreign = saying("belongs to another chain"); !foreign.empty()) {
     empty_directories(foreign);
   } else if (const auto unused = saying("start this node with an empty directory"); !unused.empty()) {
