@@ -69,8 +69,11 @@ void node_checks::on_view(machine& at) {
   if (view.epoch != 0 && views_.emplace(view.epoch, view).second) check_first_epoch(view.epoch, at);
   if (!is_replica) return;
   const auto before = views_.find(view.epoch - 1);
-  if (here.role == replication::role::single && before != views_.end() && may_lose_writes(at, before->second))
+  if (here.role == replication::role::single && before != views_.end() && may_lose_writes(at, before->second)) {
     breaks_.insert(view.epoch);
+    // All copies in memory were lost. A node that was away with an older one on its disk must raise an alarm.
+    if (before->second.storage == replication::storage_mode::memory) is_undisturbed_ = false;
+  }
   at.directory.lacks_writes = false;
 }
 
