@@ -154,6 +154,7 @@ void node_core::update_chain(node_step& step) {
   const auto forced = force_.update(step, formation_.bootstrap().belongs(), leave_.is_going());
   if (forced == force_procedure::progress::has_register) return contact_.disconnect(step);
   if (forced == force_procedure::progress::has_chain) formation_.replace_chain(step);
+  if (contact_.has_passed_on_voters()) formation_.knows_voters();
   formation_.update(step);
   if (contact_.update(step, formation_)) formation_.reached(step);
   contact_.serve(step, formation_);

@@ -250,7 +250,7 @@ void core::note_branch(std::uint64_t before, bool was_replica, const step_contex
     branches_.add_restored(view_.epoch, last);
   } else if (position_ == nowhere || (was_replica && view_.epoch - before < epoch_jump_min)) {
     return;
-  } else if (was_replica) {  // a force
+  } else if (was_replica || (before != 0 && view_.epoch - before >= epoch_jump_min)) {  // a force, also at a learner
     branches_.add({view_.epoch, last, true});
   } else if (before == 0) {  // a founding, or the start of a chain whose view never changes
     branches_.add({view_.epoch, last, last.seq == 0});

@@ -288,6 +288,8 @@ void chain_bootstrap::find_chain() {
       found_is_single_ = !singles.empty();
       reached_ = false;
     } else if (!is_there && !reached_) {
+      if (found_ != 0 && knows_voters_ && voted_ == 0 && confirmed_.empty() && !config_.earlier)
+        config_.earlier = earlier_chain{found_, false};
       found_ = 0;
     }
   }

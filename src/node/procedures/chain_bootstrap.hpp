@@ -84,6 +84,8 @@ public:
   /// If a listed node publishes that chain, all nodes on the list have confirmed it, even if this node never saw some
   /// of the confirmations.
   void voted(std::uint64_t genesis, time_point now);
+  /// The node's register asks the voters of some chain. It cannot take part in the founding of another one any more.
+  void knows_voters() noexcept { knows_voters_ = true; }
   /// This node votes on the chain with this genesis, or became a replica of it. It belongs to that chain for good.
   void belong(std::uint64_t genesis, time_point now);
   /// This node has founded another chain, with this genesis, in place of the one that it belongs to.
@@ -198,6 +200,7 @@ private:
   std::uint64_t found_ = 0;       ///< genesis of a chain that other nodes belong to; 0: none
   bool found_is_single_ = false;  ///< that chain is a node which expects no others
   bool reached_ = false;
+  bool knows_voters_ = false;
   std::vector<std::uint64_t> left_;  ///< geneses of the chains that this node has used before `found_`
   std::vector<replication::member> reachable_;
 

@@ -20,6 +20,7 @@ public:
   [[nodiscard]] bool update(node_step& step, const formation& chain);
   /// Starts to serve calls if that is due, and reports changes of the view.
   void serve(node_step& step, const formation& chain);
+  [[nodiscard]] bool has_passed_on_voters() const noexcept { return voters_genesis_ != 0; }
   void on_reply(const node_reply& reply) noexcept;
   /// Drops the client. Calls wait until a later update has started another one, and the chain has answered it.
   void disconnect(node_step& step);

@@ -23,6 +23,8 @@ public:
   void move(const endpoint& at) { bootstrap_.move(at); }
   /// A replica of the chain has answered.
   void reached(node_step& step);
+  /// See `chain_bootstrap::knows_voters`.
+  void knows_voters() noexcept { bootstrap_.knows_voters(); }
   /// This node has forced another chain in place of its own.
   void replace_chain(node_step& step);
 
