@@ -95,11 +95,11 @@ void core::serve_watch(open_watch watch, bool may_wait, const step_context& at) 
   const bool has_news =
       !is_ahead && (!result.changes.empty() || result.found.as_of.seq < commit_ || position.epoch != epoch());
   if (has_news || !may_wait) return answer_query(read.who, std::move(result), at);
-  if (watches_.size() >= config_.watches_max) {
+  // A new watch can take the place of another between two of its queries. That one must not fail then.
+  const bool is_continued = read.asked->is_continued || watch.window != 0;
+  if (watches_.size() / (is_continued ? 2 : 1) >= config_.watches_max) {
     const accepted_link* const client = accepted_.find(read.who.stream);
-    const bool tries_again =
-        client == nullptr ? read.asked->is_continued : client->version < stream_version_with_large_records;
-    if (tries_again) return refuse_busy_read(read.who, at);
+    if (client != nullptr && client->version < stream_version_with_large_records) return refuse_busy_read(read.who, at);
     result.refusal = errc::too_many_watches;
     return answer_query(read.who, std::move(result), at);
   }

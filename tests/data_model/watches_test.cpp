@@ -58,6 +58,28 @@ TEST_CASE("a watch above the limit fails at once, and the others go on", "[watch
   for (const auto& each : waiting) CHECK(chain.wait_for(each).result.changes.size() == 1);
 }
 
+TEST_CASE("a watch that first catches up is refused at the limit, too, and one in use at twice that", "[watches]") {
+  data_nodes chain{1, [](node_config& config, std::size_t) { config.watches_max = 1; }};
+  client remote = remote_client(chain);
+  const bool is_remote = GENERATE(false, true);
+  const auto watch_of = [&](const bytes& key, const version& after) {
+    return is_remote ? remote.watch(key_range::only(key), after) : chain.at(0).watch(key_range::only(key), after);
+  };
+  const version start = chain.put("other", "v");
+  chain.put("a", "v");
+  std::array<watch, 3> used{watch_of("a", start), watch_of("a", start), watch_of("a", start)};
+  for (watch& each : used) REQUIRE(chain.next(each).result.changes.size() == 1);
+  const std::array<pending<change_batch>, 2> waiting;
+  used[0].async_next(waiting[0]);
+  used[1].async_next(waiting[1]);
+  REQUIRE(chain.eventually([&] { return chain.at(0).status().replica.watches == 2; }));
+  CHECK(chain.next(used[2]).error == errc::too_many_watches);
+  watch late = watch_of("b", {0, start.seq});  // its first answer has only a position
+  CHECK(chain.next(late).error == errc::too_many_watches);
+  chain.put("a", "w");
+  for (const auto& each : waiting) CHECK(chain.wait_for(each).result.changes.size() == 1);
+}
+
 TEST_CASE("a watch reports each later change of its range, with the former version", "[watches]") {
   data_nodes chain{3};
   const version before = chain.put("job/1", "old");

@@ -117,11 +117,10 @@ private:
     request_id key = 0;
     bool is_read = false;
     phase state = phase::queued;
-    bool is_encoded = false;    // a query in `object`, or a plan in `what.value`
-    bool is_poll = false;       // a query for changes: its answer may take long
-    bool has_answers = false;   // of a poll: some have come, and more follow
-    bool is_continued = false;  // of a poll: see `query::is_continued`
-    version reached;            // of a poll: its position
+    bool is_encoded = false;   // a query in `object`, or a plan in `what.value`
+    bool is_poll = false;      // a query for changes: its answer may take long
+    bool has_answers = false;  // of a poll: some have come, and more follow
+    version reached;           // of a poll: its position
     acknowledgement ack = acknowledgement::all;
     bytes object;
     consistency level;             // of a read

@@ -17,7 +17,6 @@ void client_core::query(request_id request, const replication::query& asked, con
   op.is_read = true;
   op.is_encoded = true;
   op.is_poll = asked.what == replication::query::kind::changes;
-  op.is_continued = asked.is_continued;
   op.reached = asked.after;
   op.object = encode_query(asked);
   op.level = level;
@@ -47,8 +46,6 @@ void client_core::query_answered(peer& from, const bytes& frame, time_point now,
   operation* const op = operations_.find(reply->request);
   if (op == nullptr || !op->is_read || !op->is_encoded) return;  // answered already, by an earlier attempt
   if (!op->is_poll && reply->result.part.goes_on) return malformed(from, now, out);
-  if (reply->result.refusal == errc::too_many_watches && op->is_continued)
-    return refused(*op, reply_status::busy, from, now, out);
   doubts_view_ = false;
   if (op->is_poll) {
     poll_answered(*op, std::move(reply->result), out);

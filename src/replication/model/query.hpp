@@ -29,7 +29,7 @@ struct query {
   version after{};
   /// The replica pushes answers of this weight in all before the last one. With 0, the first answer ends the query.
   std::size_t window = 0;
-  /// The watch has had an answer. So it waits for a place at a full replica, and does not fail. This is not sent.
+  /// The watch has reported changes or has waited before. This is not sent: only such a watch has a `window`.
   bool is_continued = false;
 };
 

@@ -54,10 +54,12 @@ private:
     std::unique_lock guard{mutex_};
     is_asking_ = static_cast<bool>(done_);
     if (!is_asking_) return;
-    query asked{.what = query::kind::changes, .range = range_, .after = reached_, .is_continued = has_answer_};
+    asked_at_ = clock::now();
+    const bool is_continued = calls_ > 1 || has_waited_;
+    query asked{.what = query::kind::changes, .range = range_, .after = reached_, .is_continued = is_continued};
     change_receiver early;
     // A replica does not learn that a watch has ended. So one that is used only once gets only one answer.
-    if (calls_ > 1) {
+    if (is_continued) {
       early = [alive = shared_from_this(), this](query_result&& result) {
         const std::lock_guard own{mutex_};
         take(std::move(result));
@@ -72,6 +74,7 @@ private:
   /// An error that no call waits for is dropped. The next query meets it again.
   void ended(std::error_code error, query_result result) {
     std::unique_lock guard{mutex_};
+    has_waited_ = has_waited_ || clock::now() - asked_at_ >= std::chrono::seconds{1};
     // A query that was sent again after a lost link is held anew, and may time out on a healthy chain.
     const bool is_first_timeout = error == errc::timed_out && !std::exchange(has_timed_out_, true);
     // The selected replica lacks these changes. The head may have them.
@@ -86,7 +89,6 @@ private:
 
   // These two need the mutex.
   void take(query_result&& answer) {
-    has_answer_ = true;
     has_timed_out_ = false;
     reached_ = answer.found.as_of;
     if (unreported_.empty())
@@ -114,7 +116,8 @@ private:
   detail::completion<changes_signature> done_;
   std::uint64_t calls_ = 0;
   bool is_asking_ = false;
-  bool has_answer_ = false;
+  time_point asked_at_{};
+  bool has_waited_ = false;     // a replica has held one of its queries
   bool has_timed_out_ = false;  // the last query
 };
 
