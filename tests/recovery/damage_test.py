@@ -59,7 +59,8 @@ def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
     cut_short(head)
     cluster.start(*[node for node in cluster.nodes[:5] if node not in intact])
     head.put("after")
-    cluster.wait_for_chain(head)
+    # One of the intact replicas may be a voter. No agent can be stopped then.
+    wait_until("the chain has three replicas", lambda: len(cluster.replicas(head)) == 3)
     cluster.start(*intact)  # as spares
     for node in intact:
         alarm = wait_until(f"{node.name} has an alarm", lambda: node.advice(r"artillery backup FILE --dir ([^\s`]+)"))
