@@ -92,7 +92,7 @@ bool node_operator::follow_advice(bool are_all_up) {
   } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
     run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
   } else if (auto lost = saying("artillery chain restart"); !lost.empty()) {
-    std::ranges::stable_partition(lost, [](machine* one) { return !says(*one, "run the command at another node"); });
+    while (lost.size() > 1 && says(*lost.front(), "run the command at another node")) lost.erase(lost.begin());
     cluster_.checks().on_restart_command(*lost.front());
     run_command("chain_restarts", *lost.front(), are_all_up,
                 [](node_process& node, auto done) { node.restart_chain(done); });
