@@ -58,7 +58,7 @@ private:
     const bool is_continued = calls_ > 1 || has_waited_;
     query asked{.what = query::kind::changes, .range = range_, .after = reached_, .is_continued = is_continued};
     change_receiver early;
-    // A replica does not learn that a watch has ended. So one that is used only once gets only one answer.
+    // A replica does not learn that a watch has ended. So a new one gets only one answer.
     if (is_continued) {
       early = [alive = shared_from_this(), this](query_result&& result) {
         const std::lock_guard own{mutex_};
