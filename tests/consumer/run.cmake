@@ -12,6 +12,9 @@ endforeach()
 execute_process(COMMAND "${CMAKE_COMMAND}" -S "${PROJECT}" -B "${BINARY}" -G "${GENERATOR}" ${definitions}
   COMMAND_ERROR_IS_FATAL ANY)
 execute_process(COMMAND "${CMAKE_COMMAND}" --build "${BINARY}" --parallel 2 COMMAND_ERROR_IS_FATAL ANY)
+# The programs of two releases run at the same time, and use the same names for their temporary files.
+file(MAKE_DIRECTORY "${BINARY}/tmp")
+set(ENV{TMPDIR} "${BINARY}/tmp")
 if(EXISTS "${BINARY}/consumer")
   execute_process(COMMAND "${BINARY}/consumer" TIMEOUT 60 COMMAND_ERROR_IS_FATAL ANY)
 endif()
