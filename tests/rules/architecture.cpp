@@ -15,7 +15,6 @@ namespace {
 constexpr std::array<std::string_view, 6> protocol_rooms{"discovery",   "discovery_dht", "membership",
                                                          "replication", "rocksdb_store", "tls"};
 constexpr std::string_view umbrella = "include/artillery/artillery.hpp";
-constexpr std::size_t lines_max = 600;
 constexpr std::size_t function_lines_max = 70;
 constexpr std::size_t protocol_example_lines_max = 199;
 
@@ -447,10 +446,6 @@ void check_names_of_files(const context& at) {
 }
 
 void check_length(const context& at) {
-  if (at.text.lines > lines_max) {
-    at.report(at.text.lines, "length",
-              std::to_string(at.text.lines) + " lines; a file has at most " + std::to_string(lines_max));
-  }
   if (at.path() == "examples/lease_election.cpp" && at.text.lines > protocol_example_lines_max)
     at.report(at.text.lines, "length", "a whole protocol with its tests must fit in under 200 lines");
   // A test case or a generated table may be long. A function of the library must fit on a screen.

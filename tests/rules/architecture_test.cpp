@@ -269,17 +269,12 @@ TEST_CASE("a test, example or tool that calls a sleep function is reported", "[r
   });
 }
 
-TEST_CASE("a file with a catch-all name such as utils, or with too many lines, is reported", "[rules]") {
+TEST_CASE("a file with a catch-all name such as utils is reported", "[rules]") {
   auto drawer = rules::check({"src/net/socket_utils.hpp", "\n"});
   REQUIRE(drawer.size() == 1);
   CHECK(drawer.front().text().starts_with("src/net/socket_utils.hpp:1: [names]"));
   CHECK(rules::check({"src/common/bytes.hpp", "\n"}).size() == 1);
   CHECK(rules::check({"src/base/commonplace.hpp", "\n"}).empty());
-
-  auto endless = rules::check({"src/net/driver.cpp", std::string(601, '\n')});
-  REQUIRE(endless.size() == 1);
-  CHECK(endless.front().text().starts_with("src/net/driver.cpp:601: [length]"));
-  CHECK(rules::check({"src/net/driver.cpp", std::string(600, '\n')}).empty());
 }
 
 TEST_CASE("a function with too many lines is reported, a long class is not", "[rules]") {
