@@ -57,13 +57,29 @@ bool branch_history::has_committed(const version& which, const version& at_tail)
   return log_reaches(at_tail, which) && includes(which, at_tail.epoch) && !is_of_unknown_chain(which, at_tail);
 }
 
-std::optional<kept_unconfirmed> branch_history::left_out(const log& own, const version& at_tail,
-                                                         std::uint64_t epoch) const {
+bool branch_history::has_parted_from(const branch_history& of_log, const version& which) const noexcept {
+  if (which.seq == 0 || points_.empty() || of_log.points_.empty()) return false;
+  // Either list may have lost its oldest points.
+  const std::uint64_t known_from = std::max(points_.front().epoch, of_log.points_.front().epoch);
+  const auto lacks_point = [&](const branch_history& one, const branch_history& other) {
+    return std::ranges::any_of(other.points_, [&](const branch_point& point) {
+      const auto is_same = [&](const auto& each) { return each.epoch == point.epoch && each.stamp == point.stamp; };
+      const bool matters = point.stamp != 0 && known_from <= point.epoch && point.epoch <= which.epoch;
+      return matters && std::ranges::none_of(one.points_, is_same);
+    });
+  };
+  return lacks_point(*this, of_log) || lacks_point(of_log, *this);
+}
+
+std::optional<kept_unconfirmed> branch_history::left_out(const log& own, const branch_history& of_log,
+                                                         const version& at_tail, std::uint64_t epoch) const {
   kept_unconfirmed end{.base = own.committed(), .records = {}};
   for (std::uint64_t seq = own.committed().seq + 1; seq <= own.last_seq(); ++seq) {
     const record& next = own.at(seq).record;
-    if (end.records.empty() && includes(next.version(), epoch) && !is_of_unknown_chain(next.version(), at_tail)) {
-      end.base = next.version();
+    const version which = next.version();
+    if (end.records.empty() && includes(which, epoch) && !is_of_unknown_chain(which, at_tail) &&
+        !has_parted_from(of_log, which)) {
+      end.base = which;
     } else {
       end.records.push_back(has_short_deadlines(next) ? in_long_form(next) : next);
     }

@@ -34,9 +34,12 @@ public:
   [[nodiscard]] bool includes(const version& which, std::uint64_t epoch) const noexcept;
   /// Whether the chain has this committed record, given the newest one that its tail has committed.
   [[nodiscard]] bool has_committed(const version& which, const version& at_tail) const noexcept;
-  /// Returns the uncommitted records of `own` that a branch has left out. `at_tail`, `epoch`: as above.
-  [[nodiscard]] std::optional<kept_unconfirmed> left_out(const log& own, const version& at_tail,
-                                                         std::uint64_t epoch) const;
+  /// Whether a log with the points `of_log` had taken another branch than this chain when it got this record. The
+  /// versions do not show that if votes were rolled back, since the chain then uses its epochs again.
+  [[nodiscard]] bool has_parted_from(const branch_history& of_log, const version& which) const noexcept;
+  /// Returns the uncommitted records of `own` that a branch has left out. `of_log`, `at_tail`, `epoch`: as above.
+  [[nodiscard]] std::optional<kept_unconfirmed> left_out(const log& own, const branch_history& of_log,
+                                                         const version& at_tail, std::uint64_t epoch) const;
 
   void hash(detail::state_hash& into) const;
 

@@ -121,6 +121,7 @@ replica_status core::status() const {
   now.stored_epoch = kept_epoch_;
   now.last_epoch = log_.last().epoch;
   now.is_passive = passive_;
+  now.authority_went_back = authority_went_back_;
   now.has_copy = is_whole_ && log_.last_seq() != 0 && read_back_ <= log_.last_seq();
   if (withholds_) now.alarms.push_back(engine_alarm(known_committed()));
   return now;

@@ -503,8 +503,9 @@ private:
   question_id next_question_ = 1;
   question_id first_question_ = 0;  // earlier ones went to the authority of another chain
   std::optional<inquiry> reading_;
-  time_point read_at_{};           // when to ask for the newest view again
-  std::uint64_t heard_epoch_ = 0;  // the latest epoch that a peer mentioned
+  time_point read_at_{};              // when to ask for the newest view again
+  bool authority_went_back_ = false;  // its newest view is before `view_`, or another one of that epoch
+  std::uint64_t heard_epoch_ = 0;     // the latest epoch that a peer mentioned
   std::optional<inquiry> asking_quiet_;
   time_point quiet_at_{};
   std::optional<view_proposal> proposal_;

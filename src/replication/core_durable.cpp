@@ -257,7 +257,8 @@ void core::note_branch(std::uint64_t before, bool was_replica, const step_contex
   } else if (alone_epoch_ == before + 1 && view_.replicas.size() == 1) {  // R14 keeps the disks, `begun_again` does not
     // A replica that was forced before it took part again has not marked the force yet.
     const bool was_forced = view_.epoch - std::max(last.epoch, branches_.history_begins()) >= epoch_jump_min;
-    branches_.add({view_.epoch, last, was_forced || view_.storage != storage_mode::disk});
+    const auto stamp = static_cast<std::uint64_t>(at.now.time_since_epoch().count());
+    branches_.add({view_.epoch, last, was_forced || view_.storage != storage_mode::disk, stamp});
   } else {  // a promotion
     return follow_tail(at);
   }

@@ -363,7 +363,8 @@ void core::tend_promotion(const step_context& at) {
 void core::compare_with_chain(const welcome& of_tail, const step_context& at) {
   if (!of_tail.branches || !disk_.on_disk()) return;
   const branch_history of_chain{*of_tail.branches};
-  if (of_chain.has_committed(known_committed(), of_tail.last)) return;
+  if (of_chain.has_committed(known_committed(), of_tail.last) && !of_chain.has_parted_from(branches_, log_.last()))
+    return;
   if (save_unshared(of_chain, of_tail.last, at)) forget_all(at);
 }
 
@@ -379,8 +380,8 @@ void core::follow_tail(const step_context& at) {
 /// stays out of the chain.
 bool core::save_unshared(const branch_history& of_chain, const version& at_tail, const step_context& at) {
   if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return true;
-  if (of_chain.has_committed(known_committed(), at_tail)) {
-    if (auto end = of_chain.left_out(log_, at_tail, view_.epoch)) keep(*std::move(end), at);
+  if (of_chain.has_committed(known_committed(), at_tail) && !of_chain.has_parted_from(branches_, known_committed())) {
+    if (auto end = of_chain.left_out(log_, branches_, at_tail, view_.epoch)) keep(*std::move(end), at);
     return true;
   }
   if (!disk_.has_engine()) {

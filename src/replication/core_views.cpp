@@ -346,12 +346,13 @@ void core::propose(view next, const step_context& at) {
 
 void core::handle_answer(const authority_view& told, const step_context& at) {
   if (told.id < first_question_) return;
+  const view& newest = told.newest.view;
   if (reading_ && reading_->id == told.id) {
+    if (reading_->asked_at > adopted_at_) authority_went_back_ = newest.epoch <= view_.epoch && newest != view_;
     reading_.reset();
     // A replica of the view notices a change when it renews its lease. All other nodes have to ask.
     read_at_ = at.now + (position_ == nowhere ? config_.silence_max / 4 : config_.silence_max);
   }
-  const view& newest = told.newest.view;
   if (newest.chain != config_.chain || check_view(newest)) return;
   if (newest.epoch > view_.epoch) {
     put_in_force(told.newest, at);

@@ -102,17 +102,19 @@ void put_branches(writer& out, const std::vector<branch_point>& points) {
     out.put_varint(each.epoch);
     put_version(out, each.base);
     out.put(each.is_new_history);
+    out.put_varint(each.stamp);
   }
 }
 
 std::vector<branch_point> take_branches(reader& in) {
-  constexpr std::size_t point_size_min = 4;
+  constexpr std::size_t point_size_min = 5;
   std::vector<branch_point> points(in.take_count(branch_points_max, point_size_min));
   std::uint64_t before = 0;
   for (branch_point& each : points) {
     each.epoch = in.take_varint();
     each.base = take_version(in);
     each.is_new_history = in.take<bool>();
+    each.stamp = in.take_varint();
     if (std::exchange(before, each.epoch) >= each.epoch) in.fail();
   }
   return points;

@@ -56,7 +56,7 @@ std::vector<input> lists_of_items() {
       kept_committed{300},
       kept_elsewhere{},
       kept_branches{},
-      kept_branches{{{4, {3, 9}, false}, {1U << 30U, {4, 12}, true}}},
+      kept_branches{{{4, {3, 9}, false, 77}, {1U << 30U, {4, 12}, true}}},
       kept_aside{{3, 9}},
       kept_unconfirmed{{1, 5}, {put(6, "key", "value")}}};
   std::vector<input> inputs;

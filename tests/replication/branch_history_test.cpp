@@ -45,3 +45,26 @@ TEST_CASE("a record that was left out stays so when the oldest branch points are
   CHECK(chain.includes({900, 901}, 1000));
   CHECK(chain.history_begins() >= 10);
 }
+
+TEST_CASE("a log that went on before the votes were rolled back has parted from the chain", "[replication][branches]") {
+  const artillery::replication::branch_point founding{10, {}, true};
+  const branch_history before{{founding, {13, {12, 50}, false, 111}}};
+  const branch_history again{{founding, {13, {12, 50}, false, 222}}};
+  const branch_history straight{{founding}};
+  CHECK(again.has_committed({15, 60}, {17, 100}));  // the versions do not show it
+  CHECK(again.has_parted_from(before, {15, 60}));
+  CHECK(again.has_parted_from(straight, {13, 51}));
+  CHECK(straight.has_parted_from(before, {13, 51}));
+
+  SECTION("a copy that is merely old has not") {
+    CHECK(!again.has_parted_from(before, {12, 50}));
+    CHECK(!again.has_parted_from(straight, {12, 40}));
+    CHECK(!again.has_parted_from(again, {15, 60}));
+  }
+  SECTION("points that one of the two lists has lost do not count") {
+    const artillery::replication::branch_point later{20, {19, 70}, false, 333};
+    const branch_history whole{{founding, {13, {12, 50}, false, 111}, later}};
+    CHECK(!whole.has_parted_from(branch_history{{later}}, {21, 80}));
+    CHECK(!whole.has_parted_from(branch_history{}, {21, 80}));
+  }
+}

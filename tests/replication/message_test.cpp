@@ -249,9 +249,9 @@ TEST_CASE("the welcome of a tail ends with its branch points", "[replication][wi
     encode(f, cluster, welcome{.from = {}, .last = {}, .branches = std::move(points)});
     return decode_welcome(f.header, cluster, error);
   };
-  std::vector<branch_point> points{{1, {}, true}, {2, {1, 9}, false}};
+  std::vector<branch_point> points{{1, {}, true}, {2, {1, 9}, false, 77}};
   CHECK(sent(points).value().branches == points);
-  CHECK(hex(whole(f)).ends_with("020100000102010900"));
+  CHECK(hex(whole(f)).ends_with("020100000100020109004d"));
   CHECK(sent({}).value().branches == std::vector<branch_point>{});
 
   CHECK_FALSE(sent({{2, {}, true}, {2, {}, false}}));

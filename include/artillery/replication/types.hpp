@@ -549,6 +549,9 @@ struct replica_status {
   /// Alarms about committed data that this replica held and the chain does not have. Each text says where that data is,
   /// and what to do. An alarm stays until an operator has removed or moved that data, also across restarts.
   std::vector<std::string> alarms = {};
+  /// True if the authority has forgotten `view`, as after a voter's directory was replaced by an older copy. Only a
+  /// restart of this replica lets it follow the authority again.
+  bool authority_went_back = false;
 };
 
 }  // namespace artillery::replication

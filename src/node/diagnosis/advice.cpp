@@ -73,6 +73,12 @@ std::string explain_left_chain(const std::string& names) {
          "the later writes, restart this node";
 }
 
+std::string explain_rolled_back_votes() {
+  return "the chain's voters have forgotten the view of this node: a voter's directory was replaced by an older copy. "
+         "To go on with what they know, stop all nodes and start them again. A node with later writes on its "
+         "disk then sets them aside, and raises an alarm";
+}
+
 std::string explain_former_cluster(const std::string& name) {
   return "the directory of this node is of another cluster, '" + name +
          "'. If this node belongs there, start it with that name (artillery agent --cluster). Otherwise: ";

@@ -26,6 +26,7 @@ inline constexpr std::string_view earlier_vote_advice =
 [[nodiscard]] std::string explain_left_chain(const std::string& names);
 /// Precedes the remark of a node that waits, if its directory was used in the cluster `name`.
 [[nodiscard]] std::string explain_former_cluster(const std::string& name);
+[[nodiscard]] std::string explain_rolled_back_votes();
 /// Empty if there are no such nodes.
 [[nodiscard]] std::string explain_equal_incarnations(const std::vector<std::string>& names);
 /// Returns the nodes whose votes the founding of the chain still needs, with their addresses.

@@ -44,6 +44,7 @@ void diagnosis::update(const findings& found, node_step& step) {
 
 std::string diagnosis::remark_of(const findings& found, const node_step& step) const {
   const chain_bootstrap& bootstrap = found.bootstrap;
+  if (step.facts.replica.authority_went_back) return explain_rolled_back_votes();
   if (state_ == chain_state::conflict || found.shared_id) return conflict_->explanation;
   // Of two chains, each serves.
   if (bootstrap.belongs() && bootstrap.conflict()) return bootstrap.conflict()->explanation;

@@ -112,13 +112,17 @@ void put_item(encoded_items& out, const kept_unconfirmed& /*item*/) {
   begin_item(out, item_kind::mark);
 }
 
+constexpr unsigned begins_history = 1U;
+constexpr unsigned has_stamp = 2U;
+
 void put_item(encoded_items& out, const kept_branches& item) {
   writer to = begin_item(out, item_kind::branches);
   to.put_varint(item.points.size());
   for (const branch_point& each : item.points) {
     to.put_varint(each.epoch);
     put_version(to, each.base);
-    to.put(static_cast<std::uint8_t>(each.is_new_history));
+    to.put(static_cast<std::uint8_t>((each.is_new_history ? begins_history : 0U) | (each.stamp != 0 ? has_stamp : 0U)));
+    if (each.stamp != 0) to.put_varint(each.stamp);
   }
 }
 
@@ -130,8 +134,9 @@ kept_branches take_kept_branches(reader& in) {
     each.epoch = in.take_varint();
     each.base = take_version(in);
     const auto flags = in.take<std::uint8_t>();
-    if (flags > 1) in.fail();
-    each.is_new_history = flags == 1;
+    each.is_new_history = (flags & begins_history) != 0;
+    if ((flags & has_stamp) != 0) each.stamp = in.take_varint();
+    if (flags > (begins_history | has_stamp) || (each.stamp == 0 && (flags & has_stamp) != 0)) in.fail();
   }
   return item;
 }

@@ -69,7 +69,7 @@ void node_operator::empty_directories(const std::vector<machine*>& of) {
 }
 
 bool node_operator::follow_advice(bool are_all_up) {
-  if (const auto stuck = saying("stop all of these nodes"); !stuck.empty()) {
+  if (!saying("stop all of these nodes").empty() || !saying("stop all nodes and start them again").empty()) {
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
     for (machine& each : cluster_.machines()) cluster_.start(each);
   } else if (const auto astray = saying("restart this node"); !astray.empty()) {
