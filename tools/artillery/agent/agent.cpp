@@ -231,10 +231,10 @@ void agent_process::next_event() {
       handler_.node_started();
       progress_timer_.cancel();
       serve();
-    } else {
-      printer_.print(made.event);
     }
     feed_.publish(made);
+    // Last, so that the scripts have an event by the time that its line can be read.
+    if (!std::holds_alternative<artillery::node_started>(event)) printer_.print(made.event);
     next_event();
   });
 }
