@@ -37,7 +37,7 @@ struct switching_node : replication::core_effects {
     tell(last_read, 1000, other);
     node.begin_anew(self.incarnation, at());
   }
-  replication::step_context at() { return {{}, objects, *this}; }
+  replication::step_context at() { return {now, objects, *this}; }
   void tell(replication::question_id id, std::uint64_t epoch, const replication::replica_id& replica) {
     replication::view newest;
     newest.chain = 1;
@@ -47,6 +47,7 @@ struct switching_node : replication::core_effects {
     node.answered(replication::authority_view{.id = id, .newest = {newest, {}}, .fences = true}, at());
   }
 
+  artillery::time_point now{};
   replication::replica_id self{{1, 2}, 2};
   replication::replica_id other{{1, 1}, 1};
   artillery::endpoint address = artillery::endpoint::v4(10, 0, 0, 2, 7000);
@@ -84,4 +85,17 @@ TEST_CASE_METHOD(switching_node, "a log of another chain does not become the sta
   tell(last_read, 1, self);
   CHECK(last_event == replication::event::kind::removed);
   CHECK(node.status().role == replication::role::none);
+}
+
+TEST_CASE_METHOD(switching_node, "a node reports that its authority went back, until the authority has its view again",
+                 "[replication][recovery]") {
+  const auto answer_next_question = [&](std::uint64_t epoch, const replication::replica_id& replica) {
+    now += std::chrono::minutes{1};
+    node.expire(at());
+    tell(last_read, epoch, replica);
+    return node.status().authority_went_back;
+  };
+  CHECK(answer_next_question(999, other));
+  CHECK_FALSE(answer_next_question(1000, other));
+  CHECK(answer_next_question(1000, {other.node, 2}));
 }

@@ -47,6 +47,16 @@ struct served_quorum : small_quorum {
   view known;
 };
 
+TEST_CASE_METHOD(served_quorum, "a restarted voter finds out that all others have lost their votes",
+                 "[replication][register]") {
+  lose_disk(1);
+  lose_disk(2);
+  for (const std::size_t each : {0U, 1U, 2U}) start(each);
+  core(0).ask(replica(0).id, authority_read{5}, now, at(0));
+  pass(std::chrono::seconds{4});
+  CHECK(core(0).status().lost.size() == 2);
+}
+
 // --- the founding ---
 
 TEST_CASE("a chain that is founded with a time begins at that time, and has served from its second view on",

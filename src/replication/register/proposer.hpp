@@ -181,6 +181,7 @@ private:
 
   // proposer_genesis.cpp: who the voters are
   void met(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  void note_lost_votes();
   void judge_geneses(time_point now, effects<register_event>& out);
   [[nodiscard]] std::uint64_t common_genesis() const noexcept;
   [[nodiscard]] const acquaintance& holder_of(std::uint64_t genesis) const;

@@ -55,8 +55,18 @@ void proposer::met(std::size_t voter, const register_reply& answer, time_point n
     round_.yes.add(voter);
     round_.met[voter] = {answer.voter.incarnation, answer.genesis, answer.value, answer.features};
     if (answer.value.epoch > newest_told_.epoch) newest_told_ = answer.value;
+    note_lost_votes();
   }
   judge_geneses(now, out);
+}
+
+/// Without a majority, no ballot begins that would show which voters have lost their votes. Their incarnations do.
+void proposer::note_lost_votes() {
+  for (const member& listed : newest_told_.voters) {
+    const auto at = voters_.find(listed.id.node);
+    const bool is_lost = at && round_.yes.has(*at) && round_.met[*at].incarnation != listed.id.incarnation;
+    if (is_lost && std::find(lost_.begin(), lost_.end(), listed.id) == lost_.end()) lost_.push_back(listed.id);
+  }
 }
 
 /// Decides what follows from all answers of this round.
