@@ -82,6 +82,31 @@ bool is_listed(X509& certificate, X509_STORE_CTX& store) {
   return false;
 }
 
+void free_certificates(STACK_OF(X509) * all) noexcept {
+  sk_X509_pop_free(all, X509_free);
+}
+
+bool has_binary_data(const std::string& path) {
+  const std::unique_ptr<BIO, freed_by<BIO_free_all>> file{BIO_new_file(path.c_str(), "rb")};
+  for (unsigned char next = 0; file != nullptr && BIO_read(file.get(), &next, 1) == 1;) {
+    if (next < '\t') return true;
+  }
+  return false;
+}
+
+/// OpenSSL skips all that is not PEM, such as a revocation list in DER format. It also accepts a file of lists alone.
+void check_authorities(const std::string& path, X509_STORE& loaded) {
+  const std::string refusal = "cannot use the authorities in '" + path + "': ";
+  if (has_binary_data(path)) {
+    throw key_error{
+        refusal +
+        "the file has binary data. Convert a revocation list to PEM format: openssl crl -inform DER -in FILE"};
+  }
+  const std::unique_ptr<STACK_OF(X509), freed_by<free_certificates>> all{X509_STORE_get1_all_certs(&loaded)};
+  if (sk_X509_num(all.get()) <= 0)
+    throw key_error{refusal + "the file has only revocation lists. Add the certificate of the authority"};
+}
+
 bool is_root(X509& certificate) {
   return X509_self_signed(&certificate, 0) == 1;
 }
@@ -143,6 +168,7 @@ void load(const certificate_files& files, SSL_CTX& context) {
   read_file("private key", files.private_key, read_key, true);
   read_file("certificate of an authority", files.authorities,
             [&](const char* path) { return SSL_CTX_load_verify_file(&context, path); });
+  check_authorities(files.authorities, *SSL_CTX_get_cert_store(&context));
   // An authority that was itself signed by another one is enough.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN);
   const ASN1_TIME* const end = X509_get0_notAfter(SSL_CTX_get0_certificate(&context));

@@ -243,6 +243,20 @@ TEST_CASE("a certificate file that cannot be used is named with the cause and th
   CHECK_THAT(refusal_of(authority.issue("artillery://shop/replica", -7200)), Contains("has expired"));
 }
 
+TEST_CASE("a file of authorities is refused if a list in it would be skipped, or if it has only lists", "[tls]") {
+  test_authority authority;
+  const certificate_files files = authority.issue("artillery://shop/replica");
+  if (GENERATE(false, true)) {
+    std::ofstream{files.authorities, std::ios::app}
+        << "\x30\x81\xc5\x30\x6d\x02\x01\x01";  // the start of a list in DER
+    CHECK_THROWS_WITH(use_certificates(files), Catch::Contains("openssl crl -inform DER"));
+  } else {
+    std::filesystem::resize_file(files.authorities, 0);
+    authority.revoke_last();
+    CHECK_THROWS_WITH(use_certificates(files), Catch::Contains("only revocation lists"));
+  }
+}
+
 TEST_CASE("a private key that other users can read is refused, as a cluster key is", "[tls]") {
   test_authority authority;
   const certificate_files files = authority.issue("artillery://shop/replica");
