@@ -12,6 +12,7 @@
 #include "artillery/bytes.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "replication/direct_store.hpp"
+#include "replication/model/reserved.hpp"
 
 // One version of an object in a `memory_store` is one block of memory:
 //   head | `bytes` of a large value, if any | deadline, if any | key | small value, if any
@@ -80,6 +81,7 @@ inline duration deadline_of(const record& head) noexcept {
 /// Returns the size of a version's key and value in bytes.
 inline std::size_t weight_of(const bytes_buffer& block) noexcept {
   const record& head = head_of(block);
+  if (is_terms_key(key_of(head))) return 0;  // as in the short form, so that a copy of the store weighs the same
   return head.what == holding::shared ? head.key_size + shared_value_of(block).size()
                                       : block.capacity() - key_offset(head);
 }

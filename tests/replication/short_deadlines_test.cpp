@@ -140,7 +140,10 @@ TEST_CASE("a store with short deadlines has the copies and the index of one with
     REQUIRE(mixed.copy(watermark) == plain.copy(watermark));
     REQUIRE(mixed.due(20ms) == plain.due(20ms));
     REQUIRE(mixed.index.objects() == plain.index.objects());
-    if (plain.uncommitted.empty()) REQUIRE(mixed.objects.size() == plain.objects.size());
+    if (plain.uncommitted.empty()) {
+      REQUIRE(mixed.objects.size() == plain.objects.size());
+      REQUIRE(mixed.objects.bytes_held() == plain.objects.bytes_held());
+    }
     short_max = std::max(short_max, mixed.index.short_deadlines().size());
   }
   CHECK(short_max >= 3);

@@ -22,6 +22,10 @@ enum class reserved_kind : char { clock = 'c', terms = 'k', piece = 'p', session
 [[nodiscard]] inline bool is_reserved(std::string_view key) noexcept {
   return key.starts_with(reserved_prefix);
 }
+[[nodiscard]] inline bool is_terms_key(std::string_view key) noexcept {
+  return key.size() > reserved_prefix.size() &&
+         key[reserved_prefix.size()] == static_cast<char>(reserved_kind::terms) && is_reserved(key);
+}
 /// Returns the prefix, the kind, and `rest`.
 [[nodiscard]] bytes reserved_key(reserved_kind kind, std::string_view rest = {});
 [[nodiscard]] bytes session_key(session_id session);
