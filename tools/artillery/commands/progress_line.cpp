@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "notation.hpp"
+#include "output/table.hpp"
 
 namespace tool {
 
@@ -19,7 +20,7 @@ progress_line::~progress_line() {
 void progress_line::show(const std::string& text) {
   const artillery::time_point now = artillery::clock::now();
   if (!is_terminal_ || now < next_) return;
-  std::fprintf(stderr, "\r%s\033[K", text.c_str());
+  std::fprintf(stderr, "\r%s\033[K", output::printable(text).c_str());
   next_ = now + std::chrono::milliseconds{200};
   is_shown_ = true;
 }
