@@ -12,7 +12,8 @@ const char* describe_data_model(errc code) noexcept {
     case errc::duplicate_key: return "a list of the transaction names a key twice";
     case errc::not_a_number: return "the value is not a signed 64-bit number in decimal digits";
     case errc::number_overflow: return "the sum does not fit into a signed 64-bit number";
-    case errc::compacted: return "these changes are no longer kept: read the objects again, and watch from there";
+    case errc::compacted:
+      return "these changes are no longer kept (see history_bytes_max): read the objects again, and watch from there";
     case errc::future_version: return "the chain has not reached the position after which the watch is to begin";
     case errc::session_ended: return "the session has ended, and its objects are erased: open a new one";
     case errc::unknown_command: return "the head of the chain has no such command: register it at all replicas";
@@ -23,7 +24,8 @@ const char* describe_data_model(errc code) noexcept {
       return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
              "(artillery agent --memory-max) at all replicas";
     case errc::too_many_watches:
-      return "the replica holds as many watches as watches_max allows: end other watches, or raise that limit";
+      return "the replica holds as many watches as watches_max allows: end other watches, or raise that limit "
+             "(artillery agent --watches-max)";
     default: return "unknown error";
   }
 }

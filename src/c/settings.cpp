@@ -111,6 +111,7 @@ constexpr auto known_settings = std::to_array<setting>({
      [](settings& all, std::string_view text) { all.node.value_size_max = number_in<std::size_t>(text); }},
     {"store_bytes_max",
      [](settings& all, std::string_view text) { all.node.store_bytes_max = number_in<std::size_t>(text); }},
+    {"watches_max", [](settings& all, std::string_view text) { all.node.watches_max = number_in<std::size_t>(text); }},
     {"history_bytes_max",
      [](settings& all, std::string_view text) { all.node.history_bytes_max = number_in<std::size_t>(text); }},
     {"events_bytes_max",

@@ -91,6 +91,12 @@ class Test(unittest.IsolatedAsyncioTestCase):
             with self.assertRaises(artillery.Compacted):
                 await anext(watch)
 
+    async def test_a_write_at_the_memory_limit_names_the_setting(self):
+        node = await self.node(store_bytes_max=10_000, watches_max=10)
+        await node.put("a", bytes(9000), timeout=PATIENCE)
+        with self.assertRaisesRegex(artillery.Error, "store_bytes_max"):
+            await node.put("b", bytes(2000))
+
     async def test_members_exchange_events_under_a_key(self):
         keys = base64.b64encode(os.urandom(32)).decode()
         try:

@@ -73,8 +73,11 @@ TEST_CASE("the head's lower limit applies to a transaction of a node with a high
   }
 }
 
+/// All nodes share one thread, so a long step of one delays the answers of the others.
+const auto allow_long_steps = [](node_config& config, std::size_t) { config.timings = artillery::timing_preset::lan; };
+
 TEST_CASE("the largest transaction, in which every object expires, reaches all replicas", "[transactions]") {
-  data_nodes chain{3};
+  data_nodes chain{3, allow_long_steps};
   transaction all;
   for (std::size_t i = 0; i < transaction::operations_max; ++i) all.put(std::to_string(i), "v", expires_after(1h));
   const version written = chain.transact(all).version;
@@ -83,7 +86,7 @@ TEST_CASE("the largest transaction, in which every object expires, reaches all r
 }
 
 TEST_CASE("a transaction of 16 MiB reaches all replicas while others write", "[transactions]") {
-  data_nodes chain{3};
+  data_nodes chain{3, allow_long_steps};
   bool has_ended = false;
   std::function<void()> write_again = [&] {
     chain.at(0).async_put("busy", "v", [&](std::error_code error, const write_result&) {

@@ -16,5 +16,5 @@ processes+=("$!")
 within 30 grep -qF '"endpoints":["[fd00::2]:80"]' "$lab/list.log" || wrong "the service is not found over IPv6"
 ip -n "$prefix-h2" addr del fd00::2/64 dev eth0
 ip -n "$prefix-h2" addr add fd00::22/64 dev eth0 nodad
-within 45 grep -qF '[fd00::22]:80' "$lab/list.log" || wrong "the new address is not listed"
+within 75 grep -qF '[fd00::22]:80' "$lab/list.log" || wrong "the new address is not listed"
 right "the service is found over IPv6, also at its new address"

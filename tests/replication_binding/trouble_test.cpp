@@ -160,6 +160,8 @@ TEST_CASE("connections with a different cluster name, module or protocol version
   const auto read =
       chain.wait([&](read_outcome done) { stranger.async_read("k", strong, read_options{1h}, done); }, read_outcome{});
   REQUIRE(read.error() == errc::wrong_cluster);
+  CHECK_THAT(read.error().message(),
+             Catch::Contains("'default'") && Catch::Contains("'" + client_config{}.cluster + "'"));
   CHECK(stranger.status().other_cluster == "test");
 }
 

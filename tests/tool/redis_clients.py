@@ -43,6 +43,13 @@ def objects(client):
 def transactions(client):
     check(client.pipeline().set("t", 1, ex=100).incr("t").get("t").execute() == [True, 2, b"2"], "a transaction")
     check(0 < client.ttl("t") <= 100, "INCR keeps the expiry")
+    many = {f"m{i}": i for i in range(1000)}
+    check(client.mset(many), "MSET of 1,000 keys")
+    with client.pipeline() as steps:
+        for key in many:
+            steps.incr(key)
+        check(steps.execute() == list(range(1, 1001)), "a default pipeline of 1,000 commands")
+    client.delete(*many)
     client.mset({"from": 0, "to": 0})
 
     def transfer(steps):

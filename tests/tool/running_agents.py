@@ -3,6 +3,7 @@
 Arguments: the command, the command of release 27cdf93, and the classes of tests to run.
 """
 
+import base64
 import json
 import os
 import pathlib
@@ -57,11 +58,13 @@ class Agent:
                                   "-o", "jsonl", *options, **how)
         self.events, self.log = Lines(self.process.stdout), Lines(self.process.stderr)
         if is_awaited:
-            self.address = json.loads(self.events.until('"ready"').string)["membership"]
+            self.ready = json.loads(self.events.until('"ready"').string)
+            self.address = self.ready["membership"]
 
     def run(self, *words):
-        return subprocess.run([ARTILLERY, *words, "--socket", self.socket], capture_output=True, text=True,
-                              timeout=2 * PATIENCE)
+        own = words.index("--") if "--" in words else len(words)
+        return subprocess.run([ARTILLERY, *words[:own], "--socket", self.socket, *words[own:]], capture_output=True,
+                              text=True, timeout=2 * PATIENCE)
 
     def ask(self, *words):
         done = self.run(*words, "-o", "json")
@@ -254,6 +257,55 @@ class Limits(WithAgents):
         got = [json.loads(events.readline()) for _ in range(18)]
         self.assertEqual([event.get("topic") or event["lost"] for event in got], ["0", 3, *map(str, range(4, 20))])
 
+    def redis(self, agent):
+        with socket.create_connection(agent.ready["redis"].split(":"), PATIENCE) as link:
+            stream = link.makefile("rwb")
+        self.addCleanup(stream.close)
+
+        def say(request):
+            stream.write(request + b"\r\n")
+            stream.flush()
+            return stream.readline().decode()
+
+        return say
+
+    def test_each_interface_names_the_memory_limit_and_can_free_memory(self):
+        agent = Agent(self, "a", "--memory-max", "10K", "--redis", "127.0.0.1:0")
+        agent.ask("put", "a", "x" * 9000, "--timeout", "30s")
+        (self.scratch / "large").write_bytes(bytes(3 << 20))
+        more = "x" * 2000
+        for words in (["put", "b", more], ["append", "a", more], ["txn", "--put", "b", more],
+                      ["put", "b", "--file", self.scratch / "large"]):
+            done = agent.run(*words, "--timeout", "1h")
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("--memory-max", done.stderr)
+        say = self.redis(agent)
+        self.assertRegex(say(b"SET b " + more.encode()), "^-OOM .*--memory-max")
+        self.assertEqual(say(b"EXISTS b"), ":0\r\n")
+        agent.ask("put", "a", "x" * 8999)
+        self.assertEqual(say(b"DEL a"), ":1\r\n")
+        agent.ask("put", "b", more)
+
+    def test_a_watch_above_the_limit_is_refused_with_the_option(self):
+        agent = Agent(self, "a", "--watches-max", "1")
+        agent.ask("put", "k", "v", "--timeout", "30s")
+        complaints = Lines(self.start("sh", "-c", '"$@" & "$@"', "sh", ARTILLERY, "changes", "k",
+                                      "--socket", agent.socket).stderr)
+        self.assertIn("watches_max", complaints.until("--watches-max").string)
+
+    def test_requests_far_above_the_limits_take_no_memory(self):
+        agent = Agent(self, "a", "--redis", "127.0.0.1:0")
+        agent.ask("put", "k", "v", "--timeout", "30s")
+        pages = int(pathlib.Path(f"/proc/{agent.process.pid}/statm").read_text().split()[0])
+        cap = pages * resource.getpagesize() + (200 << 20)
+        resource.prlimit(agent.process.pid, resource.RLIMIT_AS, (cap, cap))
+        self.assertIn("--value-size-max", self.redis(agent)(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$500000000"))
+        self.assertRegex(self.redis(agent)(b"*2000000000"), "^-ERR")
+        with open(self.scratch / "huge", "wb") as huge:
+            huge.truncate(2 << 30)
+        self.assertIn("--large-value-size-max", agent.run("put", "k", "--file", huge.name).stderr)
+        self.assertEqual(agent.run("get", "k", "--raw").stdout, "v")
+
 
 class Scripts(WithAgents):
     def test_scripts_receive_their_events_in_order(self):
@@ -327,6 +379,75 @@ class Scripts(WithAgents):
         names = {kind for kind, _ in rows} | {name for _, cell in rows for name in re.findall(r"`(\w+)`", cell)}
         self.assertIn("disk_full", names)
         Agent(self, "a", "--on-event", ",".join(names) + "=true")
+
+
+class Locks(WithAgents):
+    def setUp(self):
+        super().setUp()
+        self.agent = Agent(self, "a", "--expect", "1")
+        self.agent.ask("put", "other", "value", "--timeout", "30s")
+
+    def ask_for_lock(self, **fields):
+        """Returns a function that sends a request, and one that waits for a reply with a field."""
+        _, stream = self.agent.connect()
+        self.addCleanup(stream.close)
+
+        def send(**head):
+            stream.write(json.dumps(head).encode() + b"\n")
+            stream.flush()
+
+        def until(field):
+            deadline = time.monotonic() + PATIENCE
+            while field not in (reply := json.loads(stream.readline())):
+                self.assertTrue(reply["ok"] and time.monotonic() < deadline, reply)
+                if "offer" in reply:
+                    send(op="accept")
+            return reply
+
+        send(op="lock", key="job", **fields)
+        return send, until
+
+    def wait_for_waiters(self, count):
+        queue = {"base64": base64.b64encode(b"\xff\xffartillery0\0").decode()}
+        deadline = time.monotonic() + PATIENCE
+        while self.agent.connect()[0](op="count", prefix=queue).get("count") != count:
+            self.assertLess(time.monotonic(), deadline)
+
+    def test_a_waiter_that_is_stopped_lets_the_lock_pass_and_gets_it_later(self):
+        send, until = self.ask_for_lock(offer=True)
+        until("offer")
+        other = self.agent.run("lock", "job", "--", "printenv", "ARTILLERY_LOCK_TOKEN")
+        self.assertEqual(other.returncode, 0, other.stderr)
+        send(op="accept")
+        tokens = [[int(part) for part in each.split(".")] for each in (other.stdout, until("token")["token"])]
+        self.assertLess(*tokens)
+
+    def test_a_waiter_outlasts_the_end_of_its_session(self):
+        release, until_held = self.ask_for_lock(ttl_ms=600_000)
+        until_held("token")
+        _, until = self.ask_for_lock(ttl_ms=1000)
+        self.wait_for_waiters(1)
+        self.agent.process.send_signal(signal.SIGSTOP)
+        time.sleep(1.1)  # the outage
+        self.agent.process.send_signal(signal.SIGCONT)
+        release(op="unlock")
+        self.assertGreater(until("token")["held_ms"], 0)
+
+    def test_a_limited_wait_takes_a_free_lock_behind_waiters_that_have_failed(self):
+        release, until_held = self.ask_for_lock()
+        until_held("token")
+        other = Agent(self, "b", "--expect", "0", "--seed", self.agent.address)
+        other.ask("get", "job", "--timeout", "30s")
+        for _ in range(40):
+            _, stream = other.connect()
+            self.addCleanup(stream.close)
+            stream.write(b'{"op":"lock","key":"job","ttl_ms":600000}\n')
+            stream.flush()
+        self.wait_for_waiters(40)
+        other.process.kill()
+        release(op="unlock")
+        waiter = self.start(ARTILLERY, "lock", "job", "--wait", "3s", "--socket", self.agent.socket, "--", "true")
+        self.assertEqual(waiter.wait(PATIENCE), 0)  # the queue alone takes 46 s
 
 
 class Monitor(WithAgents):

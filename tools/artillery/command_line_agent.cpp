@@ -226,12 +226,16 @@ void add_speed(CLI::App& app, agent_options& options) {
       "Number of threads that serve connections and answer reads, up to 256; one of them also handles all writes")
       ->type_name("N")
       ->default_str("1");
-  const auto parse_commands = [](const std::string& text) -> std::optional<std::size_t> {
+  const auto parse_count = [](const std::string& text) -> std::optional<std::size_t> {
     const auto number = parse_number(text);
     if (!number || *number == 0 || *number > 1'000'000) return std::nullopt;
     return static_cast<std::size_t>(*number);
   };
-  add_parsed_option(app, "--commands-max", options.commands_max, parse_commands, "1 to 1000000",
+  add_parsed_option(app, "--watches-max", options.watches_max, parse_count, "1 to 1000000",
+                    "Number of watches that can wait at this agent's replica. Further ones are refused")
+      ->type_name("N")
+      ->default_str("65536");
+  add_parsed_option(app, "--commands-max", options.commands_max, parse_count, "1 to 1000000",
                     "Number of commands that can be connected at a time, such as waiters for a lock. Further ones are "
                     "refused, except status and leave")
       ->type_name("N")

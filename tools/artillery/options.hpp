@@ -92,6 +92,7 @@ struct agent_options {
   std::size_t value_size_max = std::size_t{1} << 20U;
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
   std::size_t history_bytes_max = std::size_t{16} << 20U;
+  std::size_t watches_max = 65'536;
   artillery::log_level log_level = artillery::log_level::warning;
   artillery::duration start_timeout = std::chrono::seconds{10};
   bool uses_leases = true;

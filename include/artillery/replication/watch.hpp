@@ -32,8 +32,8 @@ public:
   /// Errors: `errc::compacted` (the next changes are no longer kept: read the objects again, and begin a new watch
   /// after the `as_of` of that read), `errc::future_version` (the chain has not reached the watch's position),
   /// `errc::invalid_range`, `errc::invalid_argument` (a key of the range is too long), `errc::already_running` (another
-  /// call waits), `errc::unsupported_version`, `errc::not_running`, and `errc::timed_out` (no replica has answered for
-  /// 80 s). After `errc::timed_out`, call again: no change is lost.
+  /// call waits), `errc::too_many_watches`, `errc::unsupported_version`, `errc::not_running`, and `errc::timed_out` (no
+  /// replica has answered for 80 s). After `errc::timed_out`, call again: no change is lost.
   /// Cancellation: all types. No change is lost.
   template <class Token>
   auto async_next(Token&& token) {

@@ -157,7 +157,8 @@ private:
 
   void fail(std::error_code error, std::string problem) {
     if (error == artillery::errc::too_large && !problem.empty())
-      problem += "; see artillery agent --large-value-size-max";
+      problem += problem.ends_with("(store_bytes_max)") ? "; see artillery agent --memory-max"
+                                                        : "; see artillery agent --large-value-size-max";
     refuse(error, problem);
   }
 

@@ -23,16 +23,30 @@ namespace {
 
 using nlohmann::json;
 
-/// Waits until the lock is held, and returns the reply with the token.
-json acquire_lock(control::client& client, const lock_options& options) {
-  json request{
-      {"op", "lock"}, {"key", bytes_to_json(options.key)}, {"ttl_ms", whole_milliseconds(options.time_to_live)}};
+struct granted_lock {
+  json reply;                     ///< with the token
+  artillery::time_point made_at;  ///< the agent made the reply no earlier
+};
+
+/// Waits until the lock is held. An agent of an earlier release sends the token without an offer.
+granted_lock acquire_lock(control::client& client, const lock_options& options) {
+  json request{{"op", "lock"},
+               {"key", bytes_to_json(options.key)},
+               {"ttl_ms", whole_milliseconds(options.time_to_live)},
+               {"offer", true}};
   if (options.wait) request["wait_ms"] = whole_milliseconds(*options.wait);
   progress_line progress;
+  std::optional<artillery::time_point> accepted_at;
   control::message reply = client.request(std::move(request), options.value, options.common.timeout);
-  for (; !reply.head.contains("token"); reply = client.next_part(options.common.timeout))
-    progress.show("waiting for the lock");
-  return plain_head(reply);
+  for (; !reply.head.contains("token"); reply = client.next_part(options.common.timeout)) {
+    if (reply.head.contains("offer")) {
+      accepted_at = artillery::clock::now();
+      client.send(control::encode({{"op", "accept"}}), *accepted_at + options.common.timeout);
+    } else {
+      progress.show("waiting for the lock");
+    }
+  }
+  return {plain_head(reply), accepted_at.value_or(artillery::clock::now())};
 }
 
 /// Handles the signals that have arrived. Returns the exit code if the lock is no longer needed.
@@ -53,14 +67,13 @@ class lock_deadlines {
 public:
   explicit lock_deadlines(artillery::duration time_to_live) : time_to_live_{time_to_live}, times_{time_to_live} {}
 
-  void note(const json& message) {
-    const artillery::time_point now = artillery::clock::now();
+  void note(const json& message, artillery::time_point made_at = artillery::clock::now()) {
     // The agent of an earlier release does not say it. Its session outlasts half of the time to live and the grace.
     const auto held = message.find("held_ms");
     const bool is_known = held != message.end() && held->is_number_integer();
     const artillery::duration left = is_known ? std::chrono::milliseconds{held->get<int>()} : time_to_live_;
-    kill_at_ = now + left - times_.margin;
-    silence_ends_ = now + time_to_live_ / 2;
+    kill_at_ = made_at + left - times_.margin;
+    silence_ends_ = artillery::clock::now() + time_to_live_ / 2;
   }
 
   [[nodiscard]] artillery::time_point next_message_by() const { return std::min(silence_ends_, stop_at()); }
@@ -129,14 +142,14 @@ void release_lock(control::client& client, const lock_options& options) {
 
 exit_code run(const lock_options& options) {
   control::client client{options.common.socket_path()};
-  json held = acquire_lock(client, options);
+  granted_lock held = acquire_lock(client, options);
   lock_deadlines deadlines{options.time_to_live};
-  deadlines.note(held);
+  deadlines.note(held.reply, held.made_at);
   sigset_t inherited;
   ::sigprocmask(SIG_BLOCK, nullptr, &inherited);
   const control::file_descriptor signals = catch_signals({SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGCHLD});
   std::optional<locked_program> program;
-  if (deadlines.has_time()) begin_work(options, std::move(held), inherited, program);
+  if (deadlines.has_time()) begin_work(options, std::move(held.reply), inherited, program);
   try {
     const int code = hold_lock(client, deadlines, signals.number(), program);
     release_lock(client, options);

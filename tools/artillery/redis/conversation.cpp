@@ -65,7 +65,9 @@ void conversation::refuse_request(std::string_view text) {
 }
 
 void conversation::refuse_large() {
-  refuse_request("ERR the request is too large; the agent's option --value-size-max sets the limit of a value");
+  refuse_request(
+      "ERR the request is too large: a value may have as many bytes as the agent's option --value-size-max says, and a "
+      "request 16 MiB more");
 }
 
 void conversation::close() {

@@ -59,7 +59,7 @@ private:
       return refuse("TRYAGAIN other requests kept these keys busy for too long, and nothing was changed");
     read_snapshot(service_, keys_, [self = shared_from_this()](std::error_code error, const auto& found) {
       if (error != artillery::errc::too_large) return error ? self->fail(error) : self->evaluate(found.objects);
-      self->refuse("ERR the transaction reads too many keys or bytes, and nothing was changed: use smaller ones");
+      self->refuse_size();
     });
   }
 
@@ -101,10 +101,7 @@ private:
     if (changes.on_success().empty()) return succeed();
     if (changes.on_success().size() > transaction::operations_max ||
         changes.conditions().size() > transaction::conditions_max)
-      return refuse("ERR a transaction may change " + std::to_string(transaction::operations_max) + " keys and read " +
-                    std::to_string(transaction::conditions_max) +
-                    ", and nothing was changed: use smaller ones, or a pipeline without MULTI (in Python: "
-                    "transaction=False)");
+      return refuse_size();
     write_changes(service_, std::move(changes),
                   [self = shared_from_this()](std::error_code error, const transaction_result& result) {
                     if (error) return self->fail(error, result.problem);
@@ -117,6 +114,12 @@ private:
   }
   void fail(std::error_code why, std::string_view problem = {}) {
     end([&](reply_writer to) { explain(why, to, problem); });
+  }
+  void refuse_size() {
+    refuse("ERR a transaction may change " + std::to_string(transaction::operations_max) + " keys, and read " +
+           std::to_string(artillery::replication::keys_per_read_max) +
+           " keys with 8 MiB. Nothing was changed: use smaller ones, or a pipeline without MULTI (in Python: "
+           "transaction=False)");
   }
   void refuse(const std::string& text) {
     end([&](reply_writer to) { to.error(text); });

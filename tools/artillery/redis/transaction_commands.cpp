@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t queued_count_max = 10'000;
 /// The longest request may come on top of this.
 constexpr std::size_t queued_size_max = artillery::replication::transaction::bytes_max;
-constexpr std::size_t watched_max = artillery::replication::transaction::conditions_max;
+constexpr std::size_t watched_max = artillery::replication::keys_per_read_max;
 
 /// As in Redis, a request with wrong words is queued. Its error becomes one of the replies of EXEC.
 step step_or_error(const command& what, const arguments& request) {
