@@ -40,3 +40,4 @@ upgrade_test(27cdf93 "lifetimes and large values outlive the way back" with-data
 upgrade_test(27cdf93 "a chain on disks names the way back, which works" back-from-disks head)
 upgrade_test(27cdf93 "agents that are killed half-way report the loss and the copies" killed-half-way head)
 upgrade_test(054ca21f "on disks, and back again" on-disks-and-back head)
+upgrade_test(054ca21f "appends, large transactions and locks with both releases" mixed-releases head)

@@ -149,6 +149,32 @@ def with_data_model(cluster):
     check("expires_in_ms" in agent.command("get", "expiring", "-o", "json", "--timeout", TIMEOUT), "a lifetime is lost")
 
 
+def check_mixed_releases(cluster, old, new):
+    key, parts = f"log of {new.name}", [letter * 2000 for letter in "abc"]
+    for agent, part in zip((new, old, new), parts):
+        agent.command("append", key, part, "--timeout", TIMEOUT)
+    for agent in cluster.agents:
+        check(agent.command("get", key, "--raw", "--timeout", TIMEOUT) == "".join(parts), "an append is incomplete")
+    large = [word for number in range(2000) for word in ("--put", f"many/{number}", "v")]
+    check_text(new.command("txn", *large, "--timeout", TIMEOUT, codes=range(1, 11)).lower(), "upgrade")
+    for holder, other in ((old, new), (new, old)):
+        attempt = [other.program, "lock", "job", "--wait", "300ms", "--socket", other.socket, "--", "true"]
+        done = subprocess.run([holder.program, "lock", "job", "--socket", holder.socket, "--", *attempt],
+                              capture_output=True, text=True, timeout=PATIENCE)
+        check_text(done.stderr, "is held by another")
+
+
+def mixed_releases(cluster):
+    """Appends, large transactions and locks, with the released agent first as the head, then as the tail."""
+    first, second, old = cluster.in_order()
+    with cluster.load.running():
+        cluster.roll(cluster.new, agents=[first])
+        check_mixed_releases(cluster, old, first)
+        cluster.roll(cluster.new, agents=[second])
+        cluster.roll(cluster.old, agents=[old])
+        check_mixed_releases(cluster, old, second)
+
+
 def back_from_disks(cluster):
     """A chain on disks keeps a released agent out, and says why. The remedy that it names works."""
     with cluster.load.running():
@@ -193,7 +219,8 @@ def killed_half_way(cluster):
 
 
 SCENARIOS = {each.__name__.replace("_", "-"): each
-             for each in (onto_disks, and_back, on_disks_and_back, with_data_model, back_from_disks, killed_half_way)}
+             for each in (onto_disks, and_back, on_disks_and_back, with_data_model, mixed_releases, back_from_disks,
+                          killed_half_way)}
 
 
 def parse_arguments():

@@ -172,11 +172,17 @@ def every_feature_works(cluster, artillery):
     wait_until(lambda: any(do.succeeds("chain add c", one) for one in (a, b)), "the tail admits c again")
     do.run("leave", d)
     a.event("left", name="d")
-    do.succeeds("forget d")
+    do.run("forget d")
     check(d.process.wait(PATIENCE) == 0 and all(one.process.poll() is None for one in (a, b, c)), "no agent was killed")
 
     c.kill()
     b.kill()
+    wait_until(lambda: do.succeeds("chain repair --force --yes"), "a chain can be forced")
+    spare = cluster.start("f", "--expect", "3", "--preset", "lan", "--dir", "f", "--key", "new.key", http=None,
+                          before=confined("strict"))
+    wait_until(lambda: do.succeeds("chain promote f"), "f becomes a voter")
+    check(not do.succeeds("chain restart --yes"), "a chain that serves is not restarted")
+    do.run("put k z", spare)
     do.run("restore backup --dir restored", False)
     restored = cluster.start("e", "--dir", "restored", "--key", "new.key", http=None, before=confined("strict"),
                              seeded=False)
