@@ -89,20 +89,20 @@ void core::serve_watch(open_watch watch, bool may_wait, const step_context& at) 
     return answer_query(read.who, std::move(result), at);
   }
   if (!takes_answers(read.who.stream)) return refuse_busy_read(read.who, at);
+  // A new watch can take the place of another between two of its queries. That one must not fail then.
+  const bool is_continued = read.asked->is_continued || watch.window != 0;
+  if (may_wait && watches_.size() / (is_continued ? 2 : 1) >= config_.watches_max) {
+    const accepted_link* const client = accepted_.find(read.who.stream);
+    if (client != nullptr && client->version < stream_version_with_large_records) return refuse_busy_read(read.who, at);
+    result.refusal = errc::too_many_watches;
+    return answer_query(read.who, std::move(result), at);
+  }
   const bool is_ahead = seq > commit_;
   result.found.as_of = is_ahead ? position : version{epoch(), history_.read(read.asked->range, seq, commit_, result)};
   // After a change of the view, the watch learns a position that a new replica will have in its history.
   const bool has_news =
       !is_ahead && (!result.changes.empty() || result.found.as_of.seq < commit_ || position.epoch != epoch());
   if (has_news || !may_wait) return answer_query(read.who, std::move(result), at);
-  // A new watch can take the place of another between two of its queries. That one must not fail then.
-  const bool is_continued = read.asked->is_continued || watch.window != 0;
-  if (watches_.size() / (is_continued ? 2 : 1) >= config_.watches_max) {
-    const accepted_link* const client = accepted_.find(read.who.stream);
-    if (client != nullptr && client->version < stream_version_with_large_records) return refuse_busy_read(read.who, at);
-    result.refusal = errc::too_many_watches;
-    return answer_query(read.who, std::move(result), at);
-  }
   watch.seen = std::max(seq, commit_);
   watches_.hold(std::move(watch), history_.added(), at.now);
 }

@@ -74,6 +74,8 @@ TEST_CASE("a watch that first catches up is refused at the limit, too, and one i
   used[1].async_next(waiting[1]);
   REQUIRE(chain.eventually([&] { return chain.at(0).status().replica.watches == 2; }));
   CHECK(chain.next(used[2]).error == errc::too_many_watches);
+  watch behind = watch_of("a", start);  // a search of the history would delay others
+  CHECK(chain.next(behind).error == errc::too_many_watches);
   watch late = watch_of("b", {0, start.seq});  // its first answer has only a position
   CHECK(chain.next(late).error == errc::too_many_watches);
   chain.put("a", "w");
