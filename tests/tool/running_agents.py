@@ -422,6 +422,18 @@ class Locks(WithAgents):
         tokens = [[int(part) for part in each.split(".")] for each in (other.stdout, until("token")["token"])]
         self.assertLess(*tokens)
 
+    def test_the_lock_lasts_until_the_children_of_a_terminated_shell_have_ended(self):
+        os.mkfifo(self.scratch / "held")
+        (self.scratch / "child").write_text("trap 'echo stops; cat held; exit' TERM; echo works; sleep 100 & wait")
+        holder = self.start(ARTILLERY, "lock", "job", "--socket", self.agent.socket, "--", "sh", "-c", "sh child; true")
+        printed = Lines(holder.stdout)
+        printed.until("works")
+        holder.terminate()
+        printed.until("stops")
+        with open(self.scratch / "held", "w"):
+            self.assert_fails(self.agent.run("lock", "job", "--wait", "0s", "--", "true"), 4, "is held by another")
+        self.assertEqual(holder.wait(PATIENCE), 128 + signal.SIGTERM)
+
     def test_a_waiter_outlasts_the_end_of_its_session(self):
         release, until_held = self.ask_for_lock(ttl_ms=600_000)
         until_held("token")

@@ -60,13 +60,30 @@ std::optional<int> locked_program::result() {
   constexpr int signal_base = 128;
   int status = 0;
   for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-    if (ended == pid_) result_ = WIFEXITED(status) ? WEXITSTATUS(status) : signal_base + WTERMSIG(status);
+    std::erase(terminated_, ended);
+    if (ended != pid_) continue;
+    was_signalled_ = !WIFEXITED(status);
+    result_ = was_signalled_ ? signal_base + WTERMSIG(status) : WEXITSTATUS(status);
   }
-  return result_;
+  if (!was_signalled_) return result_;
+  for (const pid_t orphan : children()) {
+    if (std::count(terminated_.begin(), terminated_.end(), orphan) != 0) continue;
+    ::kill(orphan, SIGTERM);
+    terminated_.push_back(orphan);
+  }
+  return terminated_.empty() ? result_ : std::nullopt;
+}
+
+/// Returns the program and its orphans.
+std::vector<pid_t> locked_program::children() const {
+  std::vector<pid_t> all = own_children();
+  for (const pid_t each : inherited_) std::erase(all, each);
+  return all;
 }
 
 void locked_program::signal(int number) const {
   if (!result_) ::kill(pid_, number);
+  for (const pid_t orphan : terminated_) ::kill(orphan, number);
 }
 
 void locked_program::end(artillery::duration patience) {
@@ -83,13 +100,14 @@ void locked_program::end(artillery::duration patience) {
   if (!result_ && ::kill(pid_, SIGKILL) == 0) ::waitpid(pid_, nullptr, 0);
   result_ = result_.value_or(0);
   kill_descendants();
+  terminated_.clear();
 }
 
 void locked_program::kill_descendants() {
   for (bool has_killed = true; has_killed;) {
     has_killed = false;
-    for (const pid_t child : own_children()) {
-      if (std::count(inherited_.begin(), inherited_.end(), child) != 0 || ::kill(child, SIGKILL) != 0) continue;
+    for (const pid_t child : children()) {
+      if (::kill(child, SIGKILL) != 0) continue;
       ::waitpid(child, nullptr, 0);
       has_killed = true;
     }

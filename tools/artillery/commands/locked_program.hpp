@@ -22,6 +22,7 @@ public:
   ~locked_program();
 
   /// Returns the exit code, or 128 plus the number of the signal that ended the program. Nothing while it runs.
+  /// A shell that a signal ends leaves its work running. So in that case, its orphans get SIGTERM, and must end, too.
   [[nodiscard]] std::optional<int> result();
   void signal(int number) const;
   /// Sends SIGTERM, and waits for at most `patience`. Then kills the program and all its descendants. SIGCHLD must be
@@ -29,10 +30,13 @@ public:
   void end(artillery::duration patience);
 
 private:
+  [[nodiscard]] std::vector<pid_t> children() const;
   void kill_descendants();
 
-  std::vector<pid_t> inherited_;  ///< children of the program that this process has replaced
+  std::vector<pid_t> inherited_;   ///< children of the program that this process has replaced
+  std::vector<pid_t> terminated_;  ///< orphans that got SIGTERM, and still run
   pid_t pid_ = -1;
+  bool was_signalled_ = false;
   std::optional<int> result_;
 };
 
