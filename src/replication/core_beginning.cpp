@@ -123,7 +123,7 @@ void core::tend_chain_restart(const step_context& at) {
   if (!due || at.now < *due || objection_to_restart(at.now)) return;
   // An incomplete copy is useless. So is one that lacks records, if there is a disk: the disk cannot record that.
   if (!is_whole_ || (disk_.on_disk() && read_back_ > log_.last_seq())) forget_all(at);
-  if (auto next = begun_again(view_, {config_.self, listens_at_})) {
+  if (auto next = begun_again(view_, {config_.self, listens_at_}, disk_.on_disk())) {
     alone_epoch_ = next->epoch;
     return propose(std::move(*next), at);
   }

@@ -52,7 +52,13 @@ std::uint64_t incarnation_of_restored(std::uint64_t drawn, std::uint64_t backup_
 
 std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation,
                                 std::uint64_t drawn) noexcept {
-  if (!is_epoch_of_restored(stored)) return timed_epoch(time, stored, drawn);
+  if (!is_epoch_of_restored(stored)) {
+    // With a gap at each start, the epochs of a node that restarts often would run ahead of a correct clock.
+    constexpr std::uint64_t minute = 60'000'000;
+    constexpr std::uint64_t step_max = 1024;
+    if (stored > time + minute) return timed_epoch(time, stored, drawn);
+    return std::max(timed_epoch(time, 0, drawn), stored + 1 + drawn % step_max);
+  }
   const std::uint64_t later = std::max(time, time_of_incarnation(incarnation));
   return can_be_timed(stored + 1, later) ? timed_epoch(later, 0, drawn) : first_epoch_of(generation_of(stored), drawn);
 }

@@ -62,11 +62,11 @@ std::optional<view> in_use(const view& now, storage_mode storage) {
   return step(now, std::move(next), true);
 }
 
-std::optional<view> begun_again(const view& now, const member& who) {
+std::optional<view> begun_again(const view& now, const member& who, bool has_disk) {
   view next = now;
   next.learners.clear();
   next.replicas = {who};
-  next.storage = storage_mode::memory;  // the copy may not be on this node's disk
+  next.storage = has_disk ? storage_mode::syncing : storage_mode::memory;  // the disk may not have the copy yet
   std::erase(next.kept_out, who.id.node);
   return step(now, std::move(next), false);
 }

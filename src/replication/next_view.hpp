@@ -31,7 +31,7 @@ namespace artillery::replication {
 [[nodiscard]] std::optional<view> in_use(const view& now, storage_mode storage);
 
 /// Makes this node, which was not a replica, the only replica. Every other copy is lost for good.
-[[nodiscard]] std::optional<view> begun_again(const view& now, const member& who);
+[[nodiscard]] std::optional<view> begun_again(const view& now, const member& who, bool has_disk);
 
 /// Removes the replica or learner of this node. The node is kept out from then on.
 [[nodiscard]] std::optional<view> keeping_out(const view& now, const node_id& who, bool tail_opened);

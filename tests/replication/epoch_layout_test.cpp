@@ -75,6 +75,16 @@ TEST_CASE("a chain that begins with a backup has higher epochs than the backup, 
   CHECK(timed.has_value() == (generation_of(backup) < 255));
 }
 
+TEST_CASE("the epochs of a single node that restarts often stay with the clock", "[replication][epoch]") {
+  std::uint64_t epoch = 0;
+  for (std::uint64_t start = 0; start < 100; ++start) {
+    const std::uint64_t next = first_epoch_alone(in_2027 + start * one_second / 10, epoch, 0, all_ones);
+    REQUIRE(next > epoch);
+    epoch = next;
+  }
+  CHECK(first_epoch_alone(in_2027 + 13 * one_second, 0, 0, 0) > epoch);
+}
+
 TEST_CASE("a backup that is restored twice gives rising epochs", "[replication][epoch][backup]") {
   const std::uint64_t marker = epoch_of_restored(generation_of(in_2027) + 1);
   const auto restored_at = [&](std::uint64_t time, std::uint64_t drawn) {

@@ -223,7 +223,7 @@ TEST_CASE("a copy that was removed from the chain begins another one at its pres
   CHECK(first.readers ==
         std::vector{small_quorum::replica(0).id, small_quorum::replica(1).id, moved.id, unknown_reader});
   CHECK(first.kept_out == std::vector{small_quorum::node(8)});
-  CHECK(first.storage == (is_passive ? storage_mode::disk : storage_mode::memory));
+  CHECK(first.storage == (is_passive ? storage_mode::disk : storage_mode::syncing));
   CHECK(forced.begun.kept == "kept");
 }
 

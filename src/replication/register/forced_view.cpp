@@ -79,7 +79,8 @@ std::optional<view> forced_view_of_copy(const view& basis, const member& survivo
   first.epoch = timed_epoch(when.time_of_day, std::max(basis.epoch, when.above), drawn);
   first.replicas = {survivor};
   first.learners.clear();
-  first.storage = storage_mode::memory;  // the replica may hold records that are not on its disk
+  // For a replica, this is like a drop of all others. Any other copy may have records that are not on its disk.
+  if (!is_replica(basis, survivor.id)) first.storage = storage_mode::syncing;
   first.voters = {voter};
   first.readers = readers_after(basis, survivor.id);
   std::erase(first.kept_out, survivor.id.node);

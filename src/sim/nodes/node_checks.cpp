@@ -85,6 +85,9 @@ void node_checks::check_first_epoch(std::uint64_t epoch, const machine& at) {
     if (epoch < earlier && seen_at + resolution <= at.process->started_at())
       fail("versions go back from the epoch " + std::to_string(earlier) + " to " + std::to_string(epoch));
   }
+  // The votes of nodes without a directory were lost. A node that has data of their former chain must raise an alarm.
+  const auto keeps_nothing = [](const machine& each) { return each.config.expect > 1 && !each.has_directory(); };
+  if (!chains_.empty() && std::ranges::any_of(machines_, keeps_nothing)) is_undisturbed_ = false;
   chains_.emplace(epoch, world_.now());
 }
 
@@ -141,6 +144,7 @@ bool node_checks::is_rolled_back(std::uint64_t epoch) const {
 
 /// A node that is a chain of its own begins another chain at each start.
 bool node_checks::is_one_history(std::uint64_t one, std::uint64_t other) const {
+  if (machines_.front().config.expect == 1) return one == other;
   const auto next = breaks_.upper_bound(std::min(one, other));
   const bool has_break = next != breaks_.end() && *next <= std::max(one, other);
   return are_of_one_chain(one, other) && !has_break && !is_rolled_back(one);
@@ -159,6 +163,10 @@ void node_checks::on_answer(const answered_call& call) {
   };
   const auto view = views_.find(call.epoch);
   const bool is_durable = view != views_.end() && view->second.storage == replication::storage_mode::disk;
+  const auto stores = [](const machine& each) { return each.has_directory() && each.config.store_objects; };
+  const bool is_in_memory = view != views_.end() && view->second.storage == replication::storage_mode::memory;
+  if (call.is_write && is_in_memory && std::ranges::all_of(machines_, stores))
+    fail("all nodes have disks, but the chain did not wait for them at the " + text_of_call(call));
   if (call.is_write && is_written_once(call.key) && is_durable &&
       std::any_of(machines_.begin(), machines_.end(), has_it))
     on_disk_.insert(call.key);
