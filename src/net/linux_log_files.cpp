@@ -188,7 +188,11 @@ std::error_code linux_log_files::cut(std::uint64_t size) {
 
 std::error_code linux_log_files::sync() {
   ARTILLERY_FAIL_POINT("log.sync", return last_file_error());
-  return call_whole([this] { return ::fdatasync(file_); });
+  if (const auto error = call_whole([this] { return ::fdatasync(file_); })) return error;
+  // A file that was removed or replaced still takes writes, but no later process finds them.
+  struct stat about{};
+  if (::fstat(file_, &about) != 0) return last_file_error();
+  return about.st_nlink == 0 ? std::error_code{ESTALE, std::system_category()} : std::error_code{};
 }
 
 std::error_code linux_log_files::remove(const std::string& name) {

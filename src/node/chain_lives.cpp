@@ -76,6 +76,12 @@ bool chain_lives::has_lost_vote(const replication::member& voter) const noexcept
   return std::find(lost_votes_.begin(), lost_votes_.end(), voter.id) != lost_votes_.end();
 }
 
+bool chain_lives::is_of_other_chain(const node_id& who) const noexcept {
+  const life* const one = find(who);
+  const life* const own = find(own_.node);
+  return one != nullptr && own != nullptr && one->genesis != 0 && own->genesis != 0 && one->genesis != own->genesis;
+}
+
 bool chain_lives::keeps_vote(const node_id& who) const noexcept {
   const life* const one = find(who);
   return one == nullptr || one->keeps_vote;

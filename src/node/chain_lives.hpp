@@ -43,6 +43,8 @@ public:
   [[nodiscard]] bool is_gone(const node_id& who) const noexcept;
   /// Returns true if the node of this voter of a view has answered that it does not have that vote.
   [[nodiscard]] bool has_lost_vote(const replication::member& voter) const noexcept;
+  /// Returns true if that node and this one belong to different chains.
+  [[nodiscard]] bool is_of_other_chain(const node_id& who) const noexcept;
   /// Returns false if the node has no directory, so that its vote is lost when it stops.
   [[nodiscard]] bool keeps_vote(const node_id& who) const noexcept;
   /// Returns true if the node was a member and has failed, or cannot be reached. A node that left did not fail.

@@ -41,6 +41,7 @@ struct node_facts {
   // --- the directory ---
   std::vector<std::string> unused_logs;  ///< folders with objects that this configuration does not use
   bool had_damaged_log = false;          ///< at this start, or at any if the node has no record of its chain
+  bool lacked_log = false;               ///< the node is a chain of its own, and found its id but no log
 
   // --- discovery ---
   std::vector<key_mismatch> link_mismatches;

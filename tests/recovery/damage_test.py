@@ -223,3 +223,35 @@ def test_an_agent_that_has_kept_only_its_log_finds_its_id_there(cluster):
     (a.directory / "node").unlink()
     cluster.start(a, expect=1)
     a.check_objects(5)
+
+
+def test_a_single_agent_that_has_lost_its_log_says_so(cluster):
+    a = cluster.nodes[0]
+    for _ in range(2):
+        cluster.start(a, expect=1)
+        a.put("key")
+        check(not a.advice("has no log"), "an intact directory is reported")
+        a.stop()
+    shutil.rmtree(a.directory / "alone")
+    cluster.start(a, expect=1)
+    check(a.advice("has no log.*restore a backup"), "status does not name the missing log")
+
+
+def test_a_replica_whose_log_is_replaced_while_it_runs_leaves_the_chain(cluster):
+    a, b, _ = cluster.found()
+    a.fill(5)
+    os.replace(shutil.copy(a.logs()[-1], cluster.folder), a.logs()[-1])
+    b.put("after")
+    wait_until("the chain drops a", lambda: a not in cluster.replicas(b))
+    wait_until("status names the cause", lambda: a.advice("removed or replaced"))
+
+
+def test_a_forced_chain_is_on_disk_from_its_first_view_on(cluster):
+    a, b, c = cluster.found()
+    a.fill(5)
+    cluster.cut_power(a, b)
+    wait_until("status advises a force", lambda: c.advice("repair --force"))
+    c.command("chain", "repair", "--force", "--yes")
+    cluster.cut_power()
+    cluster.start(c)
+    c.check_objects(5)

@@ -38,6 +38,11 @@ inline constexpr std::string_view earlier_vote_advice =
 
 // --- lost data, and forced chains ---
 
+inline constexpr std::string_view restore_advice =
+    ". Nodes that have used the earlier chain do not count: stop all of those, then empty their directories";
+inline constexpr std::string_view missing_log_notice =
+    "the directory of this node was used before, but has no log, so the node has begun without objects. If it had "
+    "any, stop it, and put back the folder `alone`, or restore a backup";
 inline constexpr std::string_view damaged_log_notice =
     "the stored objects of this node were damaged, and moved to a folder `damaged-…` of its directory. The log names "
     "the damage. Keep that folder until the chain serves with all its data";

@@ -40,6 +40,8 @@ void diagnosis::update(const findings& found, node_step& step) {
   if (found.bootstrap.waits_for_own_chain() && !found.former_cluster.empty())
     remark_ = explain_former_cluster(found.former_cluster) + remark_;
   report_waiting(step);
+  if (step.facts.lacked_log && !std::exchange(has_logged_missing_log_, true))
+    step.log(log_level::warning, std::string{missing_log_notice});
 }
 
 std::string diagnosis::remark_of(const findings& found, const node_step& step) const {

@@ -45,6 +45,7 @@ private:
   std::string other_expectations_;
   std::optional<time_point> started_at_;  ///< time of the first update
   std::string lost_majority_;             ///< empty: the majority of the voters is present
+  bool has_logged_missing_log_ = false;
   bool has_separate_data_ = false;
   std::string waits_for_;                    ///< empty: nothing, or something that was logged otherwise
   std::optional<time_point> logs_waits_at_;  ///< none: it was logged

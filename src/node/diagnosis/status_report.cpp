@@ -94,7 +94,8 @@ void add_readmissions(node_status& status, const chain_lives& lives, time_point 
 void add_lost_votes(const replication::view& chain, const chain_lives& lives, node_status& status) {
   if (!has_majority(chain, lives)) return;
   for (const replication::member& each : chain.voters) {
-    if (!lives.is_present(each.id.node) || !lives.has_lost_vote(each)) continue;
+    if (!lives.is_present(each.id.node) || !lives.has_lost_vote(each) || lives.is_of_other_chain(each.id.node))
+      continue;
     const std::string id = to_short_string(each.id.node);
     status.warnings.push_back(
         "the voter " + lives.name_of(each.id.node) +
@@ -169,6 +170,7 @@ void add_warnings(node_status& status, const node_settings& settings, const node
     add_hint(status, "this node cannot vote, since it cannot write to its directory: free space there, or see the log");
   for (const std::string& each : facts.unused_logs) warn(explain_unused_log(each));
   if (facts.had_damaged_log && !status.replica.has_copy) warn(std::string{damaged_log_notice});
+  if (facts.lacked_log) warn(std::string{missing_log_notice});
   add_other_clusters(status, facts);
   if (settings.expect == 1) warn(explain_separate_data(lives));
   add_unreachable_learners(status, lives);

@@ -1,6 +1,7 @@
 #include "node/io/node_directory.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <filesystem>
@@ -27,6 +28,7 @@ namespace {
 
 constexpr std::size_t id_digits = 32;
 constexpr std::size_t id_file_size_max = 256;
+constexpr std::array log_folders{"/chain", "/alone", "/restored"};
 constexpr std::string_view before_cluster = "\ncluster ";
 
 std::string_view first_word(std::string_view text) {
@@ -147,7 +149,7 @@ bool node_directory::read_id_from_vote() {
 
 /// Returns false if there is no log, or none that can be read. The replica reports the latter.
 bool node_directory::read_id_from_log() {
-  for (const char* folder : {"/chain", "/alone", "/restored"}) {
+  for (const char* folder : log_folders) {
     if (id_.is_none()) id_ = replication::owner_of_log(path_ + folder);
   }
   return !id_.is_none();
@@ -197,6 +199,16 @@ joined_chain node_directory::joined() const {
 
 bool node_directory::has_damaged_log() const {
   return replication::chain_disk::has_set_aside(path_ + "/chain");
+}
+
+bool node_directory::lacks_log() const {
+  for (const char* folder : log_folders) {
+    std::error_code error;
+    for (fs::directory_iterator file{path_ + folder, error}; file != fs::directory_iterator{}; file.increment(error)) {
+      if (file->path().filename().string().starts_with("log-")) return false;
+    }
+  }
+  return is_id_kept_;
 }
 
 std::error_code node_directory::store(const joined_chain& chain) const {

@@ -33,6 +33,8 @@ public:
   [[nodiscard]] joined_chain joined() const;
   /// Returns true if a damaged log of a chain has been moved aside here.
   [[nodiscard]] bool has_damaged_log() const;
+  /// Returns true if a node has run here before, and there is no log. Call this before `keep_id`.
+  [[nodiscard]] bool lacks_log() const;
   [[nodiscard]] std::error_code store(const joined_chain& chain) const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.

@@ -421,6 +421,7 @@ void chain_bootstrap::consider_proposing(time_point now) {
     for (const std::string& why : {other_expectations(), out_of_reach(), explain_equal_incarnations(ambiguous_)}) {
       if (!why.empty()) remark_ += "; " + why;
     }
+    if (config_.restored != 0) remark_ += restore_advice;
     return;
   }
   if (known.front()->who.id != config_.self.id) {

@@ -58,6 +58,8 @@ std::string_view remedy_for_disk(std::error_code error) noexcept {
   if (error == errc::read_only_file_system) return "mount it so that it can be written to";
   if (error == errc::not_a_directory || error == errc::file_exists)
     return "name a directory, not a file, and not a symbolic link to something that does not exist";
+  if (error == std::error_code{ESTALE, std::system_category()})
+    return "the file was removed or replaced while it was in use: stop a node before you change its directory";
   if (error == errc::io_error) return "check the disk";
   if (error == errc::file_too_large) return "raise this process's limit on the size of files (ulimit -f)";
   return {};

@@ -214,7 +214,10 @@ void request_handler::force_chain(const control::message& request, const answer&
                       "a remaining voter knows a later view without this agent, so the data here may be "
                       "old. Run the command at the agent with the most complete copy, or stop that agent first"),
                   std::nullopt);
-    done(control::error_reply(error), std::nullopt);
+    nlohmann::json reply = control::error_reply(error);
+    if (error == std::errc::no_space_on_device)
+      reply["error"]["message"] = "the disk is full: free space in this agent's directory, and repeat the command";
+    done(std::move(reply), std::nullopt);
   });
 }
 
