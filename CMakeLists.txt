@@ -49,6 +49,7 @@ if(ARTILLERY_TOOLS AND artillery_has_CLI11 AND artillery_has_json)
   add_subdirectory(tools)
 endif()
 if(artillery_has_Catch2)
+  add_subdirectory(tests/worlds)  # not below tests/, whose code is optimized less
   add_subdirectory(tests)
 endif()
 if(ARTILLERY_EXAMPLES)

@@ -9,9 +9,9 @@
 #include <cereal/types/vector.hpp>
 #include <sstream>
 
-#include "base/archive.hpp"
-#include "base/crc32c.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/archive.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/cursor.hpp"
 
 namespace {
 

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "counts.hpp"
-#include "net/stream_hub.hpp"
+#include "net/stream/stream_hub.hpp"
 
 namespace {
 

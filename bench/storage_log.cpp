@@ -21,10 +21,10 @@
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "bench_row.hpp"
 #include "counts.hpp"
-#include "replication/storage/chain_disk_binding.hpp"
+#include "replication/storage/io/chain_disk.hpp"
 
 namespace {
 

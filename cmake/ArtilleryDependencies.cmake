@@ -11,7 +11,7 @@ endif()
 find_package(Asio QUIET MODULE)
 artillery_check_dependency(Asio TITLE "standalone Asio" TARGET asio::asio VERSIONS 1.22 1.36 DEBIAN libasio-dev
   PROBE "#include <asio/any_io_executor.hpp>\nint main() {}"
-  SOURCES src/net/driver.cpp src/net/framed_stream.cpp src/net/task.cpp)
+  SOURCES src/net/driver.cpp src/net/stream/framed_stream.cpp src/net/task.cpp)
 
 # cereal 1.3.0 calls its target "cereal", and does not tell its version.
 artillery_find_library(cereal TARGET cereal::cereal PACKAGE cereal PACKAGE_TARGETS cereal PKG_CONFIG cereal)
@@ -36,8 +36,8 @@ if(ARTILLERY_TLS)
   set(OpenSSL_VERSION "${OPENSSL_VERSION}")
   artillery_check_dependency(OpenSSL TITLE OpenSSL TARGET OpenSSL::SSL VERSIONS 3.0 4.0 DEBIAN libssl-dev
     PROBE "#include <openssl/ssl.h>\nint main() { SSL_CTX_free(SSL_CTX_new_ex(nullptr, nullptr, TLS_method())); }"
-    SOURCES src/tls/certificates.cpp src/tls/contact_datagram.cpp src/tls/datagram_cipher.cpp src/tls/key_text.cpp
-      src/tls/openssl_start.cpp src/tls/secrets.cpp src/tls/stream_guard.cpp
+    SOURCES src/tls/keys/certificates.cpp src/tls/datagram/contact_datagram.cpp src/tls/datagram/datagram_cipher.cpp src/tls/keys/key_text.cpp
+      src/tls/openssl_start.cpp src/tls/secrets.cpp src/tls/stream/stream_guard.cpp
     WITHOUT "the component tls is left out")
 endif()
 
@@ -46,7 +46,7 @@ if(ARTILLERY_DHT)
   artillery_check_dependency(Libtorrent TITLE libtorrent TARGET libtorrent::libtorrent VERSIONS 2.0.0 2.0.11
     DEBIAN libtorrent-rasterbar-dev
     PROBE "#include <libtorrent/fingerprint.hpp>\nint main() { return lt::generate_fingerprint(\"LT\", 1).empty(); }"
-    SOURCES src/discovery_dht/table_binding.cpp
+    SOURCES src/discovery_dht/io/table.cpp
     WITHOUT "the component discovery_dht is left out")
 endif()
 

@@ -64,7 +64,7 @@ function(artillery_program name)
   endif()
 endfunction()
 
-# Links the libraries of src/ before the program's own files. This is for programs that are not optimized. Of an inline
+# Links the libraries of src/ and tests/worlds/ before the program's own files. This is for programs that are not optimized. Of an inline
 # function that several files contain, the linker keeps the first copy. With the copies of such a program, the libraries
 # would take twice the processor time.
 function(artillery_link_optimized_first name)
@@ -84,7 +84,7 @@ function(artillery_link_optimized_first name)
     endif()
     get_target_property(folder "${library}" SOURCE_DIR)
     cmake_path(IS_PREFIX sources "${folder}" is_optimized)
-    if(is_optimized)
+    if(is_optimized OR folder STREQUAL "${PROJECT_SOURCE_DIR}/tests/worlds")
       list(APPEND files "$<TARGET_FILE:${library}>")
     endif()
     get_target_property(links "${library}" LINK_LIBRARIES)

@@ -33,6 +33,7 @@ artillery_precompile(artillery_test_headers LINKS artillery_catch
 # One folder for each module, and some for tests of the whole project. Folders are found automatically: with a list, the
 # tests in a forgotten folder would never run.
 file(GLOB folders CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt")
+list(REMOVE_ITEM folders worlds/CMakeLists.txt)
 foreach(folder IN LISTS folders)
   get_filename_component(folder "${folder}" DIRECTORY)
   add_subdirectory("${folder}")

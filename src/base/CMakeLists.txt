@@ -1,4 +1,9 @@
-artillery_library(base SOURCES bytes.cpp crc32c.cpp cursor.cpp dns_message.cpp dns_name.cpp endpoint.cpp entropy.cpp error.cpp keys.cpp logging.cpp metrics.cpp node_id.cpp prometheus.cpp wire.cpp clock.cpp sealed_datagram.cpp same_asio.cpp)
+artillery_library(base
+  SOURCES
+    bytes.cpp clock.cpp endpoint.cpp entropy.cpp error.cpp keys.cpp logging.cpp metrics.cpp node_id.cpp prometheus.cpp
+    same_asio.cpp
+    codec/crc32c.cpp codec/cursor.cpp codec/sealed_datagram.cpp codec/wire.cpp
+    dns/dns_message.cpp dns/dns_name.cpp)
 
 # The two halves of the check that a program uses the same Asio as the library (artillery/detail/same_asio.hpp).
 configure_file(asio_of_library.hpp.in "${PROJECT_BINARY_DIR}/include/artillery/detail/asio_of_library.hpp" @ONLY)

@@ -3,7 +3,7 @@
 #include <cereal/types/string.hpp>
 #include <cereal/types/vector.hpp>
 
-#include "base/archive.hpp"
+#include "base/codec/archive.hpp"
 #include "base/random.hpp"
 #include "discovery/mutant.hpp"
 

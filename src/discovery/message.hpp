@@ -8,9 +8,9 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/discovery/types.hpp"
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 
-// The frame of artillery's own providers: a datagram as in base/wire.hpp with this body:
+// The frame of artillery's own providers: a datagram as in base/codec/wire.hpp with this body:
 //
 //   total length 2 (of the whole datagram; must match) | minor version 1 | realm 8 | node id 16 | boot epoch µs 8
 //   | sequence 4 | ttl ms 4 | query id 8 | hop limit 1 | answer port 2 | send time µs 8 | authentication length 2

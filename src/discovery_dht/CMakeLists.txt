@@ -4,9 +4,9 @@ if(NOT artillery_has_Libtorrent)
 endif()
 
 artillery_library(discovery_dht
-  SOURCES goodbyes_binding.cpp known_slots.cpp slot_list.cpp provider_binding.cpp table_binding.cpp
+  SOURCES io/goodbyes.cpp known_slots.cpp slot_list.cpp io/provider.cpp io/table.cpp
   LINKS base net discovery)
 # Users of the library link libtorrent, but do not compile with its definitions.
 target_link_libraries(artillery_discovery_dht PRIVATE libtorrent::libtorrent)
 set_property(GLOBAL APPEND PROPERTY ARTILLERY_COMPONENT_discovery_dht_LINKS libtorrent::libtorrent)
-set_source_files_properties(table_binding.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(io/table.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,4 +1,12 @@
 artillery_library(membership
-  SOURCES claims.cpp cluster.cpp cluster_state_binding.cpp config.cpp core.cpp counters.cpp dissemination.cpp duplicate_ids.cpp ended_processes.cpp failure_detection.cpp fetching.cpp group_receiver_binding.cpp joining.cpp member_snapshot_binding.cpp member_table.cpp message.cpp message_items.cpp messages.cpp named_seeds_binding.cpp own_address.cpp
-          paths.cpp probe.cpp problems_binding.cpp queries.cpp querying.cpp repair.cpp sending.cpp snapshot_keeper_binding.cpp subscription_binding.cpp surroundings_binding.cpp suspicion.cpp user_events.cpp whereabouts.cpp
+  SOURCES
+    config.cpp core.cpp counters.cpp
+    messaging/ended_processes.cpp messaging/fetching.cpp messaging/messages.cpp messaging/queries.cpp
+    messaging/querying.cpp messaging/sending.cpp messaging/user_events.cpp
+    swim/claims.cpp swim/dissemination.cpp swim/duplicate_ids.cpp swim/failure_detection.cpp swim/joining.cpp
+    swim/member_table.cpp swim/probe.cpp swim/repair.cpp swim/suspicion.cpp
+    transport/own_address.cpp transport/paths.cpp transport/whereabouts.cpp
+    wire/message.cpp wire/message_items.cpp
+    io/cluster.cpp io/cluster_state.cpp io/group_receiver.cpp io/member_snapshot.cpp io/named_seeds.cpp io/problems.cpp
+    io/snapshot_keeper.cpp io/subscription.cpp io/surroundings.cpp
   LINKS base net)

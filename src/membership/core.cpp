@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/assert.hpp"
-#include "membership/datagram_room.hpp"
 #include "membership/mutant.hpp"
+#include "membership/transport/datagram_room.hpp"
 
 namespace artillery::membership {
 namespace {

@@ -1,36 +1,14 @@
 artillery_library(net
   SOURCES
-    datagram_gate.cpp
-    datagram_socket.cpp
-    detached_calls.cpp
-    dns_answer.cpp
-    driver.cpp
-    driver_metrics.cpp
-    first_bytes.cpp
-    frame_decoder.cpp
-    framed_stream.cpp
-    framed_stream_guard.cpp
-    handshake_gate.cpp
-    host_lookup.cpp
-    interfaces.cpp
-    lane.cpp
-    link_scopes.cpp
-    linux_durable_file.cpp
-    linux_interface_watch.cpp
-    linux_interfaces.cpp
-    linux_locked_directory.cpp
-    linux_log_files.cpp
-    linux_neighbours.cpp
-    linux_port_holders.cpp
-    linux_socket_calls.cpp
-    mailbox.cpp
-    piped_stream.cpp
-    shortage.cpp
-    socket_address.cpp
-    stream_hub.cpp
-    stream_hub_pipes.cpp
-    task.cpp
-    write_queue.cpp
+    detached_calls.cpp driver.cpp driver_metrics.cpp mailbox.cpp shortage.cpp task.cpp
+    datagram/datagram_gate.cpp datagram/datagram_socket.cpp
+    file/linux_durable_file.cpp file/linux_locked_directory.cpp file/linux_log_files.cpp
+    host/dns_answer.cpp host/host_lookup.cpp host/interfaces.cpp host/link_scopes.cpp host/linux_interface_watch.cpp
+    host/linux_interfaces.cpp host/linux_neighbours.cpp host/linux_port_holders.cpp host/linux_socket_calls.cpp
+    host/socket_address.cpp
+    stream/first_bytes.cpp stream/frame_decoder.cpp stream/framed_stream.cpp stream/framed_stream_guard.cpp
+    stream/handshake_gate.cpp stream/lane.cpp stream/piped_stream.cpp stream/stream_hub.cpp stream/stream_hub_pipes.cpp
+    stream/write_queue.cpp
   LINKS base asio::asio)
 
 # The system's resolver is part of the C library since glibc 2.34, and in musl.
@@ -47,4 +25,4 @@ if(NOT ARTILLERY_RESOLVER_IN_LIBC)
   target_link_libraries(artillery_net PUBLIC resolv)
 endif()
 # It includes headers that define many macros.
-set_source_files_properties(host_lookup.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(host/host_lookup.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -12,14 +12,14 @@
 #include "artillery/error.hpp"
 #include "base/assert.hpp"
 #include "base/failure.hpp"
-#include "net/datagram_gate.hpp"
-#include "net/datagram_socket.hpp"
+#include "net/datagram/datagram_gate.hpp"
+#include "net/datagram/datagram_socket.hpp"
 #include "net/driver_metrics.hpp"
-#include "net/link_scopes.hpp"
+#include "net/host/link_scopes.hpp"
 #include "net/recurring.hpp"
 #include "net/shortage.hpp"
-#include "net/stream_guard.hpp"
-#include "net/stream_hub.hpp"
+#include "net/stream/stream_guard.hpp"
+#include "net/stream/stream_hub.hpp"
 
 namespace artillery::net {
 namespace {

@@ -24,10 +24,10 @@
 #include "artillery/keys.hpp"
 #include "artillery/logging.hpp"
 #include "artillery/metrics.hpp"
-#include "net/datagram_options.hpp"
-#include "net/datagram_port.hpp"
+#include "net/datagram/datagram_options.hpp"
+#include "net/datagram/datagram_port.hpp"
 #include "net/strand.hpp"
-#include "net/stream_limits.hpp"
+#include "net/stream/stream_limits.hpp"
 
 // Runs a core (ARCHITECTURE.md: "The shape every core has") on sockets and a timer. src/net/README.md shows a binding.
 

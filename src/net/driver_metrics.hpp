@@ -3,8 +3,8 @@
 #include <string>
 
 #include "artillery/metrics.hpp"
-#include "net/datagram_socket.hpp"
-#include "net/framed_stream.hpp"
+#include "net/datagram/datagram_socket.hpp"
+#include "net/stream/framed_stream.hpp"
 
 // The counters of the transports under their public names.
 

@@ -1,7 +1,7 @@
 #include "node/backup_mark.hpp"
 
 #include "base/state_hash.hpp"
-#include "replication/epoch_layout.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::detail {
 

@@ -5,7 +5,7 @@
 
 #include "artillery/node/types.hpp"
 #include "node/node_facts.hpp"
-#include "replication/epoch_layout.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 // Derives the configuration of each core from that of the node.
 

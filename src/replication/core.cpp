@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/assert.hpp"
-#include "base/wire.hpp"
-#include "replication/epoch_layout.hpp"
+#include "base/codec/wire.hpp"
 #include "replication/mutant.hpp"
-#include "replication/next_view.hpp"
+#include "replication/views/epoch_layout.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
 namespace {

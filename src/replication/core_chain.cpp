@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "base/assert.hpp"
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/core.hpp"
 #include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
-#include "replication/next_view.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "replication/core.hpp"
 #include "replication/mutant.hpp"
-#include "replication/next_view.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
 namespace {

@@ -9,10 +9,10 @@
 #include "artillery/effects.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
-#include "replication/direct_store.hpp"
-#include "replication/durability.hpp"
+#include "replication/chain/durability.hpp"
 #include "replication/model/query.hpp"
-#include "replication/view_authority.hpp"
+#include "replication/store/direct_store.hpp"
+#include "replication/views/view_authority.hpp"
 
 // What a replica's core needs from its driver in each step, and what it passes back.
 

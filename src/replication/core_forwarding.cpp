@@ -1,7 +1,7 @@
 // Writes of clients that cannot reach the head. Each replica passes them to its predecessor, and the replies come back
 // on the same links. Such a link exists only while both replicas are in the same epoch, so a write never goes in a
 // circle.
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/core.hpp"
 #include "replication/mutant.hpp"
 

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/assert.hpp"
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/core.hpp"
 #include "replication/mutant.hpp"
-#include "replication/next_view.hpp"
-#include "replication/record_limits.hpp"
+#include "replication/views/next_view.hpp"
+#include "replication/wire/record_limits.hpp"
 
 namespace artillery::replication {
 namespace {

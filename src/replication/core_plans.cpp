@@ -7,7 +7,7 @@
 #include "replication/core.hpp"
 #include "replication/model/evaluation.hpp"
 #include "replication/mutant.hpp"
-#include "replication/record_limits.hpp"
+#include "replication/wire/record_limits.hpp"
 
 namespace artillery::replication {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "base/assert.hpp"
 #include "replication/core.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/mutant.hpp"
-#include "replication/next_view.hpp"
+#include "replication/views/epoch_layout.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/core.hpp"
 #include "replication/mutant.hpp"
 

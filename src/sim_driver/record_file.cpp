@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "artillery/error.hpp"
-#include "base/crc32c.hpp"
-#include "net/durable_file.hpp"
+#include "base/codec/crc32c.hpp"
+#include "net/file/durable_file.hpp"
 
 namespace artillery::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "artillery/bytes.hpp"
-#include "net/log_files.hpp"
+#include "net/file/log_files.hpp"
 
 namespace artillery::sim {
 

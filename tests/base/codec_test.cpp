@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "base/archive.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/archive.hpp"
+#include "base/codec/cursor.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
 

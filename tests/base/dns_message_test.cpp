@@ -1,4 +1,4 @@
-#include "base/dns_message.hpp"
+#include "base/dns/dns_message.hpp"
 
 #include <string>
 #include <vector>

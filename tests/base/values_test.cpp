@@ -5,7 +5,7 @@
 #include "artillery/error.hpp"
 #include "artillery/node_id.hpp"
 #include "base/assert.hpp"
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "base/log_table.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"

@@ -1,4 +1,4 @@
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 
 #include "base/random.hpp"
 #include "catch.hpp"

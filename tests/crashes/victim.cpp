@@ -18,13 +18,13 @@
 #include "artillery/replication/memory_store.hpp"
 #include "artillery/replication/quorum_authority.hpp"
 #include "base/entropy.hpp"
-#include "membership/member_snapshot_binding.hpp"
+#include "membership/io/member_snapshot.hpp"
 #include "node/io/node_directory.hpp"
-#include "replication/register/voter_directory_binding.hpp"
-#include "replication/storage/chain_disk_binding.hpp"
+#include "replication/register/io/voter_directory.hpp"
+#include "replication/storage/io/chain_disk.hpp"
+#include "replication/storage/io/saved_data.hpp"
+#include "replication/storage/io/stored_log.hpp"
 #include "replication/storage/saved_data.hpp"
-#include "replication/storage/saved_data_binding.hpp"
-#include "replication/storage/stored_log_binding.hpp"
 
 using namespace artillery;
 

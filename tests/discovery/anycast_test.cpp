@@ -5,8 +5,8 @@
 #include <string>
 
 #include "catch.hpp"
-#include "sim/discovery/discovery_network.hpp"
-#include "sim/discovery/relay_world.hpp"
+#include "worlds/discovery/discovery_network.hpp"
+#include "worlds/discovery/relay_world.hpp"
 
 namespace sim = artillery::sim;
 using namespace artillery;

@@ -2,7 +2,7 @@
 
 #include "artillery/discovery/dns.hpp"
 #include "catch.hpp"
-#include "discovery/dns/dns_provider_binding.hpp"
+#include "discovery/dns/io/dns_provider.hpp"
 #include "discovery/meeting.hpp"
 #include "net/detached_calls.hpp"
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "artillery/error.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/cursor.hpp"
+#include "base/codec/wire.hpp"
 #include "base/random.hpp"
-#include "base/wire.hpp"
 #include "catch.hpp"
 
 using namespace artillery;

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "catch.hpp"
-#include "sim/discovery/discovery_world.hpp"
+#include "worlds/discovery/discovery_world.hpp"
 
 namespace sim = artillery::sim;
 

@@ -7,7 +7,7 @@
 #include "artillery/discovery/provider.hpp"
 #include "catch.hpp"
 #include "discovery/meeting.hpp"
-#include "discovery_dht/table_binding.hpp"
+#include "discovery_dht/io/table.hpp"
 #include "net/no_descriptors.hpp"
 
 using namespace meeting;

@@ -9,7 +9,7 @@
 
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
-#include "sim/history/history.hpp"
+#include "sim/protocols/history.hpp"
 
 namespace endurance {
 

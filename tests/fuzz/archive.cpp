@@ -1,4 +1,4 @@
-#include "base/archive.hpp"
+#include "base/codec/archive.hpp"
 
 #include <cereal/types/map.hpp>
 #include <cereal/types/string.hpp>

@@ -4,7 +4,7 @@
 #include "fuzz/file_in_memory.hpp"
 #include "fuzz/stored_groups.hpp"
 #include "fuzz/targets.hpp"
-#include "replication/storage/backup_reader_binding.hpp"
+#include "replication/storage/io/backup_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "replication/storage/replay.hpp"
 

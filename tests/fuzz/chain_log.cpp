@@ -3,8 +3,8 @@
 #include "artillery/replication/memory_store.hpp"
 #include "fuzz/stored_groups.hpp"
 #include "fuzz/targets.hpp"
-#include "replication/storage/interrupted_copy_binding.hpp"
-#include "replication/storage/log_reader_binding.hpp"
+#include "replication/storage/io/interrupted_copy.hpp"
+#include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "replication/storage/simulated_files.hpp"
 

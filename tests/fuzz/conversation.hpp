@@ -8,7 +8,7 @@
 
 #include "artillery/clock.hpp"
 #include "artillery/effects.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/cursor.hpp"
 #include "fuzz/target.hpp"
 
 // Messages that reach a core one after another.

@@ -1,4 +1,4 @@
-#include "tls/datagram_guard.hpp"
+#include "tls/datagram/datagram_guard.hpp"
 
 #include <algorithm>
 #include <array>
@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/cursor.hpp"
+#include "base/codec/cursor.hpp"
 #include "base/random.hpp"
 #include "fuzz/conversation.hpp"
 #include "fuzz/targets.hpp"
-#include "tls/contact_datagram.hpp"
+#include "tls/datagram/contact_datagram.hpp"
 #include "tls/ring_keys.hpp"
 
 // Two nodes with the same keys, on a network that loses, repeats, changes and makes up datagrams.

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 #include "fuzz/target.hpp"
 
 namespace fuzz {

@@ -1,7 +1,7 @@
-#include "base/dns_message.hpp"
+#include "base/dns/dns_message.hpp"
 
 #include "fuzz/targets.hpp"
-#include "net/dns_answer.hpp"
+#include "net/host/dns_answer.hpp"
 
 namespace fuzz {
 namespace {

@@ -3,10 +3,10 @@
 #include <optional>
 #include <vector>
 
-#include "base/sealed_datagram.hpp"
+#include "base/codec/sealed_datagram.hpp"
 #include "fuzz/targets.hpp"
-#include "tls/contact_datagram.hpp"
-#include "tls/datagram_cipher.hpp"
+#include "tls/datagram/contact_datagram.hpp"
+#include "tls/datagram/datagram_cipher.hpp"
 #include "tls/ring_keys.hpp"
 
 // Encrypted datagrams, and those of the first contact. Only the right bytes open, so the targets encrypt the content of

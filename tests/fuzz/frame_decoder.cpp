@@ -1,8 +1,8 @@
-#include "net/frame_decoder.hpp"
+#include "net/stream/frame_decoder.hpp"
 
 #include <algorithm>
 
-#include "base/cursor.hpp"
+#include "base/codec/cursor.hpp"
 #include "fuzz/targets.hpp"
 
 namespace fuzz {

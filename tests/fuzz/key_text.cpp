@@ -1,4 +1,4 @@
-#include "tls/key_text.hpp"
+#include "tls/keys/key_text.hpp"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 #include "discovery/mdns/mdns_core.hpp"
 
-#include "base/dns_message.hpp"
+#include "base/dns/dns_message.hpp"
 #include "fuzz/conversation.hpp"
 #include "fuzz/targets.hpp"
 

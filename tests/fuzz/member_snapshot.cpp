@@ -1,10 +1,10 @@
-#include "membership/member_snapshot_binding.hpp"
+#include "membership/io/member_snapshot.hpp"
 
 #include <cstdlib>
 #include <string>
 
-#include "base/crc32c.hpp"
-#include "base/wire.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/wire.hpp"
 #include "fuzz/file_in_memory.hpp"
 #include "fuzz/targets.hpp"
 

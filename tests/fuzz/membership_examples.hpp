@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "fuzz/datagrams.hpp"
-#include "membership/message.hpp"
+#include "membership/wire/message.hpp"
 
 // Messages of a member with the id {1, 2}.
 

@@ -1,4 +1,4 @@
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "fuzz/register_examples.hpp"
 #include "fuzz/targets.hpp"
 

@@ -3,14 +3,14 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "fuzz/datagrams.hpp"
-#include "replication/checkpoint.hpp"
-#include "replication/message.hpp"
 #include "replication/model/query.hpp"
 #include "replication/model/request.hpp"
-#include "replication/peer_settings.hpp"
 #include "replication/storage/made_up_items.hpp"
+#include "replication/views/checkpoint.hpp"
+#include "replication/wire/message.hpp"
+#include "replication/wire/peer_settings.hpp"
 
 // Frames of a chain of three replicas.
 

@@ -1,5 +1,5 @@
 #include "artillery/discovery/periodic_provider.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/cursor.hpp"
 #include "discovery/record.hpp"
 #include "fuzz/targets.hpp"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "fuzz/target.hpp"
 #include "replication/storage/segment.hpp"
 

@@ -1,8 +1,8 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
-#include "base/dns_name.hpp"
+#include "base/dns/dns_name.hpp"
 #include "fuzz/targets.hpp"
-#include "net/host_lookup.hpp"
+#include "net/host/host_lookup.hpp"
 #include "node/chain_tags.hpp"
 
 namespace fuzz {

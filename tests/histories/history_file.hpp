@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "sim/history/history.hpp"
+#include "sim/protocols/history.hpp"
 
 /// Histories as files with one JSON object per line: docs/history-format.md.
 namespace histories {

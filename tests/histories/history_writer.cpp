@@ -1,7 +1,7 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "history_file.hpp"
 
 namespace histories {

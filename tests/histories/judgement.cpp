@@ -4,9 +4,9 @@
 #include <map>
 #include <optional>
 
-#include "sim/chain/chain_checks.hpp"
-#include "sim/history/linearizability.hpp"
-#include "sim/history/version_witness.hpp"
+#include "worlds/chain/chain_checks.hpp"
+#include "worlds/history/linearizability.hpp"
+#include "worlds/history/version_witness.hpp"
 
 namespace histories {
 namespace {

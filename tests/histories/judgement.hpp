@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/history/history.hpp"
+#include "sim/protocols/history.hpp"
 
 namespace histories {
 

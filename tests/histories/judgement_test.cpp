@@ -6,7 +6,7 @@
 #include "catch.hpp"
 #include "history_file.hpp"
 #include "replication/made_up_history.hpp"
-#include "sim/history/version_witness.hpp"
+#include "worlds/history/version_witness.hpp"
 
 using namespace artillery;
 using namespace artillery::sim;

@@ -1,5 +1,5 @@
 // Tests what an application receives that is slow to fetch events, and which address and name a cluster announces.
-#include "membership/query_streams_binding.hpp"
+#include "membership/io/query_streams.hpp"
 #include "membership/running_cluster.hpp"
 
 using namespace running;

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "membership/member_snapshot_binding.hpp"
-#include "membership/named_seeds_binding.hpp"
+#include "membership/io/member_snapshot.hpp"
+#include "membership/io/named_seeds.hpp"
 #include "running_cluster.hpp"
 
 using namespace running;

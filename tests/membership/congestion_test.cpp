@@ -1,6 +1,6 @@
 #include "catch.hpp"
-#include "membership/byte_budget.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "membership/swim/byte_budget.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;

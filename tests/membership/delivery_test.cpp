@@ -1,6 +1,6 @@
 // Every user event reaches every member, whatever the network loses.
 #include "catch.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;

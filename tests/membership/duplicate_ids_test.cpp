@@ -2,7 +2,7 @@
 #include <map>
 
 #include "membership/recorder.hpp"
-#include "sim/membership/membership_host.hpp"
+#include "sim/protocols/membership_host.hpp"
 
 using namespace bench;
 using membership::member_state;

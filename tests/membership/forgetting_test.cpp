@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "membership/recorder.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace bench;
 using membership::member_state;

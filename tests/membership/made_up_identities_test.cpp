@@ -3,8 +3,8 @@
 #include <malloc.h>
 
 #include "membership/recorder.hpp"
-#include "sim/membership/membership_bounds.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_bounds.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace bench;
 using membership::member_state;

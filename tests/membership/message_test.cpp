@@ -1,4 +1,4 @@
-#include "membership/message.hpp"
+#include "membership/wire/message.hpp"
 
 #include <array>
 

@@ -1,5 +1,5 @@
 // Tests when the names of seeds are looked up, with a resolver of the test's own.
-#include "membership/named_seeds_binding.hpp"
+#include "membership/io/named_seeds.hpp"
 
 #include <asio/executor_work_guard.hpp>
 #include <future>

@@ -1,6 +1,6 @@
 // Tests the claims of a paper on which this library relies, one by one: SWIM (Das, Gupta & Motivala, DSN 2002).
 #include "membership/recorder.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace bench;
 using membership::member_state;

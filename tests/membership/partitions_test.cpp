@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "catch.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;

@@ -1,6 +1,6 @@
 // Networks that drop datagrams between some members, or only the large ones.
 #include "membership/recorder.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace bench;
 

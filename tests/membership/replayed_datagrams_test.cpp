@@ -1,7 +1,7 @@
 // An attacker records all datagrams of a cluster. Later it sends them again, to their first receivers and to other
 // members.
 #include "catch.hpp"
-#include "sim/membership/membership_world.hpp"
+#include "worlds/membership/membership_world.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;

@@ -1,4 +1,4 @@
-#include "membership/round_trip.hpp"
+#include "membership/swim/round_trip.hpp"
 
 #include "membership/recorder.hpp"
 

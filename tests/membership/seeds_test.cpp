@@ -1,5 +1,5 @@
 #include "catch.hpp"
-#include "sim/membership/membership_run.hpp"
+#include "worlds/membership/membership_run.hpp"
 
 using namespace artillery;
 

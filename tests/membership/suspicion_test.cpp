@@ -1,10 +1,10 @@
-#include "membership/suspicion.hpp"
+#include "membership/swim/suspicion.hpp"
 
 #include <map>
 
 #include "catch.hpp"
-#include "membership/gossip.hpp"
-#include "membership/probe.hpp"
+#include "membership/swim/gossip.hpp"
+#include "membership/swim/probe.hpp"
 
 using namespace artillery;
 using namespace artillery::membership;

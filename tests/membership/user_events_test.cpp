@@ -1,4 +1,4 @@
-#include "membership/user_events.hpp"
+#include "membership/messaging/user_events.hpp"
 
 #include "membership/recorder.hpp"
 

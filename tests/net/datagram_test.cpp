@@ -5,7 +5,7 @@
 #include "catch.hpp"
 #include "event_loop.hpp"
 #include "loopback.hpp"
-#include "net/datagram_socket.hpp"
+#include "net/datagram/datagram_socket.hpp"
 
 namespace artillery::net {
 namespace {

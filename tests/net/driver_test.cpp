@@ -15,7 +15,7 @@
 #include "catch.hpp"
 #include "event_loop.hpp"
 #include "loopback.hpp"
-#include "net/datagram_socket.hpp"
+#include "net/datagram/datagram_socket.hpp"
 #include "net/driver.hpp"
 #include "net/event_queue.hpp"
 #include "net/no_descriptors.hpp"

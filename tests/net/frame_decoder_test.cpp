@@ -1,4 +1,4 @@
-#include "net/frame_decoder.hpp"
+#include "net/stream/frame_decoder.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include "net/handshake_gate.hpp"
+#include "net/stream/handshake_gate.hpp"
 
 #include "catch.hpp"
 

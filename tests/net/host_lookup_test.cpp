@@ -1,5 +1,5 @@
 // Tests names in the forms that users write them, and answers of name servers.
-#include "net/host_lookup.hpp"
+#include "net/host/host_lookup.hpp"
 
 #include <array>
 #include <string>
@@ -7,7 +7,7 @@
 
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "net/dns_answer.hpp"
+#include "net/host/dns_answer.hpp"
 
 namespace artillery::net {
 namespace {

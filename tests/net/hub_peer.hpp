@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "catch.hpp"
+#include "net/host/socket_address.hpp"
 #include "net/loopback.hpp"
-#include "net/socket_address.hpp"
-#include "net/stream_hub.hpp"
+#include "net/stream/stream_hub.hpp"
 
 namespace artillery::net {
 

@@ -1,4 +1,4 @@
-#include "net/interfaces.hpp"
+#include "net/host/interfaces.hpp"
 
 #include <algorithm>
 #include <asio/io_context.hpp>

@@ -1,4 +1,4 @@
-#include "net/locked_directory.hpp"
+#include "net/file/locked_directory.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "catch.hpp"
-#include "net/linux_file.hpp"
+#include "net/file/linux_file.hpp"
 #include "tool/scratch_directory.hpp"
 
 using artillery::net::locked_directory;

@@ -1,4 +1,4 @@
-#include "net/log_files.hpp"
+#include "net/file/log_files.hpp"
 
 #include <algorithm>
 #include <array>

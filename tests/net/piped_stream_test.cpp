@@ -10,7 +10,7 @@
 #include "catch.hpp"
 #include "net/event_loop.hpp"
 #include "net/hub_peer.hpp"
-#include "net/lane.hpp"
+#include "net/stream/lane.hpp"
 
 // Streams within this process, and sockets that a lane serves.
 

@@ -10,10 +10,10 @@
 #include "catch.hpp"
 #include "event_loop.hpp"
 #include "loopback.hpp"
+#include "net/host/socket_address.hpp"
 #include "net/hub_peer.hpp"
 #include "net/no_descriptors.hpp"
 #include "net/own_network.hpp"
-#include "net/socket_address.hpp"
 
 namespace artillery::net {
 

@@ -1,4 +1,4 @@
-#include "net/write_queue.hpp"
+#include "net/stream/write_queue.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -6,7 +6,7 @@
 
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "net/frame_decoder.hpp"
+#include "net/stream/frame_decoder.hpp"
 
 namespace artillery::net {
 namespace {

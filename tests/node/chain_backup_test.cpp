@@ -4,7 +4,7 @@
 #include "catch.hpp"
 #include "node/backup_mark.hpp"
 #include "node/bootstrapping_nodes.hpp"
-#include "replication/epoch_layout.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 using namespace tests;
 

@@ -8,8 +8,8 @@
 #include "artillery/keys.hpp"
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
-#include "net/datagram_guard.hpp"
-#include "net/stream_guard.hpp"
+#include "net/datagram/datagram_guard.hpp"
+#include "net/stream/stream_guard.hpp"
 
 using artillery::endpoint;
 using artillery::node_config;

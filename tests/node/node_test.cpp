@@ -20,7 +20,7 @@
 #include "discovery/blackboard.hpp"
 #include "net/inherited_descriptors.hpp"
 #include "node/node_world.hpp"
-#include "replication_binding/plain_register.hpp"
+#include "replication/io/plain_register.hpp"
 
 using namespace artillery;
 using namespace node_world;

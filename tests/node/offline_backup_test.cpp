@@ -11,9 +11,9 @@
 #include "artillery/node/backup.hpp"
 #include "catch.hpp"
 #include "net/event_loop.hpp"
-#include "net/locked_directory.hpp"
-#include "replication/storage/chain_disk_binding.hpp"
-#include "replication/storage/log_reader_binding.hpp"
+#include "net/file/locked_directory.hpp"
+#include "replication/storage/io/chain_disk.hpp"
+#include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "tool/scratch_directory.hpp"
 

@@ -14,7 +14,7 @@
 
 #include "artillery/node.hpp"
 #include "catch.hpp"
-#include "net/locked_directory.hpp"
+#include "net/file/locked_directory.hpp"
 #include "node/node_world.hpp"
 #include "tool/scratch_directory.hpp"
 

@@ -32,3 +32,4 @@ artillery_test(lock_holder_tests
     lock_waiter_test.cpp "${model}/lock_waiter.cpp" "${model}/reserved.cpp"
   LINKS base)
 target_compile_definitions(lock_holder_tests PRIVATE ARTILLERY_MUTANTS)
+add_subdirectory(io)

@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "catch.hpp"
-#include "replication/message.hpp"
-#include "replication/record_limits.hpp"
+#include "replication/wire/message.hpp"
+#include "replication/wire/record_limits.hpp"
 
 using artillery::bytes;
 using namespace artillery::replication;

@@ -1,8 +1,8 @@
 // Tests of the backlog, in which replicas keep records for others that lack them, and of the checkpoint messages.
-#include "replication/backlog.hpp"
+#include "replication/views/backlog.hpp"
 #include "catch.hpp"
-#include "replication/checkpoint.hpp"
-#include "replication/log.hpp"
+#include "replication/chain/log.hpp"
+#include "replication/views/checkpoint.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

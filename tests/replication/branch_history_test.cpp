@@ -1,5 +1,5 @@
 // Which records are in a chain whose log has branched (R15 of docs/replication.md).
-#include "replication/branch_history.hpp"
+#include "replication/chain/branch_history.hpp"
 
 #include "catch.hpp"
 

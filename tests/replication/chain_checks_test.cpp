@@ -1,5 +1,5 @@
 // Every checker must detect a violation of its invariant. Otherwise it could pass because it checks nothing.
-#include "sim/chain/chain_checks.hpp"
+#include "worlds/chain/chain_checks.hpp"
 
 #include "catch.hpp"
 

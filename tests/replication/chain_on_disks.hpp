@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "replication/epoch_layout.hpp"
 #include "replication/simulated_healing_chain.hpp"
-#include "sim/chain/chain_store.hpp"
+#include "replication/views/epoch_layout.hpp"
+#include "sim/protocols/chain_store.hpp"
 
 /// A simulated chain with disks, and the accidents and recoveries that concern them.
 class chain_on_disks : public simulated_healing_chain {

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "catch.hpp"
-#include "sim/chain/chain_swarm.hpp"
-#include "sim/chain/chain_world.hpp"
+#include "worlds/chain/chain_swarm.hpp"
+#include "worlds/chain/chain_world.hpp"
 
 namespace {
 

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 #include "catch.hpp"
 #include "replication/client/client_core.hpp"
-#include "replication/message.hpp"
+#include "replication/wire/message.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

@@ -6,7 +6,7 @@
 
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "replication/versions.hpp"
+#include "replication/chain/versions.hpp"
 
 using namespace artillery;
 using artillery::replication::dirty_objects;

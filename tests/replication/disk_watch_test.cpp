@@ -1,4 +1,4 @@
-#include "replication/disk_watch.hpp"
+#include "replication/chain/disk_watch.hpp"
 
 #include "catch.hpp"
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "catch.hpp"
-#include "replication/engine_queue.hpp"
 #include "replication/map_engine.hpp"
+#include "replication/store/engine_queue.hpp"
 
 using namespace artillery::replication;
 using namespace std::chrono_literals;

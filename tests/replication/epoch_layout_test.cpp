@@ -1,5 +1,5 @@
 // First epochs that are taken from the time of day.
-#include "replication/epoch_layout.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 #include "artillery/replication/quorum_authority.hpp"
 #include "catch.hpp"

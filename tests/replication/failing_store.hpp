@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "artillery/replication/store.hpp"
-#include "sim/chain/chain_store.hpp"
+#include "sim/protocols/chain_store.hpp"
 
 /// A user's store that throws when a test requests it.
 class failing_store final : public artillery::replication::store {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "catch.hpp"
-#include "replication/opening.hpp"
+#include "replication/views/opening.hpp"
 #include "simulated_healing_chain.hpp"
 
 using namespace artillery;

@@ -4,9 +4,9 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/quorum_authority.hpp"
 #include "catch.hpp"
-#include "replication/epoch_layout.hpp"
-#include "replication/message.hpp"
-#include "replication/opening.hpp"
+#include "replication/views/epoch_layout.hpp"
+#include "replication/views/opening.hpp"
+#include "replication/wire/message.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

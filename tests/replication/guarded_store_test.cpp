@@ -1,6 +1,6 @@
 // How a replica behaves when its user's store throws: the guarantees in artillery/replication/store.hpp, and a
 // comparison of guarded_store with a model.
-#include "replication/guarded_store.hpp"
+#include "replication/store/guarded_store.hpp"
 
 #include <algorithm>
 #include <chrono>

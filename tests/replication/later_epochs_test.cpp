@@ -1,4 +1,4 @@
-#include "replication/later_epochs.hpp"
+#include "replication/reads/later_epochs.hpp"
 
 #include "catch.hpp"
 

@@ -1,5 +1,5 @@
 // Every checker must detect the violations that it is for. Otherwise it could pass because it checks nothing.
-#include "sim/history/linearizability.hpp"
+#include "worlds/history/linearizability.hpp"
 
 #include "catch.hpp"
 #include "replication/made_up_history.hpp"

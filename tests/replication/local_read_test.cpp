@@ -1,5 +1,5 @@
 // The three steps of a strong local read, and every event that can occur between them (R7).
-#include "replication/local_read.hpp"
+#include "replication/reads/local_read.hpp"
 
 #include "catch.hpp"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "sim/history/history.hpp"
+#include "sim/protocols/history.hpp"
 
 /// Builds operations on the object `k` as a client could have observed them. The arguments number the calls and answers
 /// in their order, one per millisecond.

@@ -1,16 +1,16 @@
 // The frames of replication, byte for byte, and the handling of malformed frames.
-#include "replication/message.hpp"
+#include "replication/wire/message.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <string>
 
-#include "base/crc32c.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/cursor.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "replication/checkpoint.hpp"
-#include "replication/peer_settings.hpp"
+#include "replication/views/checkpoint.hpp"
+#include "replication/wire/peer_settings.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

@@ -1,4 +1,4 @@
-#include "replication/pause_watch.hpp"
+#include "replication/reads/pause_watch.hpp"
 
 #include "catch.hpp"
 #include "replication/simulated_healing_chain.hpp"

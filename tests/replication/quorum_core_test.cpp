@@ -1,8 +1,8 @@
 // What a quorum_authority decides: foundings with a time, changes of the voters, and forces.
 #include "artillery/error.hpp"
 #include "catch.hpp"
-#include "replication/epoch_layout.hpp"
-#include "replication/opening.hpp"
+#include "replication/views/epoch_layout.hpp"
+#include "replication/views/opening.hpp"
 #include "small_quorum.hpp"
 
 namespace artillery::replication {

@@ -2,7 +2,7 @@
 #include <span>
 #include <vector>
 
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 #include "catch.hpp"
 #include "replication/register/register_core.hpp"
 

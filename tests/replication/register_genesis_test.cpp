@@ -1,7 +1,7 @@
 // How a register is founded, and what happens when two foundings conflict.
 #include "catch.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/small_register.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "base/codec/wire.hpp"
 #include "base/random.hpp"
-#include "base/wire.hpp"
 #include "catch.hpp"
 #include "replication/register/voter_state.hpp"
 

@@ -2,7 +2,7 @@
 #include <numeric>
 
 #include "catch.hpp"
-#include "sim/register/register_world.hpp"
+#include "worlds/register/register_world.hpp"
 
 using artillery::sim::run_register_seed;
 

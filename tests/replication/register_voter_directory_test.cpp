@@ -6,7 +6,7 @@
 
 #include "catch.hpp"
 #include "replication/register/acceptor.hpp"
-#include "replication/register/voter_directory_binding.hpp"
+#include "replication/register/io/voter_directory.hpp"
 #include "tool/scratch_directory.hpp"
 
 using namespace artillery;

@@ -1,5 +1,5 @@
 // When a passive replica restarts the chain (R14 of docs/replication.md).
-#include "replication/restart_election.hpp"
+#include "replication/views/restart_election.hpp"
 
 #include "catch.hpp"
 

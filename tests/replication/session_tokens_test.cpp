@@ -4,7 +4,7 @@
 
 #include "artillery/replication/session_token.hpp"
 #include "catch.hpp"
-#include "replication/log.hpp"
+#include "replication/chain/log.hpp"
 #include "simulated_chain.hpp"
 #include "simulated_healing_chain.hpp"
 

@@ -1,5 +1,5 @@
 // Exactly once: a request whose record is in the log is never evaluated again (R10).
-#include "replication/sessions.hpp"
+#include "replication/chain/sessions.hpp"
 
 #include "catch.hpp"
 

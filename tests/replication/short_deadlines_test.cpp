@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "replication/direct_store.hpp"
-#include "replication/message.hpp"
 #include "replication/model/lifetimes.hpp"
+#include "replication/store/direct_store.hpp"
+#include "replication/wire/message.hpp"
 
 namespace short_deadlines {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "artillery/sim.hpp"
-#include "sim/chain/chain_client.hpp"
-#include "sim/chain/chain_replica.hpp"
+#include "sim/protocols/chain_client.hpp"
+#include "sim/protocols/chain_replica.hpp"
 
 /// A chain in virtual time with one client, for scenarios. Each call runs the world until it is answered.
 class simulated_chain {

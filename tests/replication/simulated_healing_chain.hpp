@@ -11,9 +11,9 @@
 #include "artillery/sim.hpp"
 #include "catch.hpp"
 #include "replication/register/forced_view.hpp"
-#include "sim/authority/plain_authority.hpp"
-#include "sim/chain/chain_client.hpp"
-#include "sim/chain/chain_replica.hpp"
+#include "sim/protocols/chain_client.hpp"
+#include "sim/protocols/chain_replica.hpp"
+#include "sim/protocols/plain_authority.hpp"
 
 /// The initial state of a simulated_healing_chain.
 struct healing_chain_setup {

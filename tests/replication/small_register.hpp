@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 #include "replication/register/acceptor.hpp"
 #include "replication/register/proposer.hpp"
 

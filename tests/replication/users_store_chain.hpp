@@ -15,9 +15,9 @@
 #include "catch.hpp"
 #include "replication/core.hpp"
 #include "replication/failing_store.hpp"
-#include "replication/guarded_store.hpp"
-#include "sim/authority/plain_authority.hpp"
-#include "sim/chain/chain_client.hpp"
+#include "replication/store/guarded_store.hpp"
+#include "sim/protocols/chain_client.hpp"
+#include "sim/protocols/plain_authority.hpp"
 
 /// A replica that keeps its objects in a store of the test, behind the guard, as with the real driver.
 class users_store_replica final : public artillery::sim::program {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "catch.hpp"
-#include "sim/views/view_world.hpp"
+#include "worlds/views/view_world.hpp"
 
 TEST_CASE("simulated chains with changing views recover from random faults and pass all checks",
           "[replication][views][seeds]") {

@@ -2,10 +2,10 @@
 #include <chrono>
 
 #include "catch.hpp"
-#include "replication/lease.hpp"
-#include "replication/next_view.hpp"
-#include "replication/opening.hpp"
-#include "replication/repair.hpp"
+#include "replication/views/lease.hpp"
+#include "replication/views/next_view.hpp"
+#include "replication/views/opening.hpp"
+#include "replication/views/repair.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

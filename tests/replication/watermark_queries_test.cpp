@@ -1,5 +1,5 @@
 // Many reads share one watermark query, and no answer is older than its read (R7).
-#include "replication/watermark_queries.hpp"
+#include "replication/reads/watermark_queries.hpp"
 
 #include "catch.hpp"
 

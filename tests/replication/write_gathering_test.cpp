@@ -1,4 +1,4 @@
-#include "replication/write_gathering.hpp"
+#include "replication/chain/write_gathering.hpp"
 
 #include <chrono>
 

@@ -45,14 +45,16 @@ std::string_view stem(std::string_view path) {
   return base_name(path).substr(0, base_name(path).find('.'));
 }
 
+/// The simulated worlds of the tests follow the rules of the library, as a part of the module sim.
 bool is_library(std::string_view path) {
-  return starts_with_any(path, {"src/", "include/"});
+  return starts_with_any(path, {"src/", "include/", "tests/worlds/"});
 }
 
 /// The module of a file or of an included header. For example, src/membership/core.cpp, "membership/core.hpp",
 /// "artillery/membership.hpp" and "artillery/membership/types.hpp" belong to membership. The public headers of base
 /// ("artillery/bytes.hpp") belong to base.
 std::string_view room_of(std::string_view path) {
+  if (starts_with_any(path, {"tests/worlds/", "worlds/"})) return "sim";
   for (std::string_view folder : {"src/", "include/"}) {
     if (path.starts_with(folder)) path.remove_prefix(folder.size());
   }
@@ -152,8 +154,7 @@ bool is_class_header(std::string_view path) {
 }
 
 bool may_include_asio(std::string_view path) {
-  return starts_with_any(
-             path, {"src/net/", "src/node/io/", "src/sim_driver/", "src/c/node_host.", "include/artillery/detail/"}) ||
+  return starts_with_any(path, {"src/net/", "src/sim_driver/", "src/c/node_host.", "include/artillery/detail/"}) ||
          is_class_header(path) || is_binding(path);
 }
 
@@ -499,16 +500,11 @@ std::vector<violation> check_without_exemptions(const source_file& file) {
 }  // namespace
 
 bool is_binding(std::string_view path) {
-  bool in_room = false;
-  for (std::string_view room : protocol_rooms) in_room = in_room || path.starts_with("src/" + std::string{room} + "/");
-  if (!in_room) return false;
-  std::string_view file = base_name(path);
-  return equals_any(file, {"beacon.cpp", "cluster.cpp", "replica.cpp", "client.cpp", "quorum_authority.cpp"}) ||
-         stem(path).ends_with("_binding");
+  return path.starts_with("src/") && path.find("/io/") != std::string_view::npos;
 }
 
 bool is_pure(std::string_view path) {
-  if (path.starts_with("src/base/") || path.starts_with("src/sim/")) return true;
+  if (starts_with_any(path, {"src/base/", "src/sim/", "tests/worlds/"})) return true;
   if (path.starts_with("src/node/")) return !path.starts_with("src/node/io/");
   if (path.starts_with("include/artillery/")) return !may_include_asio(path);
   std::string_view room = room_of(path);

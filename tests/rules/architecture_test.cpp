@@ -53,21 +53,21 @@ void require_lawful(const std::vector<plant>& plants) {
 TEST_CASE("a module that includes another module is reported", "[rules]") {
   require_broken({
       {"src/membership/core.cpp", "#include \"replication/view.hpp\"", "rooms"},
-      {"src/replication/replica.cpp", "#include \"artillery/membership.hpp\"", "rooms"},
+      {"src/replication/io/replica.cpp", "#include \"artillery/membership.hpp\"", "rooms"},
       {"src/discovery/core.hpp", "#include \"artillery/membership/types.hpp\"", "rooms"},
       {"src/discovery/core.hpp", "#include \"discovery_dht/known_slots.hpp\"", "rooms"},
-      {"src/membership/cluster.cpp", "#include \"node/node.hpp\"", "rooms"},
+      {"src/membership/io/cluster.cpp", "#include \"node/node.hpp\"", "rooms"},
       {"src/base/bytes.cpp", "#include \"membership/core.hpp\"", "rooms"},
-      {"src/base/bytes.cpp", "#include \"net/datagram_socket.hpp\"", "rooms"},
+      {"src/base/bytes.cpp", "#include \"net/datagram/datagram_socket.hpp\"", "rooms"},
       {"src/net/driver.hpp", "#include \"membership/core.hpp\"", "rooms"},
       {"include/artillery/endpoint.hpp", "#include \"artillery/membership.hpp\"", "rooms"},
       {"include/artillery/replication.hpp", "#include \"artillery/discovery/types.hpp\"", "rooms"},
   });
   require_lawful({
-      {"src/membership/core.cpp", "#include \"membership/probe.hpp\"", ""},
+      {"src/membership/core.cpp", "#include \"membership/swim/probe.hpp\"", ""},
       {"src/membership/core.cpp", "#include \"artillery/membership/types.hpp\"", ""},
       {"src/membership/core.cpp", "#include \"base/codec.hpp\"\n#include \"artillery/endpoint.hpp\"", ""},
-      {"src/membership/cluster.cpp", "#include \"net/driver.hpp\"", ""},
+      {"src/membership/io/cluster.cpp", "#include \"net/driver.hpp\"", ""},
       {"src/discovery_dht/known_slots.hpp", "#include \"discovery/record.hpp\"", ""},
       {"src/node/io/node.cpp", "#include \"artillery/membership.hpp\"\n#include \"artillery/replication.hpp\"", ""},
   });
@@ -80,7 +80,7 @@ TEST_CASE("a simulator that includes the net module, or product code that includ
       {"src/membership/core.cpp", "#include \"sim/world.hpp\"", "rooms"},
       {"src/node/io/node.cpp", "#include \"artillery/sim.hpp\"", "rooms"},
   });
-  require_lawful({{"src/sim/chain.cpp", "#include \"replication/core.hpp\"", ""}});
+  require_lawful({{"tests/worlds/chain.cpp", "#include \"replication/core.hpp\"", ""}});
 }
 
 TEST_CASE("Asio outside the net module, bindings and public class headers is reported", "[rules]") {
@@ -92,11 +92,11 @@ TEST_CASE("Asio outside the net module, bindings and public class headers is rep
       {"include/artillery/bytes.hpp", "#include <asio/buffer.hpp>", "asio"},
       {"include/artillery/membership/types.hpp", "#include <asio/ip/udp.hpp>", "asio"},
       {"src/net/driver.cpp", "#include <asio.hpp>", "asio"},
-      {"src/replication/memory_store.cpp", "#include <asio/post.hpp>", "asio"},
+      {"src/replication/store/memory_store.cpp", "#include <asio/post.hpp>", "asio"},
   });
   require_lawful({
       {"src/net/driver.hpp", "#include <asio/steady_timer.hpp>", ""},
-      {"src/membership/cluster.cpp", "#include <asio/post.hpp>\nvoid f(asio::any_io_executor);", ""},
+      {"src/membership/io/cluster.cpp", "#include <asio/post.hpp>\nvoid f(asio::any_io_executor);", ""},
       {"include/artillery/membership.hpp", "#include <asio/any_io_executor.hpp>", ""},
       {"include/artillery/detail/async.hpp", "#include <asio/async_result.hpp>", ""},
       {"tests/net/driver_test.cpp", "#include <asio/io_context.hpp>", ""},
@@ -119,8 +119,8 @@ TEST_CASE("cereal outside codec, message and archive files is reported", "[rules
       {"include/artillery/replication/codec.hpp", "#include <cereal/cereal.hpp>", "cereal"},
   });
   require_lawful({
-      {"src/membership/message.cpp", "#include <cereal/types/vector.hpp>", ""},
-      {"src/base/archive.hpp", "#include <cereal/cereal.hpp>", ""},
+      {"src/membership/wire/message.cpp", "#include <cereal/types/vector.hpp>", ""},
+      {"src/base/codec/archive.hpp", "#include <cereal/cereal.hpp>", ""},
       {"src/replication/message_codec.cpp", "#include <cereal/cereal.hpp>", ""},
   });
 }
@@ -136,7 +136,7 @@ TEST_CASE("threads and locks in a pure file are reported", "[rules]") {
   });
   require_lawful({
       {"src/replication/memory_store.hpp", "#include <shared_mutex>\nclass store { std::shared_mutex mutex_; };", ""},
-      {"src/replication/replica.cpp", "#include <mutex>", ""},
+      {"src/replication/io/replica.cpp", "#include <mutex>", ""},
       {"src/replication/core.cpp", "int f() { return 1'000; }  // a std::thread per reader", ""},
   });
 }
@@ -147,7 +147,7 @@ TEST_CASE("a clock read in a pure file is reported", "[rules]") {
       {"src/membership/core.cpp", "auto f() { return clock::now(); }", "pure"},
       {"src/discovery/core.cpp", "auto f() { return artillery::clock::now(); }", "pure"},
       {"src/discovery/core.cpp", "#include <ctime>", "pure"},
-      {"src/replication/lease.cpp", "void f() { clock_gettime(0, nullptr); }", "pure"},
+      {"src/replication/views/lease.cpp", "void f() { clock_gettime(0, nullptr); }", "pure"},
   });
   require_lawful({
       {"src/membership/core.cpp", "void core::expire(clock::time_point now) { use(now); }", ""},
@@ -157,10 +157,10 @@ TEST_CASE("a clock read in a pure file is reported", "[rules]") {
 
 TEST_CASE("platform-dependent random numbers and hash tables in a pure file are reported", "[rules]") {
   require_broken({
-      {"src/membership/probe.cpp", "#include <random>", "pure"},
-      {"src/membership/probe.cpp", "void f() { std::random_device{}(); }", "pure"},
-      {"src/membership/probe.cpp", "void f() { std::uniform_int_distribution<int> d; }", "pure"},
-      {"src/membership/probe.cpp", "void f() { std::shuffle(a, b, c); }", "pure"},
+      {"src/membership/swim/probe.cpp", "#include <random>", "pure"},
+      {"src/membership/swim/probe.cpp", "void f() { std::random_device{}(); }", "pure"},
+      {"src/membership/swim/probe.cpp", "void f() { std::uniform_int_distribution<int> d; }", "pure"},
+      {"src/membership/swim/probe.cpp", "void f() { std::shuffle(a, b, c); }", "pure"},
       {"src/base/indexed.hpp", "#include <unordered_map>", "pure"},
       {"src/base/indexed.hpp", "void f(std::unordered_set<int>&);", "pure"},
       {"src/base/indexed.hpp", "auto h = std::hash<int>{}(1);", "pure"},
@@ -169,42 +169,43 @@ TEST_CASE("platform-dependent random numbers and hash tables in a pure file are 
 
 TEST_CASE("std::random_device outside base/entropy.cpp, and base/entropy.hpp in a pure file, are reported", "[rules]") {
   require_broken({
-      {"src/membership/cluster.cpp", "void f() { std::random_device device; }", "entropy"},
+      {"src/membership/io/cluster.cpp", "void f() { std::random_device device; }", "entropy"},
       {"src/membership/core.cpp", "#include \"base/entropy.hpp\"", "pure"},
   });
   require_lawful({
-      {"src/membership/cluster.cpp", "#include \"base/entropy.hpp\"", ""},
+      {"src/membership/io/cluster.cpp", "#include \"base/entropy.hpp\"", ""},
       {"src/base/entropy.cpp", "#include <random>\nvoid f() { std::random_device device; }", ""},
   });
 }
 
 TEST_CASE("floating point in a pure file is reported", "[rules]") {
   require_broken({
-      {"src/membership/suspicion.cpp", "void f(double x);", "pure"},
+      {"src/membership/swim/suspicion.cpp", "void f(double x);", "pure"},
       {"src/base/random.hpp", "inline float f();", "pure"},
       {"include/artillery/replication/types.hpp", "struct config { double share; };", "pure"},
   });
   require_lawful({
-      {"src/membership/suspicion.cpp", "void double_the_interval(int float_like);", ""},
-      {"src/membership/suspicion.cpp", "/* a double */ void f(); // a float", ""},
-      {"src/membership/suspicion.cpp", "const char* f() { return R\"(double x = 1.0; \" std::mutex)\"; }", ""},
+      {"src/membership/swim/suspicion.cpp", "void double_the_interval(int float_like);", ""},
+      {"src/membership/swim/suspicion.cpp", "/* a double */ void f(); // a float", ""},
+      {"src/membership/swim/suspicion.cpp", "const char* f() { return R\"(double x = 1.0; \" std::mutex)\"; }", ""},
   });
 }
 
 TEST_CASE("two random draws or two sends in one statement are reported", "[rules]") {
   require_broken({
-      {"src/membership/probe.cpp", "void f() { g(random_.below(2), random_.below(3)); }", "pure"},
-      {"src/membership/probe.cpp", "void f() { x = random.below(2) + random.below(3); }", "pure"},
-      {"src/membership/probe.cpp", "void f() { g(random.chance(1, 2) ? 1 : 2, random.below(3)); }", "pure"},
-      {"src/membership/probe.cpp", "void f(network_effects& out) { g(out.send(a), out.send(b)); }", "pure"},
+      {"src/membership/swim/probe.cpp", "void f() { g(random_.below(2), random_.below(3)); }", "pure"},
+      {"src/membership/swim/probe.cpp", "void f() { x = random.below(2) + random.below(3); }", "pure"},
+      {"src/membership/swim/probe.cpp", "void f() { g(random.chance(1, 2) ? 1 : 2, random.below(3)); }", "pure"},
+      {"src/membership/swim/probe.cpp", "void f(network_effects& out) { g(out.send(a), out.send(b)); }", "pure"},
   });
   require_lawful({
-      {"src/membership/probe.cpp", "void f() { auto a = random_.below(2); auto b = random_.below(3); g(a, b); }", ""},
-      {"src/membership/probe.cpp", "void f() { x = random.chance(1, 3) ? 0 : random.below(3); }", ""},
-      {"src/membership/probe.cpp", "void f() { if (random.chance(1, (2)) && random.chance(1, 2)) g(); }", ""},
-      {"src/membership/probe.cpp", "void f() { if (random.chance(1, 3)) x = random.below(3); }", ""},
-      {"src/membership/probe.cpp", "void f(effects& out) { out.send(a); out.send(b); }", ""},
-      {"src/membership/message.cpp", "bool f(writer& out) { return out.put(a) && out.put(b); }", ""},
+      {"src/membership/swim/probe.cpp", "void f() { auto a = random_.below(2); auto b = random_.below(3); g(a, b); }",
+       ""},
+      {"src/membership/swim/probe.cpp", "void f() { x = random.chance(1, 3) ? 0 : random.below(3); }", ""},
+      {"src/membership/swim/probe.cpp", "void f() { if (random.chance(1, (2)) && random.chance(1, 2)) g(); }", ""},
+      {"src/membership/swim/probe.cpp", "void f() { if (random.chance(1, 3)) x = random.below(3); }", ""},
+      {"src/membership/swim/probe.cpp", "void f(effects& out) { out.send(a); out.send(b); }", ""},
+      {"src/membership/wire/message.cpp", "bool f(writer& out) { return out.put(a) && out.put(b); }", ""},
   });
 }
 

@@ -1,6 +1,6 @@
 #include "scenarios/discovery_words.hpp"
 #include "scenarios/room.hpp"
-#include "sim/discovery/discovery_node.hpp"
+#include "worlds/discovery/discovery_node.hpp"
 
 namespace artillery::scenarios {
 

@@ -2,7 +2,7 @@
 
 #include "scenarios/membership_words.hpp"
 #include "scenarios/room.hpp"
-#include "sim/membership/membership_host.hpp"
+#include "sim/protocols/membership_host.hpp"
 
 namespace artillery::scenarios {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "membership/message.hpp"
+#include "membership/wire/message.hpp"
 #include "scenarios/stage.hpp"
 
 namespace artillery::scenarios {

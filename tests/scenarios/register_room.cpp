@@ -2,10 +2,10 @@
 #include <array>
 #include <chrono>
 
-#include "base/wire.hpp"
-#include "replication/next_view.hpp"
+#include "base/codec/wire.hpp"
 #include "replication/register/acceptor.hpp"
 #include "replication/register/proposer.hpp"
+#include "replication/views/next_view.hpp"
 #include "scenarios/register_words.hpp"
 #include "scenarios/room.hpp"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 #include "replication/register/register_message.hpp"
 
 namespace artillery::scenarios {

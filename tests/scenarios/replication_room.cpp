@@ -3,8 +3,8 @@
 #include "scenarios/replication_words.hpp"
 #include "scenarios/room.hpp"
 #include "scenarios/view_register.hpp"
-#include "sim/chain/chain_client.hpp"
-#include "sim/chain/chain_replica.hpp"
+#include "sim/protocols/chain_client.hpp"
+#include "sim/protocols/chain_replica.hpp"
 
 namespace artillery::scenarios {
 

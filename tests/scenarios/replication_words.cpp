@@ -1,8 +1,8 @@
 #include "scenarios/replication_words.hpp"
 
-#include "base/wire.hpp"
-#include "replication/checkpoint.hpp"
-#include "replication/next_view.hpp"
+#include "base/codec/wire.hpp"
+#include "replication/views/checkpoint.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::scenarios {
 

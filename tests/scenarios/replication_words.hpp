@@ -5,7 +5,7 @@
 #include <string>
 #include <system_error>
 
-#include "replication/message.hpp"
+#include "replication/wire/message.hpp"
 #include "scenarios/stage.hpp"
 
 namespace artillery::scenarios {

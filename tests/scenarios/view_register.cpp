@@ -2,7 +2,7 @@
 
 #include <variant>
 
-#include "replication/next_view.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::scenarios {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "replication/view_authority.hpp"
+#include "replication/views/view_authority.hpp"
 
 namespace artillery::scenarios {
 

@@ -25,18 +25,18 @@ endif()
 # The explorer's chain, compiled with the mutants of replication's mutant.hpp.
 set(explore_sources explore_chain.cpp explore_chain_monitor.cpp explore_chain_nodes.cpp explore_chain_words.cpp
   explore_network.cpp)
-list(TRANSFORM explore_sources PREPEND "${PROJECT_SOURCE_DIR}/src/sim/explorer/")
+list(TRANSFORM explore_sources PREPEND "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/")
 artillery_test(explore_mutants TIER long SOURCES explore_mutants_test.cpp ${explore_sources} LINKS artillery_mutated_chain)
 # The same for chains whose view changes.
 set(explore_views_sources explore_answers.cpp explore_network.cpp explore_views.cpp explore_views_checks.cpp
   explore_views_nodes.cpp)
-list(TRANSFORM explore_views_sources PREPEND "${PROJECT_SOURCE_DIR}/src/sim/explorer/")
+list(TRANSFORM explore_views_sources PREPEND "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/")
 artillery_test(explore_views_mutants TIER long SOURCES explore_views_mutants_test.cpp ${explore_views_sources}
   LINKS artillery_mutated_chain)
 # The same for the register.
 artillery_test(explore_register_mutants TIER long
-  SOURCES explore_register_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_network.cpp"
-          "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_register.cpp"
+  SOURCES explore_register_mutants_test.cpp "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/explore_network.cpp"
+          "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/explore_register.cpp"
   LINKS artillery_mutated_chain)
 # Mutants of changing views that only a certain order of events reveals.
 artillery_test(view_mutants TIER long
@@ -44,8 +44,8 @@ artillery_test(view_mutants TIER long
   LINKS artillery_mutated_chain)
 # The same for membership.
 artillery_test(explore_swim_mutants TIER long
-  SOURCES explore_swim_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_membership.cpp"
-          "${PROJECT_SOURCE_DIR}/src/sim/explorer/explore_network.cpp"
+  SOURCES explore_swim_mutants_test.cpp "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/explore_membership.cpp"
+          "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/explore_network.cpp"
   LINKS artillery_mutated_membership)
 
 # Tests that the checks of the simulated membership can fail.

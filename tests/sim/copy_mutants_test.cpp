@@ -6,7 +6,7 @@
 
 #include "catch.hpp"
 #include "node/procedures/departure.hpp"
-#include "replication/local_read.hpp"
+#include "replication/reads/local_read.hpp"
 #include "replication/simulated_healing_chain.hpp"
 #include "sim/planting.hpp"
 

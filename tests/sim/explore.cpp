@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/explorer/explore_scopes.hpp"
+#include "worlds/explorer/explore_scopes.hpp"
 
 namespace sim = artillery::sim;
 

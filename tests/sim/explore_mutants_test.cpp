@@ -5,8 +5,8 @@
 #include "catch.hpp"
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
-#include "sim/explorer/explore_chain.hpp"
-#include "sim/explorer/explore_search.hpp"
+#include "worlds/explorer/explore_chain.hpp"
+#include "worlds/explorer/explore_search.hpp"
 
 using namespace artillery;
 using replication::condition;

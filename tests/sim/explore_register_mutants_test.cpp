@@ -7,8 +7,8 @@
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
 #include "replication/small_register.hpp"
-#include "sim/explorer/explore_register.hpp"
-#include "sim/explorer/explore_search.hpp"
+#include "worlds/explorer/explore_register.hpp"
+#include "worlds/explorer/explore_search.hpp"
 
 using namespace artillery;
 using replication::register_mutation;

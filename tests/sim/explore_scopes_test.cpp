@@ -1,5 +1,5 @@
 // The small set-ups of the real cores that can be explored completely within seconds.
-#include "sim/explorer/explore_scopes.hpp"
+#include "worlds/explorer/explore_scopes.hpp"
 #include "catch.hpp"
 
 using namespace artillery;

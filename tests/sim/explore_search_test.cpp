@@ -7,7 +7,7 @@
 
 #include "base/state_hash.hpp"
 #include "catch.hpp"
-#include "sim/explorer/explore_search.hpp"
+#include "worlds/explorer/explore_search.hpp"
 
 using namespace artillery;
 

@@ -4,8 +4,8 @@
 
 #include "catch.hpp"
 #include "membership/mutant.hpp"
-#include "sim/explorer/explore_membership.hpp"
-#include "sim/explorer/explore_search.hpp"
+#include "worlds/explorer/explore_membership.hpp"
+#include "worlds/explorer/explore_search.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;

@@ -6,8 +6,8 @@
 #include "catch.hpp"
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
-#include "sim/explorer/explore_search.hpp"
-#include "sim/explorer/explore_views.hpp"
+#include "worlds/explorer/explore_search.hpp"
+#include "worlds/explorer/explore_views.hpp"
 
 using namespace artillery;
 using replication::lease_mode;

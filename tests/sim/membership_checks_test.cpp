@@ -12,7 +12,7 @@
 #include "base/assert.hpp"
 #include "catch.hpp"
 #include "membership/mutant.hpp"
-#include "sim/membership/membership_run.hpp"
+#include "worlds/membership/membership_run.hpp"
 
 using artillery::membership::mutation;
 using artillery::membership::mutation_names;

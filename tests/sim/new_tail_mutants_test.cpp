@@ -8,13 +8,13 @@
 #include <variant>
 #include <vector>
 
-#include "base/crc32c.hpp"
-#include "base/wire.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/wire.hpp"
 #include "catch.hpp"
-#include "replication/checkpoint.hpp"
 #include "replication/core.hpp"
-#include "sim/chain/chain_store.hpp"
+#include "replication/views/checkpoint.hpp"
 #include "sim/planting.hpp"
+#include "sim/protocols/chain_store.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;

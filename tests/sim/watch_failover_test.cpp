@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "catch.hpp"
-#include "sim/objects/objects_world.hpp"
+#include "worlds/objects/objects_world.hpp"
 
 namespace sim = artillery::sim;
 

@@ -1,4 +1,4 @@
-#include "tls/certificates.hpp"
+#include "tls/keys/certificates.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -7,9 +7,9 @@
 #include "artillery/error.hpp"
 #include "net/event_loop.hpp"
 #include "net/hub_peer.hpp"
-#include "replication_binding/loopback_chain.hpp"
+#include "replication/io/loopback_chain.hpp"
 #include "tls/ring_keys.hpp"
-#include "tls/stream_guard.hpp"
+#include "tls/stream/stream_guard.hpp"
 #include "tls/test_authority.hpp"
 
 namespace artillery::tls {

@@ -1,12 +1,12 @@
 // Tests datagrams between two nodes.
 #include <set>
 
-#include "base/sealed_datagram.hpp"
-#include "base/wire.hpp"
+#include "base/codec/sealed_datagram.hpp"
+#include "base/codec/wire.hpp"
 #include "catch.hpp"
 #include "forked.hpp"
 #include "guarded_nodes.hpp"
-#include "tls/failure_budgets.hpp"
+#include "tls/datagram/failure_budgets.hpp"
 
 using namespace guarded;
 

@@ -1,5 +1,5 @@
 // Tests datagrams between nodes that have several keys.
-#include "base/sealed_datagram.hpp"
+#include "base/codec/sealed_datagram.hpp"
 #include "catch.hpp"
 #include "guarded_nodes.hpp"
 

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "tls/ring_keys.hpp"
-#include "tls/stream_guard.hpp"
+#include "tls/stream/stream_guard.hpp"
 
 namespace {
 

@@ -1,5 +1,5 @@
 // Tests datagrams to everybody on a network.
-#include "base/sealed_datagram.hpp"
+#include "base/codec/sealed_datagram.hpp"
 #include "catch.hpp"
 #include "guarded_nodes.hpp"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "tls/datagram_guard.hpp"
+#include "tls/datagram/datagram_guard.hpp"
 #include "tls/ring_keys.hpp"
 
 /// Guards that are connected by a network in memory, which records every datagram.

@@ -1,4 +1,4 @@
-#include "tls/key_ring.hpp"
+#include "tls/keys/key_ring.hpp"
 
 #include "artillery/error.hpp"
 #include "artillery/keys.hpp"

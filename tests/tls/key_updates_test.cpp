@@ -10,9 +10,9 @@
 
 #include "artillery/error.hpp"
 #include "catch.hpp"
-#include "tls/certificates.hpp"
 #include "tls/freed_by.hpp"
-#include "tls/stream_guard.hpp"
+#include "tls/keys/certificates.hpp"
+#include "tls/stream/stream_guard.hpp"
 #include "tls/test_authority.hpp"
 
 namespace artillery::tls {

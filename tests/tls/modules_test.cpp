@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "membership/running_cluster.hpp"
+#include "net/host/socket_address.hpp"
 #include "net/loopback.hpp"
-#include "net/socket_address.hpp"
-#include "replication_binding/loopback_chain.hpp"
+#include "replication/io/loopback_chain.hpp"
 #include "tls/ring_keys.hpp"
 #include "tls/test_authority.hpp"
 

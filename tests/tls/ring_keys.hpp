@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "artillery/tls.hpp"
-#include "tls/key_ring.hpp"
+#include "tls/keys/key_ring.hpp"
 
 namespace artillery::tls {
 

@@ -9,7 +9,7 @@
 
 #include "artillery/sim.hpp"
 #include "guarded_nodes.hpp"
-#include "sim/membership/membership_host.hpp"
+#include "sim/protocols/membership_host.hpp"
 
 namespace guarded {
 

@@ -1,4 +1,4 @@
-#include "tls/stream_guard.hpp"
+#include "tls/stream/stream_guard.hpp"
 
 #include <asio/read.hpp>
 #include <asio/write.hpp>

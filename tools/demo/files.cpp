@@ -10,7 +10,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/replication/types.hpp"
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "commands/file_content.hpp"
 #include "exit_code.hpp"
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "net/log_files.hpp"
+#include "net/file/log_files.hpp"
 
 namespace peers::storage {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "artillery/discovery/types.hpp"
-#include "base/dns_message.hpp"
+#include "base/dns/dns_message.hpp"
 
 // Translates between services and DNS-SD (RFC 6763). docs/discovery-providers.md describes the names.
 

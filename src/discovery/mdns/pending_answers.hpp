@@ -9,7 +9,7 @@
 
 #include "artillery/clock.hpp"
 #include "artillery/endpoint.hpp"
-#include "base/dns_message.hpp"
+#include "base/dns/dns_message.hpp"
 
 namespace artillery::discovery {
 

@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "node/module_configs.hpp"
-#include "replication/client/client_binding.hpp"
-#include "replication/replica_binding.hpp"
+#include "replication/client/io/client_binding.hpp"
+#include "replication/io/replica_binding.hpp"
 
 namespace artillery::detail {
 

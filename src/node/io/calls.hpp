@@ -15,7 +15,7 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication.hpp"
 #include "net/strand.hpp"
-#include "replication/operations/chain_access_binding.hpp"
+#include "replication/client/io/chain_access.hpp"
 
 // Reads and writes that wait for a chain or are in progress.
 

@@ -10,7 +10,7 @@
 #include "node/io/forwarding.hpp"
 #include "node/io/node_driver.hpp"
 #include "node/module_configs.hpp"
-#include "replication/replica_binding.hpp"
+#include "replication/io/replica_binding.hpp"
 
 namespace artillery {
 

@@ -13,12 +13,12 @@
 #include "artillery/error.hpp"
 #include "artillery/fail_point.hpp"
 #include "base/entropy.hpp"
-#include "net/durable_file.hpp"
+#include "net/file/durable_file.hpp"
 #include "node/chain_tags.hpp"
-#include "replication/register/voter_directory_binding.hpp"
+#include "replication/register/io/voter_directory.hpp"
 #include "replication/register/voter_state.hpp"
-#include "replication/storage/chain_disk_binding.hpp"
-#include "replication/storage/stored_log_binding.hpp"
+#include "replication/storage/io/chain_disk.hpp"
+#include "replication/storage/io/stored_log.hpp"
 
 namespace artillery::detail {
 

@@ -5,7 +5,7 @@
 #include <system_error>
 
 #include "artillery/node_id.hpp"
-#include "net/locked_directory.hpp"
+#include "net/file/locked_directory.hpp"
 #include "node/joined_chain.hpp"
 
 namespace artillery::detail {

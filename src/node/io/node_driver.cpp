@@ -9,11 +9,11 @@
 
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
-#include "membership/event_size.hpp"
+#include "membership/messaging/event_size.hpp"
 #include "net/driver.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
-#include "replication/replica_binding.hpp"
+#include "replication/io/replica_binding.hpp"
 
 namespace artillery::detail {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "artillery/node/backup.hpp"
-#include "net/locked_directory.hpp"
-#include "replication/storage/stored_log_binding.hpp"
+#include "net/file/locked_directory.hpp"
+#include "replication/storage/io/stored_log.hpp"
 
 namespace artillery {
 namespace {

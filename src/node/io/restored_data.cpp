@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "artillery/node/backup.hpp"
-#include "net/durable_file.hpp"
-#include "net/locked_directory.hpp"
+#include "net/file/durable_file.hpp"
+#include "net/file/locked_directory.hpp"
 #include "node/io/node_directory.hpp"
 #include "node/io/part_configs.hpp"
-#include "replication/storage/backup_reader_binding.hpp"
-#include "replication/storage/backup_restore_binding.hpp"
+#include "replication/storage/io/backup_reader.hpp"
+#include "replication/storage/io/backup_restore.hpp"
 
 namespace artillery {
 

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "net/datagram_socket.hpp"
-#include "net/durable_file.hpp"
-#include "net/locked_directory.hpp"
-#include "net/socket_address.hpp"
-#include "net/socket_calls.hpp"
+#include "net/datagram/datagram_socket.hpp"
+#include "net/file/durable_file.hpp"
+#include "net/file/locked_directory.hpp"
+#include "net/host/socket_address.hpp"
+#include "net/host/socket_calls.hpp"
 #include "net/system_error.hpp"
 #include "node/io/part_configs.hpp"
 

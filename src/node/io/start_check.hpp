@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "artillery/node/types.hpp"
-#include "net/port_holders.hpp"
+#include "net/host/port_holders.hpp"
 #include "net/strand.hpp"
 
 namespace artillery::detail {

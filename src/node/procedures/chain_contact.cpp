@@ -9,7 +9,7 @@
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
 #include "replication/client/chain_range.hpp"
-#include "replication/epoch_layout.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::detail {
 

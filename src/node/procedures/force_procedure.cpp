@@ -7,8 +7,8 @@
 #include "node/diagnosis/advice.hpp"
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
-#include "replication/epoch_layout.hpp"
-#include "replication/lease.hpp"
+#include "replication/views/epoch_layout.hpp"
+#include "replication/views/lease.hpp"
 
 namespace artillery::detail {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/codec/wire.hpp"
 #include "base/state_hash.hpp"
-#include "base/wire.hpp"
 #include "replication/client/chain_range.hpp"
 
 namespace artillery::replication {

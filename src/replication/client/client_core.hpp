@@ -15,10 +15,10 @@
 #include "base/backoff.hpp"
 #include "base/indexed.hpp"
 #include "base/random.hpp"
-#include "replication/links.hpp"
-#include "replication/message.hpp"
+#include "replication/chain/links.hpp"
 #include "replication/model/query.hpp"
-#include "replication/peer_settings.hpp"
+#include "replication/wire/message.hpp"
+#include "replication/wire/peer_settings.hpp"
 
 namespace artillery::replication {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/client/client_core.hpp"
 
 namespace artillery::replication {

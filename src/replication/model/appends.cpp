@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/crc32c.hpp"
-#include "replication/message.hpp"
+#include "base/codec/crc32c.hpp"
+#include "replication/wire/message.hpp"
 
 namespace artillery::replication {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "artillery/replication/store.hpp"
-#include "replication/record.hpp"
+#include "replication/wire/record.hpp"
 
 // A record in memory has the whole value after an append. The successor and the disk get only the *suffix*, and add the
 // former value themselves. Whoever may lack exactly that value gets the whole one: a learner, a backup, a log beside an

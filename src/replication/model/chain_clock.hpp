@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "artillery/clock.hpp"
-#include "replication/local_read.hpp"
 #include "replication/model/reserved.hpp"
+#include "replication/reads/local_read.hpp"
 
 namespace artillery::replication {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "replication/model/query.hpp"
-#include "replication/record.hpp"
+#include "replication/wire/record.hpp"
 
 namespace artillery::replication {
 

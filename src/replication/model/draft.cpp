@@ -5,9 +5,9 @@
 #include <span>
 #include <string>
 
-#include "base/crc32c.hpp"
-#include "replication/message.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/mutant.hpp"
+#include "replication/wire/message.hpp"
 
 namespace artillery::replication {
 namespace {

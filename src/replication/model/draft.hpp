@@ -10,7 +10,7 @@
 #include "artillery/replication/store.hpp"
 #include "replication/model/lifetimes.hpp"
 #include "replication/model/request.hpp"
-#include "replication/record.hpp"
+#include "replication/wire/record.hpp"
 
 namespace artillery::replication {
 

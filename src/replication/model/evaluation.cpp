@@ -7,7 +7,7 @@
 
 #include "replication/model/object_walk.hpp"
 #include "replication/mutant.hpp"
-#include "replication/store_failure.hpp"
+#include "replication/store/store_failure.hpp"
 
 namespace artillery::replication {
 namespace {

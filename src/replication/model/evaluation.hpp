@@ -4,7 +4,7 @@
 #include "replication/model/appends.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/request.hpp"
-#include "replication/record.hpp"
+#include "replication/wire/record.hpp"
 
 // What the head makes of a request, and of the passing time. All functions throw `store_failure`.
 

@@ -10,10 +10,10 @@
 #include "artillery/replication/store.hpp"
 #include "base/indexed.hpp"
 #include "base/text_hash.hpp"
-#include "replication/direct_store.hpp"
 #include "replication/model/chain_clock.hpp"
 #include "replication/model/deadline_queue.hpp"
 #include "replication/model/reserved.hpp"
+#include "replication/store/direct_store.hpp"
 
 namespace artillery::replication {
 

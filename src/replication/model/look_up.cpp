@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/model/model_fields.hpp"
 #include "replication/model/object_walk.hpp"
 #include "replication/mutant.hpp"

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "artillery/replication/store.hpp"
-#include "replication/direct_store.hpp"
 #include "replication/model/query.hpp"
+#include "replication/store/direct_store.hpp"
 
 namespace artillery::replication {
 

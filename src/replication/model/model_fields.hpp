@@ -4,7 +4,7 @@
 
 #include "artillery/replication/key_range.hpp"
 #include "artillery/replication/transaction.hpp"
-#include "replication/frame_parts.hpp"
+#include "replication/wire/frame_parts.hpp"
 
 // Fields that requests, queries and reserved objects have in common.
 

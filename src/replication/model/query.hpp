@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "artillery/replication/queries.hpp"
-#include "replication/message.hpp"
 #include "replication/model/request.hpp"
+#include "replication/wire/message.hpp"
 
 // Reads of several objects, scans, and the polls of watches (docs/wire-format.md, "Queries").
 

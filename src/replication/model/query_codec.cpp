@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/model/model_fields.hpp"
 #include "replication/model/query.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 #include "replication/model/model_fields.hpp"
 
 namespace artillery::replication {

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "replication/record.hpp"
+#include "replication/wire/record.hpp"
 
 // The terms of an object are a reserved object. If they are only a deadline, an effect can carry that instead
 // (`object_effect::deadline`), and a `direct_store` keeps it with the object. This short form halves the work for an

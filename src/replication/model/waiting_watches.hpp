@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "replication/model/query.hpp"
-#include "replication/watermark_queries.hpp"
+#include "replication/reads/watermark_queries.hpp"
 
 namespace artillery::replication {
 

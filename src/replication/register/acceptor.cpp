@@ -6,8 +6,8 @@
 
 #include "base/assert.hpp"
 #include "base/state_hash.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/register/register_mutant.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {
 

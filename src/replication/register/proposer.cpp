@@ -5,8 +5,8 @@
 
 #include "artillery/error.hpp"
 #include "base/assert.hpp"
+#include "base/codec/wire.hpp"
 #include "base/state_hash.hpp"
-#include "base/wire.hpp"
 #include "replication/register/register_mutant.hpp"
 #include "replication/register/voter_state.hpp"
 

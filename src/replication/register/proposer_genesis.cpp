@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/state_hash.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/register/proposer.hpp"
 #include "replication/register/register_mutant.hpp"
 #include "replication/register/voter_state.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {
 

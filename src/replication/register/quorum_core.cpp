@@ -5,9 +5,9 @@
 
 #include "artillery/error.hpp"
 #include "base/assert.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/register/forced_view.hpp"
 #include "replication/register/quorum_texts.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {
 

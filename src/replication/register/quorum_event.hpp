@@ -7,7 +7,7 @@
 #include "artillery/logging.hpp"
 #include "artillery/replication/voters.hpp"
 #include "replication/register/voter_state.hpp"
-#include "replication/view_authority.hpp"
+#include "replication/views/view_authority.hpp"
 
 // What a `quorum_core` reports to its driver.
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "replication/message.hpp"
+#include "replication/wire/message.hpp"
 
 namespace artillery::replication {
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "artillery/replication/types.hpp"
-#include "base/cursor.hpp"
-#include "replication/view_authority.hpp"
+#include "base/codec/cursor.hpp"
+#include "replication/views/view_authority.hpp"
 
 // Encodings that the register's messages and the voter's file share.
 

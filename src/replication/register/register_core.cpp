@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/codec/wire.hpp"
 #include "base/state_hash.hpp"
-#include "base/wire.hpp"
 
 namespace artillery::replication {
 

@@ -4,7 +4,7 @@
 #include <variant>
 #include <vector>
 
-#include "replication/view_authority.hpp"
+#include "replication/views/view_authority.hpp"
 
 namespace artillery::replication {
 

@@ -1,7 +1,7 @@
 #include "replication/register/register_message.hpp"
 
-#include "base/cursor.hpp"
-#include "base/wire.hpp"
+#include "base/codec/cursor.hpp"
+#include "base/codec/wire.hpp"
 #include "replication/register/register_codec.hpp"
 
 namespace artillery::replication {

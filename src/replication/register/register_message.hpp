@@ -8,7 +8,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/replication/types.hpp"
-#include "replication/view_authority.hpp"
+#include "replication/views/view_authority.hpp"
 
 // Messages between proposers and voters of the register (docs/register.md, "Messages"): one datagram for the question,
 // and one for the answer. Either may be lost, duplicated or late. Each concerns one chain with one genesis, and names

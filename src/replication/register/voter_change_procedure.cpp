@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "artillery/error.hpp"
-#include "replication/next_view.hpp"
 #include "replication/register/next_voters.hpp"
 #include "replication/register/voter_state.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
 

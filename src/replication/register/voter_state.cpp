@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/crc32c.hpp"
-#include "base/cursor.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/cursor.hpp"
 #include "base/state_hash.hpp"
 #include "replication/register/register_codec.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/replication/types.hpp"
-#include "replication/view_authority.hpp"
+#include "replication/views/view_authority.hpp"
 
 namespace artillery::replication {
 

@@ -5,11 +5,11 @@
 #include <utility>
 #include <variant>
 
-#include "base/crc32c.hpp"
-#include "base/cursor.hpp"
-#include "replication/frame_parts.hpp"
-#include "replication/message.hpp"
-#include "replication/record_limits.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/cursor.hpp"
+#include "replication/wire/frame_parts.hpp"
+#include "replication/wire/message.hpp"
+#include "replication/wire/record_limits.hpp"
 
 namespace artillery::replication {
 

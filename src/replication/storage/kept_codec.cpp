@@ -4,9 +4,9 @@
 #include <variant>
 
 #include "base/assert.hpp"
-#include "replication/checkpoint.hpp"
-#include "replication/frame_parts.hpp"
 #include "replication/model/short_deadlines.hpp"
+#include "replication/views/checkpoint.hpp"
+#include "replication/wire/frame_parts.hpp"
 
 namespace artillery::replication {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "artillery/bytes.hpp"
-#include "base/cursor.hpp"
-#include "replication/durability.hpp"
+#include "base/codec/cursor.hpp"
+#include "replication/chain/durability.hpp"
 
 // The items of a replica's log as bytes (docs/storage-format.md).
 

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "replication/durability.hpp"
+#include "replication/chain/durability.hpp"
 #include "replication/storage/segment.hpp"
 
 namespace artillery::replication {

@@ -5,9 +5,9 @@
 #include <optional>
 #include <utility>
 
-#include "replication/durability.hpp"
+#include "replication/chain/durability.hpp"
+#include "replication/chain/sessions.hpp"
 #include "replication/model/appends.hpp"
-#include "replication/sessions.hpp"
 
 namespace artillery::replication {
 

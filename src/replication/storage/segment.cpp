@@ -4,7 +4,7 @@
 #include <array>
 #include <charconv>
 
-#include "base/crc32c.hpp"
+#include "base/codec/crc32c.hpp"
 
 namespace artillery::replication {
 

@@ -5,7 +5,7 @@
 
 #include "artillery/sim/chain.hpp"
 #include "replication/model/request.hpp"
-#include "sim/chain/chain_client.hpp"
+#include "sim/protocols/chain_client.hpp"
 #include "sim/protocols/renumbered.hpp"
 
 namespace artillery::sim {

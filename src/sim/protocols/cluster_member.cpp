@@ -4,8 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/wire.hpp"
-#include "sim/membership/membership_host.hpp"
+#include "base/codec/wire.hpp"
+#include "sim/protocols/membership_host.hpp"
 #include "sim/protocols/renumbered.hpp"
 
 namespace artillery::sim {

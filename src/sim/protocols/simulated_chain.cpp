@@ -6,8 +6,8 @@
 
 #include "artillery/sim/chain.hpp"
 #include "artillery/sim/trial.hpp"
-#include "sim/authority/plain_authority.hpp"
-#include "sim/chain/chain_replica.hpp"
+#include "sim/protocols/chain_replica.hpp"
+#include "sim/protocols/plain_authority.hpp"
 
 namespace artillery::sim {
 namespace {

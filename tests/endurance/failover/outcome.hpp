@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "sim/history/history.hpp"
+#include "sim/protocols/history.hpp"
 
 namespace failover {
 

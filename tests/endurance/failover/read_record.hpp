@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "artillery/replication/types.hpp"
-#include "sim/history/history.hpp"
+#include "sim/protocols/history.hpp"
 
 namespace failover {
 

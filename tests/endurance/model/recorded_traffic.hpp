@@ -8,7 +8,7 @@
 
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
-#include "sim/history/objects_history.hpp"
+#include "worlds/history/objects_history.hpp"
 
 namespace endurance::model {
 

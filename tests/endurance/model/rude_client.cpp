@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "base/wire.hpp"
+#include "base/codec/wire.hpp"
 #include "replica_process.hpp"
 
 namespace endurance::model {

@@ -11,11 +11,11 @@
 #include "artillery/replication/backup.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "catch.hpp"
-#include "replication/epoch_layout.hpp"
 #include "replication/storage/backup_codec.hpp"
-#include "replication/storage/backup_reader_binding.hpp"
-#include "replication/storage/backup_restore_binding.hpp"
+#include "replication/storage/io/backup_reader.hpp"
+#include "replication/storage/io/backup_restore.hpp"
 #include "replication/storage/made_up_items.hpp"
+#include "replication/views/epoch_layout.hpp"
 #include "tool/scratch_directory.hpp"
 
 using namespace storage_items;

@@ -1,6 +1,6 @@
 // The files of a durable replica: what it reads back after crashes, power failures and damage, and what it says about a
 // disk that fails.
-#include "replication/storage/chain_disk_binding.hpp"
+#include "replication/storage/io/chain_disk.hpp"
 
 #include <array>
 #include <asio/io_context.hpp>

@@ -1,5 +1,5 @@
 // The pace at which a replica copies its objects to its log.
-#include "replication/disk_copy.hpp"
+#include "replication/chain/disk_copy.hpp"
 
 #include "catch.hpp"
 

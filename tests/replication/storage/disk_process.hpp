@@ -9,7 +9,7 @@
 
 #include "artillery/replication/memory_store.hpp"
 #include "catch.hpp"
-#include "replication/storage/chain_disk_binding.hpp"
+#include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "replication/storage/simulated_files.hpp"
 

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/crc32c.hpp"
-#include "replication/durability.hpp"
+#include "base/codec/crc32c.hpp"
+#include "replication/chain/durability.hpp"
 
 // Items as a replica keeps them, for the tests of what reads and writes them.
 

@@ -13,7 +13,7 @@
 
 #include "artillery/replication/memory_store.hpp"
 #include "catch.hpp"
-#include "replication/storage/chain_disk_binding.hpp"
+#include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/segment.hpp"
 #include "tool/scratch_directory.hpp"
 

@@ -8,8 +8,8 @@
 #include "artillery/replication/backup.hpp"
 #include "catch.hpp"
 #include "replication/storage/disk_process.hpp"
-#include "replication/storage/saved_data_binding.hpp"
-#include "replication/storage/stored_log_binding.hpp"
+#include "replication/storage/io/saved_data.hpp"
+#include "replication/storage/io/stored_log.hpp"
 #include "tool/scratch_directory.hpp"
 
 using namespace storage_items;

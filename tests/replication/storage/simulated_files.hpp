@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "net/log_files.hpp"
+#include "net/file/log_files.hpp"
 
 namespace tests {
 

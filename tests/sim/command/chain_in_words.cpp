@@ -5,7 +5,7 @@
 #include "rooms_in_words.hpp"
 #include "run_words.hpp"
 #include "scenarios/replication_words.hpp"
-#include "sim/chain/chain_swarm.hpp"
+#include "worlds/chain/chain_swarm.hpp"
 
 namespace simulator {
 

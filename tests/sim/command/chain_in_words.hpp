@@ -4,7 +4,7 @@
 #include <string>
 
 #include "room.hpp"
-#include "sim/chain/chain_swarm.hpp"
+#include "worlds/chain/chain_swarm.hpp"
 
 /// Describes the runs of the kinds `chain` and `views`.
 namespace simulator {

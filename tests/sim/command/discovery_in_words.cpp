@@ -3,8 +3,8 @@
 #include "rooms_in_words.hpp"
 #include "run_words.hpp"
 #include "scenarios/discovery_words.hpp"
-#include "sim/discovery/discovery_world.hpp"
-#include "sim/discovery/relay_world.hpp"
+#include "worlds/discovery/discovery_world.hpp"
+#include "worlds/discovery/relay_world.hpp"
 
 namespace simulator {
 

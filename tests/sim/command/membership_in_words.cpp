@@ -3,7 +3,7 @@
 #include "rooms_in_words.hpp"
 #include "run_words.hpp"
 #include "scenarios/membership_words.hpp"
-#include "sim/membership/membership_run.hpp"
+#include "worlds/membership/membership_run.hpp"
 
 namespace simulator {
 

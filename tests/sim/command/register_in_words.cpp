@@ -1,7 +1,7 @@
 #include "rooms_in_words.hpp"
 #include "run_words.hpp"
 #include "scenarios/register_words.hpp"
-#include "sim/register/register_swarm.hpp"
+#include "worlds/register/register_swarm.hpp"
 
 namespace simulator {
 

@@ -2,15 +2,15 @@
 // must reach.
 #include "room.hpp"
 #include "rooms_in_words.hpp"
-#include "sim/chain/chain_world.hpp"
-#include "sim/discovery/discovery_world.hpp"
-#include "sim/discovery/relay_world.hpp"
-#include "sim/membership/membership_run.hpp"
-#include "sim/nodes/node_hosts.hpp"
-#include "sim/nodes/node_world.hpp"
-#include "sim/objects/objects_world.hpp"
-#include "sim/register/register_world.hpp"
-#include "sim/views/view_world.hpp"
+#include "worlds/chain/chain_world.hpp"
+#include "worlds/discovery/discovery_world.hpp"
+#include "worlds/discovery/relay_world.hpp"
+#include "worlds/membership/membership_run.hpp"
+#include "worlds/nodes/node_hosts.hpp"
+#include "worlds/nodes/node_world.hpp"
+#include "worlds/objects/objects_world.hpp"
+#include "worlds/register/register_world.hpp"
+#include "worlds/views/view_world.hpp"
 
 namespace simulator {
 

@@ -10,9 +10,9 @@
 #include "run_words.hpp"
 #include "scenarios/register_words.hpp"
 #include "scenarios/replication_words.hpp"
-#include "sim/history/objects_model.hpp"
-#include "sim/objects/objects_swarm.hpp"
-#include "sim/views/view_swarm.hpp"
+#include "worlds/history/objects_model.hpp"
+#include "worlds/objects/objects_swarm.hpp"
+#include "worlds/views/view_swarm.hpp"
 
 namespace simulator {
 

@@ -1,10 +1,10 @@
 // Figures that may grow at most logarithmically with the cluster. The whole measurement is `./dev sim scale`.
-#include "sim/membership/membership_scale.hpp"
+#include "worlds/membership/membership_scale.hpp"
 
 #include <algorithm>
 
 #include "catch.hpp"
-#include "sim/membership/membership_bounds.hpp"
+#include "worlds/membership/membership_bounds.hpp"
 
 namespace sim = artillery::sim;
 using namespace std::chrono_literals;

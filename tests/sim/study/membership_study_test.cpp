@@ -1,5 +1,5 @@
 // Checks that the study counts correctly. The study itself is `./dev sim study`.
-#include "sim/membership/membership_study.hpp"
+#include "worlds/membership/membership_study.hpp"
 
 #include <algorithm>
 

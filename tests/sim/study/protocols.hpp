@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "sim/membership/membership_study.hpp"
+#include "worlds/membership/membership_study.hpp"
 
 namespace study {
 

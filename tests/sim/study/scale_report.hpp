@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "resource_usage.hpp"
-#include "sim/membership/membership_scale.hpp"
+#include "worlds/membership/membership_scale.hpp"
 
 namespace study {
 

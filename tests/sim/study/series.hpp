@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/membership/membership_study.hpp"
+#include "worlds/membership/membership_study.hpp"
 
 namespace study {
 

@@ -1,0 +1,181 @@
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <vector>
+
+#include "artillery/fail_point.hpp"
+#include "net/file/durable_file.hpp"
+#include "net/file/linux_file.hpp"
+
+namespace artillery::net {
+namespace {
+
+constexpr mode_t file_mode = 0600;
+constexpr mode_t own_directory_mode = 0700;
+
+/// What a new file takes over from the one that it replaces.
+enum class inherits : bool { owner, owner_and_mode };
+
+std::error_code write_all(int file, bytes_view contents) noexcept {
+  while (!contents.empty()) {
+    const ssize_t written = ::write(file, contents.data(), contents.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return last_file_error();
+    contents = contents.subspan(static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
+/// Some file systems, such as those shared with a virtual machine's host, cannot sync a directory. That is no error.
+std::error_code sync(int file) {
+  const std::error_code error = call_whole([file] { return ::fsync(file); });
+  if (!error) return {};
+  struct stat about{};
+  const bool is_directory = ::fstat(file, &about) == 0 && S_ISDIR(about.st_mode);
+  return is_directory && error == std::errc::invalid_argument ? std::error_code{} : error;
+}
+
+/// Keeps a file readable for the users of the one that it replaces. Only root can give a file away; for other users, it
+/// stays their own. Calls `fchown` only for a change, since filters of system calls often forbid it.
+void keep_readers(int file, int directory, const std::string& replaced, inherits what) {
+  struct stat before{};
+  struct stat now{};
+  if (::fstatat(directory, replaced.c_str(), &before, 0) != 0 || ::fstat(file, &now) != 0) return;
+  const bool keeps_mode = what == inherits::owner_and_mode;
+  const bool is_shared = keeps_mode && before.st_uid == 0;  // only root shares a private file with a group
+  const bool differs = before.st_uid != now.st_uid || (is_shared && before.st_gid != now.st_gid);
+  if (differs && (now.st_uid != 0 || ::fchown(file, before.st_uid, before.st_gid) != 0)) return;
+  if (keeps_mode) static_cast<void>(::fchmod(file, before.st_mode & (is_shared ? 0740U : 0700U)));
+}
+
+/// Always creates a new file: after a failed sync, another sync of the same file may succeed although the data is not
+/// on the disk.
+std::error_code write_new_file(int directory, const std::string& name, const std::string& replaced,
+                               std::span<const bytes> slices, inherits what) {
+  ::unlinkat(directory, name.c_str(), 0);
+  ARTILLERY_FAIL_POINT("file.create", return last_file_error());
+  const open_file file{::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file_mode)};
+  if (file.handle() < 0) return last_file_error();
+  keep_readers(file.handle(), directory, replaced, what);
+  ARTILLERY_FAIL_POINT("file.write", return last_file_error());
+  for (const bytes& slice : slices) {
+    ARTILLERY_TORN_WRITE("file.append", slice.size(),
+                         [&](std::size_t part) { (void)write_all(file.handle(), slice.view().first(part)); });
+    if (const auto error = write_all(file.handle(), slice.view())) return error;
+  }
+  ARTILLERY_FAIL_POINT("file.sync", return last_file_error());
+  return sync(file.handle());
+}
+
+/// Returns the current directory for a path without a slash.
+std::string directory_of(const std::string& path) {
+  const std::size_t end = path.find_last_not_of('/');
+  const std::size_t slash = end == std::string::npos ? end : path.find_last_of('/', end);
+  if (slash == std::string::npos) return path.starts_with('/') ? "/" : ".";
+  return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+std::error_code replace(int directory, const std::string& name, std::span<const bytes> slices, inherits what) {
+  const std::string fresh = name + ".new";
+  std::error_code error = write_new_file(directory, fresh, name, slices, what);
+  ARTILLERY_FAIL_POINT("file.rename");
+  if (!error && ::renameat(directory, fresh.c_str(), directory, name.c_str()) != 0) error = last_file_error();
+  if (error) {
+    ::unlinkat(directory, fresh.c_str(), 0);  // it may fill the disk
+    return error;
+  }
+  // The directory entry must be on the disk, too.
+  ARTILLERY_FAIL_POINT("file.sync_directory", return last_file_error());
+  return sync(directory);
+}
+
+std::error_code replace(const std::string& path, std::string_view contents, inherits what) {
+  const open_file directory{::open(directory_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (directory.handle() < 0) return last_file_error();
+  const std::array slices{bytes::over(as_bytes(contents), [] {})};  // no copy of a secret is left behind
+  return replace(directory.handle(), path.substr(path.find_last_of('/') + 1), slices, what);
+}
+
+}  // namespace
+
+std::error_code replace_file(int directory, const std::string& name, std::span<const bytes> slices) {
+  return replace(directory, name, slices, inherits::owner);
+}
+
+std::error_code replace_file(const std::string& path, std::string_view contents) {
+  return replace(path, contents, inherits::owner);
+}
+
+std::error_code replace_private_file(const std::string& path, std::string_view contents) {
+  return replace(path, contents, inherits::owner_and_mode);
+}
+
+std::error_code read_file(int directory, const std::string& name, std::size_t size_max, std::vector<std::byte>& into) {
+  ARTILLERY_FAIL_POINT("file.read", return last_file_error());
+  const open_file file{::openat(directory, name.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (file.handle() < 0) return last_file_error();
+  into.resize(size_max + 1);
+  std::size_t size = 0;
+  while (size < into.size()) {
+    const ssize_t count = ::read(file.handle(), into.data() + size, into.size() - size);
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0) return last_file_error();
+    if (count == 0) break;
+    size += static_cast<std::size_t>(count);
+  }
+  if (size > size_max) return std::make_error_code(std::errc::file_too_large);
+  into.resize(size);
+  return {};
+}
+
+std::error_code read_file(const std::string& path, std::size_t size_max, std::vector<std::byte>& into) {
+  return read_file(AT_FDCWD, path, size_max, into);
+}
+
+std::error_code sync_file(const std::string& path) {
+  ARTILLERY_FAIL_POINT("file.sync_again", return last_file_error());
+  const open_file file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (file.handle() < 0) return last_file_error();
+  if (const auto error = sync(file.handle())) return error;
+  const open_file directory{::open(directory_of(path).c_str(), O_RDONLY | O_CLOEXEC)};
+  // If this process may enter the directory but not read it, the directory existed before, and its owner is responsible
+  // for it.
+  if (directory.handle() < 0) return errno == EACCES ? std::error_code{} : last_file_error();
+  return sync(directory.handle());
+}
+
+bool is_disk_full(std::error_code error) noexcept {
+  const bool is_of_system = error.category() == std::system_category() || error.category() == std::generic_category();
+  return error == std::errc::no_space_on_device || (is_of_system && error.value() == EDQUOT);
+}
+
+bool is_in_memory(const std::string& path) noexcept {
+  struct statfs about{};
+  return ::statfs(path.c_str(), &about) == 0 && (about.f_type == TMPFS_MAGIC || about.f_type == RAMFS_MAGIC);
+}
+
+std::error_code make_directories(const std::string& path) {
+  std::error_code error;
+  std::vector<std::filesystem::path> made;
+  for (std::filesystem::path each = path; !each.empty() && !std::filesystem::exists(each, error);) {
+    if (each.has_filename()) made.push_back(each);
+    if (each == each.parent_path()) break;
+    each = each.parent_path();
+  }
+  ARTILLERY_FAIL_POINT("directory.create", return last_file_error());
+  if (!made.empty()) {
+    if (made.size() > 1) std::filesystem::create_directories(made[1], error);
+    static_cast<void>(::mkdir(path.c_str(), own_directory_mode));  // the next call reports an error
+  }
+  std::filesystem::create_directories(path, error);
+  ARTILLERY_FAIL_POINT("directory.sync", return last_file_error());
+  for (auto each = made.rbegin(); each != made.rend() && !error; ++each) error = sync_file(each->string());
+  return error;
+}
+
+}  // namespace artillery::net

@@ -1,0 +1,288 @@
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <utility>
+
+#include "artillery/fail_point.hpp"
+#include "net/file/durable_file.hpp"
+#include "net/file/linux_file.hpp"
+#include "net/file/locked_directory.hpp"
+#include "net/file/log_files.hpp"
+
+namespace artillery::net {
+namespace {
+
+constexpr mode_t folder_mode = 0700;
+constexpr std::size_t pieces_at_once_max = 64;
+
+/// Small writes go into space that was filled with zeroes before. The system then need not sync the size and the layout
+/// of the file with each of them, which takes longer than the data. For larger writes, the zeroes would cost more.
+constexpr std::size_t prepared_size = std::size_t{256} << 10U;
+constexpr std::size_t small_write_max = std::size_t{32} << 10U;
+
+class linux_log_files final : public log_files {
+public:
+  explicit linux_log_files(locked_directory directory) noexcept : directory_{std::move(directory)} {}
+  linux_log_files(const linux_log_files&) = delete;
+  linux_log_files& operator=(const linux_log_files&) = delete;
+  ~linux_log_files() override { close(); }
+
+  /// Returns an error if this process may not write one of the files.
+  [[nodiscard]] std::error_code check_rights();
+
+  std::error_code list(std::vector<file>& into) override;
+  std::error_code read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
+                       std::size_t& count) override;
+  std::error_code create(const std::string& name, std::span<const bytes> contents) override;
+  std::error_code use(const std::string& name) override;
+  std::error_code write(std::uint64_t offset, std::span<const bytes_view> pieces) override;
+  std::error_code cut(std::uint64_t size) override;
+  std::error_code sync() override;
+  std::error_code remove(const std::string& name) override;
+  std::error_code set_aside(std::span<const std::string> names, const std::string& prefix,
+                            std::string& folder) override;
+  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder) override;
+  std::error_code create_beside(const std::string& name, std::span<const bytes> contents) override {
+    return directory_.replace(name, contents);
+  }
+
+private:
+  void close() noexcept {
+    if (file_ < 0) return;
+    // If this fails, zeroes remain, which readers take for the end of the log.
+    if (written_ < prepared_) static_cast<void>(::ftruncate(file_, static_cast<off_t>(written_)));
+    ::close(file_);
+    file_ = -1;
+    prepared_ = 0;
+    written_ = 0;
+  }
+  void prepare();
+  [[nodiscard]] std::error_code copy(const std::string& name, int folder);
+  [[nodiscard]] std::error_code fill_folder(std::span<const std::string> names, const std::string& folder);
+
+  locked_directory directory_;
+  int file_ = -1;
+  std::uint64_t written_ = 0;   // end of the last write
+  std::uint64_t prepared_ = 0;  // end of the zeroes after it; 0: there were none yet
+  std::vector<std::byte> zeroes_;
+};
+
+std::error_code linux_log_files::list(std::vector<file>& into) {
+  into.clear();
+  ARTILLERY_FAIL_POINT("log.list", return last_file_error());
+  // The directory's own descriptor stays open, and keeps its place.
+  const int handle = ::openat(directory_.handle(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (handle < 0) return last_file_error();
+  DIR* const entries = ::fdopendir(handle);
+  if (entries == nullptr) {
+    const std::error_code error = last_file_error();
+    ::close(handle);
+    return error;
+  }
+  std::error_code error;
+  for (errno = 0; const dirent* const entry = ::readdir(entries); errno = 0) {
+    struct stat about{};
+    if (::fstatat(handle, entry->d_name, &about, AT_SYMLINK_NOFOLLOW) != 0) {
+      if (errno == ENOENT) continue;  // an operator has just removed saved data
+      error = last_file_error();
+      break;
+    }
+    if (S_ISREG(about.st_mode)) into.push_back({entry->d_name, static_cast<std::uint64_t>(about.st_size)});
+  }
+  if (errno != 0 && !error) error = last_file_error();
+  ::closedir(entries);
+  return error;
+}
+
+std::error_code linux_log_files::check_rights() {
+  std::vector<file> all;
+  if (const auto error = list(all)) return error;
+  for (const file& each : all) {
+    if (!each.name.starts_with("log-")) continue;  // other files are never written again
+    if (::faccessat(directory_.handle(), each.name.c_str(), W_OK, AT_EACCESS) != 0) return last_file_error();
+  }
+  return {};
+}
+
+std::error_code linux_log_files::read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
+                                      std::size_t& count) {
+  count = 0;
+  ARTILLERY_FAIL_POINT("log.read", return last_file_error());
+  const open_file from{::openat(directory_.handle(), name.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (from.handle() < 0) return last_file_error();
+  while (count < into.size()) {
+    const ssize_t read =
+        ::pread(from.handle(), into.data() + count, into.size() - count, static_cast<off_t>(offset + count));
+    if (read < 0 && errno == EINTR) continue;
+    if (read < 0) return last_file_error();
+    if (read == 0) break;
+    count += static_cast<std::size_t>(read);
+  }
+  return {};
+}
+
+std::error_code linux_log_files::create(const std::string& name, std::span<const bytes> contents) {
+  close();
+  ARTILLERY_FAIL_POINT("log.create", return last_file_error());
+  if (const auto error = directory_.replace(name, contents)) return error;
+  return use(name);
+}
+
+std::error_code linux_log_files::use(const std::string& name) {
+  close();
+  ARTILLERY_FAIL_POINT("log.open", return last_file_error());
+  file_ = ::openat(directory_.handle(), name.c_str(), O_WRONLY | O_CLOEXEC);
+  return file_ < 0 ? last_file_error() : std::error_code{};
+}
+
+/// An error is ignored: without zeroes, writes only take longer.
+void linux_log_files::prepare() {
+  zeroes_.resize(prepared_size);
+  const ssize_t count = ::pwrite(file_, zeroes_.data(), zeroes_.size(), static_cast<off_t>(written_));
+  prepared_ = written_ + static_cast<std::uint64_t>(std::max<ssize_t>(count, 0));
+}
+
+std::error_code linux_log_files::write(std::uint64_t offset, std::span<const bytes_view> pieces) {
+  const std::uint64_t began = offset;
+  std::array<iovec, pieces_at_once_max> vector{};
+  std::size_t done = 0;  // of the first piece
+  ARTILLERY_FAIL_POINT("log.write", return last_file_error());
+  if (!pieces.empty()) {
+    ARTILLERY_TORN_WRITE("log.append", pieces.front().size(), [&](std::size_t part) {
+      static_cast<void>(::pwrite(file_, pieces.front().data(), part, static_cast<off_t>(offset)));
+    });
+  }
+  while (!pieces.empty()) {
+    const std::size_t count = std::min(pieces.size(), vector.size());
+    for (std::size_t i = 0; i < count; ++i) {
+      const bytes_view rest = pieces[i].subspan(i == 0 ? done : 0);
+      vector[i] = {const_cast<std::byte*>(rest.data()), rest.size()};  // NOLINT: the call only reads it
+    }
+    const ssize_t written = ::pwritev(file_, vector.data(), static_cast<int>(count), static_cast<off_t>(offset));
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return last_file_error();
+    offset += static_cast<std::uint64_t>(written);
+    done += static_cast<std::size_t>(written);
+    while (!pieces.empty() && done >= pieces.front().size()) {
+      done -= pieces.front().size();
+      pieces = pieces.subspan(1);
+    }
+  }
+  written_ = offset;
+  if (written_ > prepared_ && written_ - began <= small_write_max) prepare();
+  return {};
+}
+
+std::error_code linux_log_files::cut(std::uint64_t size) {
+  ARTILLERY_FAIL_POINT("log.cut", return last_file_error());
+  if (const auto error = call_whole([&] { return ::ftruncate(file_, static_cast<off_t>(size)); })) return error;
+  written_ = size;
+  prepared_ = size;
+  return {};
+}
+
+std::error_code linux_log_files::sync() {
+  ARTILLERY_FAIL_POINT("log.sync", return last_file_error());
+  if (const auto error = call_whole([this] { return ::fdatasync(file_); })) return error;
+  // A file that was removed or replaced still takes writes, but no later process finds them.
+  struct stat about{};
+  if (::fstat(file_, &about) != 0) return last_file_error();
+  return about.st_nlink == 0 ? std::error_code{ESTALE, std::system_category()} : std::error_code{};
+}
+
+std::error_code linux_log_files::remove(const std::string& name) {
+  ARTILLERY_FAIL_POINT("log.remove", return last_file_error());
+  return ::unlinkat(directory_.handle(), name.c_str(), 0) == 0 || errno == ENOENT ? std::error_code{}
+                                                                                  : last_file_error();
+}
+
+std::error_code linux_log_files::set_aside(std::span<const std::string> names, const std::string& prefix,
+                                           std::string& folder) {
+  ARTILLERY_FAIL_POINT("log.set_aside", return last_file_error());
+  for (unsigned number = 1;; ++number) {
+    folder = prefix + std::to_string(number);
+    if (::mkdirat(directory_.handle(), folder.c_str(), folder_mode) == 0) break;
+    if (errno != EEXIST) return last_file_error();
+  }
+  const open_file into{::openat(directory_.handle(), folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (into.handle() < 0) return last_file_error();
+  for (const std::string& name : names) {
+    ARTILLERY_FAIL_POINT("log.move", return last_file_error());
+    if (::renameat(directory_.handle(), name.c_str(), into.handle(), name.c_str()) != 0) return last_file_error();
+  }
+  ARTILLERY_FAIL_POINT("log.sync_folder", return last_file_error());
+  const std::string path = directory_.path() + "/" + folder;
+  return sync_file(path);  // the folder, and the directory that it is in
+}
+
+/// The file is in memory as a whole, as it is when a log is read.
+std::error_code linux_log_files::copy(const std::string& name, int folder) {
+  struct stat about{};
+  if (::fstatat(directory_.handle(), name.c_str(), &about, 0) != 0) return last_file_error();
+  const auto size = static_cast<std::size_t>(about.st_size);
+  bytes_buffer content{size};
+  std::size_t count = 0;
+  if (const auto error = read(name, 0, {content.data(), size}, count)) return error;
+  const std::array slices{std::move(content).freeze(count)};
+  return replace_file(folder, name, slices);
+}
+
+/// The last file is copied, since later writes would also change a link to it. That syncs the folder, too.
+std::error_code linux_log_files::fill_folder(std::span<const std::string> names, const std::string& folder) {
+  ARTILLERY_FAIL_POINT("aside.create", return last_file_error());
+  if (::mkdirat(directory_.handle(), folder.c_str(), folder_mode) != 0) return last_file_error();
+  const open_file into{::openat(directory_.handle(), folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (into.handle() < 0) return last_file_error();
+  for (const std::string& name : names) {
+    ARTILLERY_FAIL_POINT("aside.add", return last_file_error());
+    const bool is_linked =
+        &name != &names.back() && ::linkat(directory_.handle(), name.c_str(), into.handle(), name.c_str(), 0) == 0;
+    if (const auto error = is_linked ? std::error_code{} : copy(name, into.handle())) return error;
+  }
+  return {};
+}
+
+std::error_code linux_log_files::save_in_folder(std::span<const std::string> names, const std::string& folder) {
+  const std::string path = directory_.path() + "/" + folder;
+  if (::faccessat(directory_.handle(), folder.c_str(), F_OK, 0) == 0) return sync_file(path);
+  const std::string fresh = folder + ".new";
+  std::error_code ignored;
+  ARTILLERY_FAIL_POINT("aside.clear");
+  std::filesystem::remove_all(path + ".new", ignored);  // of an attempt that was interrupted
+  std::error_code error = fill_folder(names, fresh);
+  ARTILLERY_FAIL_POINT("aside.rename");
+  if (!error && ::renameat(directory_.handle(), fresh.c_str(), directory_.handle(), folder.c_str()) != 0)
+    error = last_file_error();
+  if (error) {
+    std::filesystem::remove_all(path + ".new", ignored);  // it may fill the disk
+    return error;
+  }
+  ARTILLERY_FAIL_POINT("aside.sync", return last_file_error());
+  return sync_file(path);
+}
+
+}  // namespace
+
+std::error_code open_log_files(const std::string& path, std::unique_ptr<log_files>& into) {
+  locked_directory directory;
+  if (const auto error = directory.open(path)) return error;
+  auto opened = std::make_unique<linux_log_files>(std::move(directory));
+  // Otherwise the replica would serve until its first write.
+  if (const auto error = opened->check_rights()) return error;
+  into = std::move(opened);
+  return {};
+}
+
+std::error_code open_log_files_to_read(const std::string& path, std::unique_ptr<log_files>& into) {
+  locked_directory directory;
+  if (const auto error = directory.open_to_read(path)) return error;
+  into = std::make_unique<linux_log_files>(std::move(directory));
+  return {};
+}
+
+}  // namespace artillery::net

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <asio/steady_timer.hpp>
+#include <atomic>
+#include <memory>
+#include <system_error>
+
+#include "artillery/replication/client_session.hpp"
+#include "replication/client/io/composed.hpp"
+#include "replication/model/session_keeper.hpp"
+
+namespace artillery::replication {
+
+/// Renews a session until it is closed. It is behind a `client_session`, and keeps the pieces of an upload.
+class session_binding final : public composed {
+public:
+  using done = detail::completion<void(std::error_code)>;
+
+  /// `opened_at`: when the request for the session was made.
+  [[nodiscard]] static std::shared_ptr<session_binding> keep(const std::shared_ptr<chain_access>& chain, session_id id,
+                                                             duration time_to_live, time_point opened_at);
+  session_binding(const std::shared_ptr<chain_access>& chain, session_id id, duration time_to_live,
+                  time_point opened_at);
+
+  // --- any thread ---
+  [[nodiscard]] session_id id() const noexcept { return id_; }
+  [[nodiscard]] duration time_to_live() const noexcept { return time_to_live_; }
+  [[nodiscard]] time_point open_until() const noexcept { return open_until_.load(); }
+  [[nodiscard]] bool is_open() const noexcept { return clock::now() < open_until(); }
+  void renew_often();
+  void wait(done when_ended);
+  /// `when_closed` may be empty.
+  void close(done when_closed);
+  /// Stops the renewals, and leaves the session as it is.
+  void let_go();
+
+private:
+  void advance();
+  void end(std::error_code why);
+
+  const session_id id_;
+  const duration time_to_live_;
+  session_keeper keeper_;
+  std::atomic<time_point> open_until_;  // of the keeper, for other threads
+  asio::steady_timer timer_;
+  detail::waiting_list<void(std::error_code)> waiting_;
+  bool has_ended_ = false;
+  bool is_closed_ = false;
+  std::error_code why_ended_;
+};
+
+}  // namespace artillery::replication

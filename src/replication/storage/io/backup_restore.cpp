@@ -1,0 +1,87 @@
+#include "replication/storage/io/backup_restore.hpp"
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "artillery/error.hpp"
+#include "artillery/replication/memory_store.hpp"
+#include "replication/storage/io/backup_reader.hpp"
+#include "replication/views/epoch_layout.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+/// A log that is written faster than its disk: the writer waits.
+class restored_log {
+public:
+  disk_problem open(const std::string& path, const chain_disk::meaning& meant) {
+    memory_store nothing;
+    if (disk_problem problem = disk_.open(path, meant, nothing)) return problem;
+    if (!disk_.found().was_used) return {};
+    return {errc::directory_in_use, "the directory " + path + " already holds a log; nothing was changed"};
+  }
+  void keep(const kept_item& what) {
+    disk_.keep(what);
+    ++kept_;
+  }
+  /// Waits until at most `bytes_max` are not on the disk yet.
+  disk_problem flush(std::uint64_t bytes_max) {
+    disk_.flush();
+    std::unique_lock guard{mutex_};
+    changed_.wait(
+        guard, [&] { return problem_ || synced_ == kept_ || (bytes_max != 0 && disk_.bytes_waiting() <= bytes_max); });
+    return problem_;
+  }
+
+private:
+  void end(const disk_problem& why) {
+    const std::lock_guard guard{mutex_};
+    problem_ = why;
+    changed_.notify_all();
+  }
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  disk_problem problem_;
+  std::uint64_t kept_ = 0;
+  std::uint64_t synced_ = 0;
+  // Last, since its destructor waits for the thread that calls these functions.
+  chain_disk disk_{{.synced =
+                        [this](std::uint64_t items) {
+                          const std::lock_guard guard{mutex_};
+                          synced_ = items;
+                          changed_.notify_all();
+                        },
+                    .failed = [this](const disk_problem& why) { end(why); },
+                    .full = [this](const disk_problem& why) { end(why); },
+                    .free_again = {}}};
+};
+
+}  // namespace
+
+disk_problem restore_log(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
+                         std::uint64_t incarnation) {
+  constexpr std::uint64_t waiting_max = std::uint64_t{32} << 20U;
+  restored_log log;
+  if (disk_problem problem = log.open(path, meant)) return problem;
+  log.keep(kept_name{incarnation});
+  disk_problem problem = from.read([&log](const std::vector<kept_item>& items) {
+    for (const kept_item& each : items) {
+      if (!std::holds_alternative<kept_epoch>(each)) log.keep(each);
+    }
+    return log.flush(waiting_max);
+  });
+  if (problem) return problem;
+  const std::uint64_t generation = generation_of(from.epoch()) + 1;
+  if (generation > epoch_generation_max)
+    return {errc::invalid_argument, "this chain was restored or forced too often: its versions are used up"};
+  // The new chain takes its first epoch from the time in this incarnation.
+  log.keep(kept_name{incarnation_of_restored(incarnation, from.epoch())});
+  log.keep(kept_epoch{epoch_of_restored(generation)});
+  return log.flush(0);
+}
+
+}  // namespace artillery::replication

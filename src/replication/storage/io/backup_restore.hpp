@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "artillery/replication/backup.hpp"
+#include "replication/storage/io/chain_disk.hpp"
+
+namespace artillery::replication {
+
+class backup_reader;
+
+/// Writes the content of a backup as the log of a replica that has not run yet, to the directory at `path`. No chain
+/// exists yet: the replica's status says so (`replica_status::restored`). Returns when the log is on disk. The log is
+/// useless if there is an error. The replica gets a later incarnation than `incarnation` if the time in that is behind
+/// the epochs of the backup (`incarnation_of_restored`).
+[[nodiscard]] disk_problem restore_log(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
+                                       std::uint64_t incarnation);
+
+}  // namespace artillery::replication

@@ -1,0 +1,171 @@
+#include "replication/storage/io/log_reader.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <limits>
+#include <utility>
+
+#include "replication/register/io/voter_directory.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+constexpr std::size_t heap_step = std::size_t{100} << 10U;
+
+/// glibc extends the heap of each thread but the first by single pages, with a system call for each of them. Memory of
+/// this size that is returned at once remains there, so that the objects that are read next need no such call.
+void extend_heap() {
+  constexpr std::size_t step = std::size_t{120} << 10U;
+  void* const volatile taken = std::malloc(step);  // NOLINT(cppcoreguidelines-no-malloc,hicpp-no-malloc)
+  std::free(taken);                                // NOLINT(cppcoreguidelines-no-malloc,hicpp-no-malloc)
+}
+
+}  // namespace
+
+disk_problem log_reader::unreadable(std::uint64_t number, std::error_code error) const {
+  // File systems with checksums, such as btrfs and ZFS, report damaged data in this way.
+  if (error == std::errc::io_error) return describe(log_fault::damaged, place(number));
+  const std::string_view remedy = remedy_for_disk(error);
+  return {error, "the replica's log " + place(number) + " cannot be read: " + error.message() +
+                     (remedy.empty() ? "" : "; " + std::string{remedy}) + "; nothing was changed"};
+}
+
+disk_problem log_reader::read_header(segment& of) {
+  std::vector<std::byte> encoded(segment_header_size);
+  std::size_t count = 0;
+  if (const auto error = files_.read(segment_name(of.number), 0, encoded, count)) return unreadable(of.number, error);
+  switch (decode_segment_header(bytes_view{encoded}.first(count), of.header)) {
+    case segment_fault::none: break;
+    case segment_fault::not_a_segment: return describe(log_fault::not_a_log, place(of.number));
+    case segment_fault::damaged: return describe(log_fault::damaged, place(of.number));
+    case segment_fault::newer_format: return describe(log_fault::newer_format, place(of.number));
+  }
+  if (std::exchange(accepts_any_, false)) {
+    chain_ = of.header.chain;
+    node_ = of.header.node;
+  }
+  if (of.header.chain != chain_) return describe(log_fault::other_chain, place(of.number));
+  if (of.header.node != node_) return describe(log_fault::other_node, place(of.number));
+  if (of.header.number != of.number) return describe(log_fault::missing, place(of.number));
+  return {};
+}
+
+/// Finds the segments to read: those without a gap up to the newest, from one on that needs no segment before it. Older
+/// ones may exist. After a power failure, any of the removed files may be there again.
+disk_problem log_reader::find_segments() {
+  std::vector<net::log_files::file> files;
+  if (const auto error = files_.list(files)) {
+    return {error,
+            "the replica's directory " + path_ + " cannot be read: " + error.message() + "; nothing was changed"};
+  }
+  for (const net::log_files::file& each : files) {
+    if (const auto number = segment_number(each.name)) segments_.push_back({*number, each.size, {}});
+  }
+  std::sort(segments_.begin(), segments_.end(), [](const segment& a, const segment& b) { return a.number > b.number; });
+  std::size_t needed = 0;
+  std::size_t i = 0;
+  for (; i < segments_.size() && segments_[i].number + i == segments_.front().number; ++i) {
+    segment& each = segments_[i];
+    if (disk_problem problem = read_header(each)) return problem;
+    if (i > 0 && segments_[i - 1].header.mark_before != each.header.mark)
+      return describe(log_fault::missing, place(each.number));
+    if (each.header.begins != segment_begin::none || each.header.position == 1) needed = i + 1;
+  }
+  if (needed == 0 && !segments_.empty()) return describe(log_fault::missing, place(segments_.front().number - i));
+  for (; segments_.size() > needed; segments_.pop_back())
+    end_.leftover.push_back(segment_name(segments_.back().number));
+  std::reverse(segments_.begin(), segments_.end());
+  for (const segment& each : segments_) bytes_in_all_ += each.size;
+  return {};
+}
+
+disk_problem log_reader::load(const segment& from) {
+  constexpr std::size_t piece_size = std::size_t{1} << 20U;
+  content_.resize(static_cast<std::size_t>(from.size));
+  for (std::size_t done = 0; done < content_.size();) {
+    if (is_cancelled()) return cancelled_reading(path_);
+    const std::span<std::byte> piece{content_.data() + done, std::min(piece_size, content_.size() - done)};
+    std::size_t count = 0;
+    if (const auto error = files_.read(segment_name(from.number), done, piece, count))
+      return unreadable(from.number, error);
+    if (count < piece.size()) content_.resize(done + count);  // it was cut since it was listed
+    done += count;
+  }
+  return {};
+}
+
+bool log_reader::replay_group(const found_group& group, replay& into) {
+  kept_reader items{group.items};
+  group_summary summary;
+  std::size_t before = items.left();
+  while (auto item = items.next()) {
+    if (is_cancelled()) return false;
+    summary.add(*item, before - items.left());
+    into.add(*std::move(item));
+    before = items.left();
+  }
+  if (!items.complete()) return false;
+  end_.needed.add(summary);
+  if (summary.incarnation != 0) end_.incarnation = summary.incarnation;
+  end_.epoch = summary.epoch.value_or(end_.epoch);
+  return into.is_sound();
+}
+
+/// Reads groups up to the position at which the next segment begins. In the newest segment, they end with the first one
+/// that is not valid. If a later one is valid, that one was not the last.
+disk_problem log_reader::replay_segment(const segment& from, std::uint64_t ends_before, replay& into,
+                                        const progress& on_progress) {
+  const bytes_view content{content_};
+  const std::uint64_t mark = from.header.mark;
+  std::size_t at = segment_header_size;
+  end_.last_at = at;
+  while (end_.position < ends_before) {
+    const auto group = group_at(content, at, mark);
+    const bool is_next = group && group->position == end_.position;
+    if (!is_next || group->items.empty()) break;
+    if (at / heap_step != group->end / heap_step) extend_heap();
+    if (!replay_group(*group, into))
+      return is_cancelled() ? cancelled_reading(path_) : describe(log_fault::damaged, place(from.number, at));
+    end_.last_at = at;
+    at = group->end;
+    ++end_.position;
+    if (on_progress) on_progress(bytes_read_ + at, bytes_in_all_);  // this takes longer than reading the file
+  }
+  bytes_read_ += content.size();
+  end_.size = at;
+  end_.needed.resize(at);
+  const bool is_newest = from.number == segments_.back().number;
+  if (!is_newest && end_.position == ends_before) return {};
+  if (!is_newest || has_later_group(content, at, mark, end_.position))
+    return describe(log_fault::damaged, place(from.number, at));
+  const auto proof = group_at(content, at, mark);
+  const auto rest = content.subspan(proof && proof->items.empty() ? proof->end : at);
+  const bool is_free_space = std::all_of(rest.begin(), rest.end(), [](std::byte each) { return each == std::byte{0}; });
+  torn_ = is_free_space ? 0 : rest.size();
+  const auto last = content.subspan(end_.last_at, at - end_.last_at);
+  end_.last.assign(last.begin(), last.end());
+  return {};
+}
+
+disk_problem log_reader::read(replay& into, const progress& on_progress) {
+  if (disk_problem problem = find_segments()) return problem;
+  if (segments_.empty()) return {};
+  end_.position = segments_.front().header.position;
+  end_.incarnation = segments_.front().header.incarnation;
+  end_.epoch = segments_.front().header.epoch;
+  if (end_.incarnation != 0) into.add(kept_name{end_.incarnation});
+  if (end_.epoch != 0) into.add(kept_epoch{end_.epoch});
+  for (std::size_t i = 0; i < segments_.size(); ++i) {
+    const bool is_newest = i + 1 == segments_.size();
+    end_.needed.begin(segments_[i].number);
+    if (disk_problem problem = load(segments_[i])) return problem;
+    const std::uint64_t ends_before =
+        is_newest ? std::numeric_limits<std::uint64_t>::max() : segments_[i + 1].header.position;
+    if (disk_problem problem = replay_segment(segments_[i], ends_before, into, on_progress)) return problem;
+  }
+  end_.newest = segments_.back().header;
+  return {};
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,116 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "artillery/clock.hpp"
+#include "base/random.hpp"
+#include "replication/chain/durability.hpp"
+#include "sim/protocols/simulated_engine.hpp"
+
+namespace artillery::sim {
+
+/// The disk for a simulated replica's log: a sequence of items. Each becomes durable some time after it was written.
+/// The disk outlives the processes that use it. When one dies, the items that were not durable are lost from some point
+/// on. A copy of a disk shares nothing with it. Call `crash` on a copy before a process uses it.
+class replica_disk {
+public:
+  enum class engines : std::uint8_t { by_seed, never, always };
+
+  /// A log that was set aside.
+  struct aside {
+    replication::version committed;
+    std::vector<replication::kept_item> items;
+
+    /// Like `replica_disk::read_back`.
+    [[nodiscard]] replication::restored read_back(replication::store& into) const;
+  };
+
+  /// `incarnation`: of the first replica that uses it.
+  replica_disk(std::uint64_t incarnation, std::uint64_t seed, duration sync_takes_max,
+               engines with_engine = engines::by_seed);
+
+  // --- for the process that uses it ---
+  void write(const replication::kept_item& what, time_point now);
+  /// Returns when the next item becomes durable.
+  [[nodiscard]] std::optional<time_point> next_end() const;
+  /// While this is set, nothing becomes durable.
+  void hold_back(bool holds) noexcept { holds_back_ = holds; }
+  /// Returns whether the process should copy its data to the disk now, so that earlier items can be dropped.
+  [[nodiscard]] bool wants_copy() const noexcept { return items_.size() >= copy_at_; }
+  /// Returns how many items of this process are durable by now.
+  std::uint64_t synced(time_point now);
+
+  /// Engine that keeps the objects of the replica on the same disk. Null: the replica keeps them itself.
+  [[nodiscard]] const std::shared_ptr<simulated_engine>& engine() const noexcept { return engine_.objects; }
+
+  // --- end of a process, and start of the next one ---
+  void crash();
+  /// Damage, after `crash`: drops the last `count` items, also durable ones.
+  void cut_short(std::size_t count);
+  [[nodiscard]] std::size_t size() const noexcept { return items_.size(); }
+  /// Whether `read_back` may be called. False if the log was cut within the copy that it begins with.
+  [[nodiscard]] bool is_readable() const;
+  [[nodiscard]] bool was_used() const noexcept { return !items_.empty(); }
+  [[nodiscard]] std::uint64_t incarnation() const;
+  /// Returns the contents. The objects of the checkpoint go into the store.
+  [[nodiscard]] replication::restored read_back(replication::store& into) const;
+
+  // --- for checkers: what is durable ---
+  [[nodiscard]] std::uint64_t certain_incarnation() const noexcept { return certain_name_; }
+  [[nodiscard]] bool knows(const replication::version& which) const;
+  [[nodiscard]] replication::version last() const { return records_.empty() ? base_ : records_.back(); }
+
+  // --- what was saved beside the log, oldest first ---
+  [[nodiscard]] const std::vector<aside>& asides() const noexcept { return asides_; }
+  [[nodiscard]] const std::vector<replication::kept_unconfirmed>& unconfirmed() const noexcept { return unconfirmed_; }
+  /// An operator removes both.
+  void clear_saved() noexcept;
+
+private:
+  struct kept {
+    replication::kept_item what;
+    time_point ends;
+  };
+  /// An engine that is copied with its disk.
+  struct own_engine {
+    own_engine() = default;
+    own_engine(const own_engine& other);
+    own_engine(own_engine&&) noexcept = default;
+    own_engine& operator=(const own_engine& other) { return *this = own_engine{other}; }
+    own_engine& operator=(own_engine&&) noexcept = default;
+    ~own_engine() = default;
+
+    std::shared_ptr<simulated_engine> objects;
+  };
+
+  [[nodiscard]] std::vector<replication::kept_item> first_items(std::size_t count) const;
+  void save(std::size_t index);
+  void settle(const replication::kept_item& what);
+  void drop_old_items();
+
+  std::vector<kept> items_;
+  bool holds_back_ = false;
+  std::size_t certain_ = 0;     // number of durable items
+  std::size_t of_process_ = 0;  // number of items written by earlier processes
+  time_point last_end_{};
+  detail::random random_;
+  own_engine engine_;
+  std::size_t copy_at_;  // number of items at which the next copy begins
+  duration sync_takes_max_;
+
+  std::vector<aside> asides_;
+  std::vector<replication::kept_unconfirmed> unconfirmed_;
+
+  std::uint64_t first_name_;
+  std::uint64_t certain_name_;
+  bool is_whole_ = true;
+  replication::version base_;
+  std::deque<replication::version> records_;  // after the base
+};
+
+}  // namespace artillery::sim

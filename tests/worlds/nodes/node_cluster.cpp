@@ -1,0 +1,163 @@
+#include "worlds/nodes/node_cluster.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "node/module_configs.hpp"
+#include "worlds/nodes/node_process.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+constexpr duration stop_patience = std::chrono::seconds{8};
+
+std::vector<machine> machines_of(const std::vector<node_config>& configs) {
+  std::vector<machine> all(configs.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    all[i].index = i;
+    all[i].config = configs[i];
+  }
+  return all;
+}
+
+/// Returns what `artillery restore` writes for a backup of this log.
+std::vector<replication::kept_item> restored_items(const replica_disk& source, std::uint64_t incarnation) {
+  using namespace replication;
+  chain_store objects;
+  const restored data = source.read_back(objects);
+  const std::uint64_t epoch = std::max(data.epoch, source.last().epoch);
+  std::vector<kept_item> items{kept_name{incarnation}, kept_copy{data.base, data.sessions},
+                               kept_part{{}, objects.scan({}, key_order{}, objects.size())}};
+  for (const record& each : data.records) items.emplace_back(kept_record{each});
+  items.insert(items.end(), {kept_copied{}, kept_name{incarnation_of_restored(incarnation, epoch)},
+                             kept_epoch{epoch_of_restored(generation_of(epoch) + 1)}});
+  return items;
+}
+
+}  // namespace
+
+node_cluster::node_cluster(world& where, const std::vector<node_config>& configs, detail::random random)
+    : world_{where},
+      random_{random},
+      machines_{machines_of(configs)},
+      hosts_{where, machines_},
+      checks_{where, machines_} {}
+
+void node_cluster::note(const std::string& step, const machine& at) {
+  ++counts_[step];
+  world_.note(step, at.index);
+}
+
+std::uint64_t node_cluster::count_of(const std::string& step) const {
+  const auto found = counts_.find(step);
+  return found == counts_.end() ? 0 : found->second;
+}
+
+// --- processes ---
+
+void node_cluster::start(machine& at) {
+  if (at.process != nullptr) return;
+  note("starts", at);
+  const auto end_later = [this, &at] { at.process->modules().post([this, &at] { kill(at, false); }); };
+  node_process::observer notify{
+      .on_action = [this, &at](const detail::node_action& what) { checks_.on_action(at, what); },
+      .on_event = [this, &at](const node_event& what) { on_event(at, what); },
+      .on_log = [this, &at](const std::string& line) { world_.note("log: " + line, at.index); },
+      .on_stop = end_later};
+  at.process = std::make_shared<node_process>(world_, hosts_, at, detail::random{random_.next()}, std::move(notify));
+}
+
+void node_cluster::on_event(machine& at, const node_event& what) {
+  if (std::holds_alternative<chain_formed>(what) && at.config.expect > 1) at.directory.was_in_chain = true;
+  const auto* event = std::get_if<replication::event>(&what);
+  if (event == nullptr || event->what != replication::event::kind::serving) return;
+  const replication::replica_status here = at.process->modules().replica()->core().status();
+  world_.note("serves in " + std::to_string(here.view.epoch) + " with " + std::to_string(here.view.replicas.size()) +
+                  (here.view.storage == replication::storage_mode::disk ? " replicas on disks" : " replicas") +
+                  ", last record " + std::to_string(here.last),
+              at.index);
+  checks_.on_view(at);
+}
+
+void node_cluster::kill(machine& at, bool loses_power) {
+  if (at.process == nullptr) return;
+  note(loses_power ? "power_failures" : "ends", at);
+  at.process->end(loses_power);
+  at.process.reset();
+}
+
+void node_cluster::stop(machine& at) {
+  if (at.process == nullptr) return;
+  note("leaves", at);
+  at.process->leave();
+  if (!world_.run_until([&at] { return at.process == nullptr; }, stop_patience)) kill(at, false);
+}
+
+void node_cluster::partition(const std::vector<std::size_t>& one_side) {
+  note("partitions", machines_[one_side.front()]);
+  checks_.on_partition(true);
+  hosts_.partition(one_side);
+}
+
+void node_cluster::heal() {
+  checks_.on_partition(false);
+  world_.heal();
+}
+
+// --- directories ---
+
+void node_cluster::replace_directory(const std::string& step, machine& at, simulated_directory by) {
+  checks_.before_damage();
+  kill(at, false);
+  note(step, at);
+  at.directory = std::move(by);
+  checks_.after_damage();
+}
+
+void node_cluster::lose_directory(machine& at) {
+  replace_directory("directories_lost", at, {});
+}
+
+void node_cluster::lose_vote(machine& at) {
+  kill(at, false);
+  simulated_directory damaged = at.directory.snapshot();
+  damaged.vote.reset();
+  damaged.genesis = 0;
+  damaged.was_in_chain = damaged.was_in_chain && damaged.log != nullptr && damaged.log->last().seq != 0;
+  replace_directory("votes_lost", at, std::move(damaged));
+}
+
+void node_cluster::cut_log_short(machine& at, std::size_t items) {
+  kill(at, false);
+  simulated_directory damaged = at.directory.snapshot();
+  if (damaged.log == nullptr || damaged.log->size() <= items) return;
+  damaged.log->cut_short(items);
+  damaged.lacks_writes = true;
+  replace_directory("logs_cut_short", at, std::move(damaged));
+}
+
+void node_cluster::put_back(machine& at, const simulated_directory& older) {
+  simulated_directory copy = older.snapshot();
+  copy.lacks_writes = true;
+  checks_.on_rollback(copy, at.directory);
+  replace_directory("directories_put_back", at, std::move(copy));
+}
+
+void node_cluster::restore(machine& at, const replica_disk& source) {
+  const auto time_of_day =
+      std::chrono::floor<std::chrono::microseconds>(world_.wall_clock(at.index).time_since_epoch());
+  const auto incarnation = detail::incarnation_at(static_cast<std::uint64_t>(time_of_day.count()), random_.next());
+  simulated_directory made;
+  made.log = std::make_shared<replica_disk>(incarnation, random_.next(), std::chrono::milliseconds{1},
+                                            replica_disk::engines::never);
+  for (const replication::kept_item& each : restored_items(source, incarnation)) made.log->write(each, {});
+  made.log->synced(world_.now());
+  made.log->crash();
+  replace_directory("restores", at, std::move(made));
+}
+
+}  // namespace artillery::sim

@@ -1,0 +1,140 @@
+#include "worlds/nodes/node_hosts.hpp"
+
+#include <algorithm>
+#include <array>
+#include <variant>
+
+#include "base/assert.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+/// Opens streams at other addresses than those that a module names, as the real driver does.
+class detoured_effects final : public network_effects {
+public:
+  detoured_effects(const node_hosts::detours* ways, network_effects& out) noexcept : ways_{ways}, out_{out} {}
+
+  using network_effects::send;
+  void send(const connection& to, bytes_view header, std::span<const bytes> body) override {
+    out_.send(to, header, body);
+  }
+  void open(std::uint64_t number, const endpoint& to) override {
+    if (ways_ == nullptr) return out_.open(number, to);
+    const auto found = std::find_if(ways_->begin(), ways_->end(), [&](const auto& one) { return one.first == to; });
+    out_.open(number, found == ways_->end() ? to : found->second);
+  }
+  void close(std::uint64_t number) override { out_.close(number); }
+  void persist(operation op, std::span<const bytes> slices) override { out_.persist(op, slices); }
+
+private:
+  const node_hosts::detours* ways_;
+  network_effects& out_;
+};
+
+/// Runs a module that its node owns, too. Without a module, it does nothing.
+class module_host final : public program {
+public:
+  module_host(std::shared_ptr<program> module, std::shared_ptr<const node_hosts::detours> ways) noexcept
+      : module_{std::move(module)}, ways_{std::move(ways)} {}
+
+  void run(const node_hosts::input& what, time_point now, network_effects& out) const {
+    detoured_effects effects{ways_.get(), out};
+    if (module_ != nullptr) what(now, effects);
+  }
+  void start(time_point now, network_effects& out) override {
+    run([&](time_point, network_effects& to) { module_->start(now, to); }, now, out);
+  }
+  void receive(const connection& from, const bytes& message, time_point now, network_effects& out) override {
+    detoured_effects effects{ways_.get(), out};
+    module_->receive(from, message, now, effects);
+  }
+  void link(const connection& which, link_state state, time_point now, network_effects& out) override {
+    detoured_effects effects{ways_.get(), out};
+    module_->link(which, state, now, effects);
+  }
+  void expire(time_point now, network_effects& out) override {
+    detoured_effects effects{ways_.get(), out};
+    module_->expire(now, effects);
+  }
+  [[nodiscard]] std::optional<time_point> next_deadline() const override {
+    return module_ == nullptr ? std::nullopt : module_->next_deadline();
+  }
+
+private:
+  std::shared_ptr<program> module_;
+  std::shared_ptr<const node_hosts::detours> ways_;
+};
+
+}  // namespace
+
+std::string name_of_node_host(host which, std::size_t machines) {
+  constexpr std::array modules{"membership", "replica", "voter", "client"};
+  if (which < machines) return "n" + std::to_string(which) + ".discovery";
+  const std::size_t port = which - machines;
+  return "n" + std::to_string(port / (modules.size() * machine::addresses)) + "." + modules.at(port % modules.size());
+}
+
+node_hosts::node_hosts(world& where, const std::vector<machine>& machines)
+    : world_{where}, link_{where}, on_found_(machines.size()) {
+  discovery::core_config unused;
+  unused.node = {1, 1};
+  for (std::size_t i = 0; i < machines.size(); ++i) hosts_of_.push_back({link_.add({0}, unused, *this)});
+  using port = machine::port;
+  for (const machine& each : machines) {
+    for (std::uint8_t network = 0; network < machine::addresses; ++network) {
+      for (const port which : {port::membership, port::replica, port::voter, port::client}) {
+        const endpoint at = each.at(which, network);
+        host_at_[at] = world_.add(at, std::make_unique<module_host>(nullptr, nullptr));
+        hosts_of_[each.index].push_back(host_at_[at]);
+      }
+    }
+    end(each.index, false);
+  }
+}
+
+void node_hosts::run(const endpoint& at, std::shared_ptr<program> module, std::shared_ptr<const detours> ways) {
+  stop(at);
+  world_.restart(host_at_.at(at), std::make_unique<module_host>(std::move(module), std::move(ways)));
+}
+
+void node_hosts::call(const endpoint& at, const input& what) {
+  world_.call(host_at_.at(at), [&what](program& running, time_point now, network_effects& out) {
+    static_cast<module_host&>(running).run(what, now, out);
+  });
+}
+
+void node_hosts::stop(const endpoint& at) {
+  if (world_.is_up(host_at_.at(at))) world_.crash(host_at_.at(at));
+}
+
+void node_hosts::run_discovery(std::size_t machine, const discovery::core_config& config, const discovery::service& own,
+                               found_handler on_found) {
+  on_found_[machine] = std::move(on_found);
+  link_.restart(machine, config, *this);
+  link_.call(machine, [&own](discovery::core& core, time_point now, discovery::core_effects& out) {
+    ARTILLERY_INVARIANT(!core.announce(own, now, out));
+    ARTILLERY_INVARIANT(!core.browse(own.type, now, out));
+  });
+}
+
+void node_hosts::happened(host at, const discovery::core_event& what, time_point /*now*/) {
+  const auto* event = std::get_if<discovery::event>(&what);
+  if (event == nullptr) return;
+  if (const auto* found = std::get_if<discovery::found>(event)) on_found_[at](found->what);
+  if (const auto* updated = std::get_if<discovery::updated>(event)) on_found_[at](updated->what);
+}
+
+void node_hosts::end(std::size_t machine, bool loses_power) {
+  for (const host each : hosts_of_[machine]) {
+    if (world_.is_up(each)) loses_power ? world_.power_off(each) : world_.crash(each);
+  }
+}
+
+void node_hosts::partition(const std::vector<std::size_t>& one_side) {
+  std::vector<host> hosts;
+  for (const std::size_t each : one_side) hosts.insert(hosts.end(), hosts_of_[each].begin(), hosts_of_[each].end());
+  world_.partition(hosts);
+}
+
+}  // namespace artillery::sim

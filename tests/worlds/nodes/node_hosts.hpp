@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "artillery/sim.hpp"
+#include "worlds/discovery/discovery_network.hpp"
+#include "worlds/nodes/machine.hpp"
+
+namespace artillery::sim {
+
+/// Returns the machine and the module of a host, such as "n2.voter".
+[[nodiscard]] std::string name_of_node_host(host which, std::size_t machines);
+
+/// The hosts of the simulated machines. Each port of a machine is a host of its own, and runs one module of its node.
+class node_hosts final : private discovery_observer {
+public:
+  using detours = std::vector<std::pair<endpoint, endpoint>>;
+  using input = std::function<void(time_point, network_effects&)>;
+  using found_handler = std::function<void(const discovery::service&)>;
+
+  node_hosts(world& where, const std::vector<machine>& machines);
+
+  /// Starts a module, in place of the one that runs there. It opens its streams by `ways`, which may be null.
+  void run(const endpoint& at, std::shared_ptr<program> module, std::shared_ptr<const detours> ways);
+  /// Calls `what` as an input of the module at this address, if one runs there.
+  void call(const endpoint& at, const input& what);
+  void stop(const endpoint& at);
+  /// Announces a service of this machine, and reports those of the others.
+  void run_discovery(std::size_t machine, const discovery::core_config& config, const discovery::service& own,
+                     found_handler on_found);
+
+  /// Ends all modules of a machine. If it loses power, its peers are not notified.
+  void end(std::size_t machine, bool loses_power);
+  /// Cuts these machines off from the others, until the world is healed.
+  void partition(const std::vector<std::size_t>& one_side);
+
+private:
+  void happened(host at, const discovery::core_event& what, time_point now) override;
+  void sending(host /*at*/, const endpoint& /*to*/, bytes_view /*datagram*/, time_point /*now*/) override {}
+  void hearing(host /*at*/, const endpoint& /*from*/, bytes_view /*datagram*/, time_point /*now*/) override {}
+  void heard(host /*at*/, time_point /*now*/) override {}
+
+  world& world_;
+  discovery_network link_;  ///< its hosts have the numbers of their machines
+  std::vector<found_handler> on_found_;
+  std::map<endpoint, host> host_at_;
+  std::vector<std::vector<host>> hosts_of_;
+};
+
+}  // namespace artillery::sim

@@ -1,0 +1,134 @@
+#include "worlds/nodes/node_operator.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "worlds/nodes/node_process.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+constexpr duration command_patience = std::chrono::seconds{40};
+
+bool has_text(std::string_view all, std::string_view text) noexcept {
+  return all.find(text) != std::string_view::npos;
+}
+
+bool says(const machine& at, std::string_view text) {
+  return at.process != nullptr && has_text(at.process->status().chain_remark, text);
+}
+
+/// Of equal copies, that of the first machine ranks highest.
+std::tuple<std::uint64_t, std::uint64_t, std::size_t> extent_of_copy(const machine* at) {
+  const replication::replica_status here = at->process->status().replica;
+  return {here.last_epoch, here.last, ~at->index};
+}
+
+std::vector<machine*> with_copy(std::vector<machine*> all) {
+  std::erase_if(all, [](const machine* one) {
+    const replication::replica_status here = one->process->status().replica;
+    return !here.has_copy && (here.role == replication::role::none || here.role == replication::role::learner);
+  });
+  return all;
+}
+
+}  // namespace
+
+std::vector<machine*> node_operator::saying(std::string_view text) const {
+  std::vector<machine*> found;
+  for (machine& each : cluster_.machines()) {
+    if (says(each, text)) found.push_back(&each);
+  }
+  std::ranges::sort(found, std::ranges::greater{}, extent_of_copy);
+  return found;
+}
+
+template <class Command>
+void node_operator::run_command(const std::string& step, machine& at, bool must_succeed, Command command) {
+  cluster_.note(step, at);
+  cluster_.checks().on_operator();
+  const std::string advice = at.process->status().chain_remark;
+  const auto error = std::make_shared<std::optional<std::error_code>>();
+  command(*at.process, [error](const detail::call_result& result) { *error = result.error; });
+  world_.run_until([&error] { return error->has_value(); }, command_patience);
+  const std::error_code outcome = error->value_or(errc::timed_out);
+  world_.note("outcome: " + outcome.message(), at.index);
+  if (outcome && must_succeed)
+    cluster_.checks().fail(at.config.name + " refuses what it advises (" + outcome.message() + "): " + advice);
+}
+
+void node_operator::empty_directories(const std::vector<machine*>& of) {
+  for (machine* each : of) cluster_.lose_directory(*each);
+  for (machine* each : of) cluster_.start(*each);
+}
+
+bool node_operator::follow_advice(bool are_all_up) {
+  if (!saying("stop all of these nodes").empty() || !saying("stop all nodes and start them again").empty()) {
+    for (machine& each : cluster_.machines()) cluster_.kill(each, false);
+    for (machine& each : cluster_.machines()) cluster_.start(each);
+  } else if (const auto astray = saying("restart this node"); !astray.empty()) {
+    for (machine* each : astray) cluster_.kill(*each, false);
+    for (machine* each : astray) cluster_.start(*each);
+  } else if (const auto foreign = saying("belongs to another chain"); !foreign.empty()) {
+    empty_directories(foreign);
+  } else if (const auto unused = saying("start this node with an empty directory"); !unused.empty()) {
+    empty_directories(unused);
+  } else if (const auto divided = saying("keep the chain whose data you need"); !divided.empty()) {
+    std::vector<machine*> others = saying("");
+    std::erase_if(others, [kept = divided.front()->process->chain()](machine* one) {
+      return one->process->chain() == kept || one->process->chain() == 0;
+    });
+    empty_directories(others);
+  } else if (auto restored = saying("restored from different backups"); !restored.empty()) {
+    std::erase_if(restored, [](machine* one) { return !says(*one, one->config.name + " ("); });
+    if (restored.size() < 2) return false;
+    empty_directories({restored.begin() + 1, restored.end()});
+  } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
+    run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
+  } else if (auto lost = saying("artillery chain restart"); !lost.empty()) {
+    while (lost.size() > 1 && says(*lost.front(), "run the command at another node")) lost.erase(lost.begin());
+    cluster_.checks().on_restart_command(*lost.front());
+    run_command("chain_restarts", *lost.front(), are_all_up,
+                [](node_process& node, auto done) { node.restart_chain(done); });
+  } else if (const auto empty = saying("start it with an empty directory"); !empty.empty()) {
+    empty_directories(empty);
+  } else if (!saying("stop these nodes and start them again with empty directories").empty()) {
+    empty_directories(saying(""));
+  } else {
+    return replace_voter();
+  }
+  return true;
+}
+
+/// The warning ends with the two nodes, each as the start of its id.
+bool node_operator::replace_voter() {
+  constexpr std::string_view command = "artillery chain replace ";
+  for (machine& at : cluster_.machines()) {
+    if (at.process == nullptr) continue;
+    const node_status status = at.process->status();
+    const auto advice = std::ranges::find_if(status.warnings, [&](const auto& one) { return has_text(one, command); });
+    if (advice == status.warnings.end()) continue;
+    const std::string names = advice->substr(advice->find(command) + command.size());
+    std::vector<node_id> known;
+    for (const replication::member& each : cluster_.checks().newest_view().voters) known.push_back(each.id.node);
+    for (const machine& each : cluster_.machines()) known.push_back(each.directory.id);
+    const auto called = [&known](const std::string& start) {
+      const auto found = std::ranges::find_if(known, [&](const auto& id) { return to_string(id).starts_with(start); });
+      return found == known.end() ? node_id{} : *found;
+    };
+    const node_id gone = called(names.substr(0, names.find(' ')));
+    const node_id by = called(names.substr(names.find(' ') + 1));
+    if (gone.is_none() || by.is_none()) continue;
+    run_command("voters_replaced", at, false, [&](node_process& node, auto done) { node.replace(gone, by, done); });
+    return true;
+  }
+  return false;
+}
+
+}  // namespace artillery::sim

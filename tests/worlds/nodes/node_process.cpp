@@ -1,0 +1,315 @@
+#include "worlds/nodes/node_process.hpp"
+
+#include <utility>
+#include <variant>
+
+#include "base/assert.hpp"
+#include "node/module_configs.hpp"
+
+namespace artillery::sim {
+
+namespace action = detail::action;
+using replication::quorum_core;
+using replication::step_context;
+
+node_process::node_process(world& where, node_hosts& hosts, machine& on, detail::random random, observer notify)
+    : world_{where},
+      machine_{on},
+      notify_{std::move(notify)},
+      started_at_{where.now()},
+      modules_{where,
+               hosts,
+               on,
+               random.fork("modules"),
+               {.on_member =
+                    [this](const membership::event& what) {
+                      detail::node_output output;
+                      static_cast<void>(core_.on_event(what, world_.now(), output));
+                      carry_out(std::move(output));
+                    },
+                .on_replica =
+                    [this](const replication::event& what) {
+                      detail::node_output output;
+                      core_.on_event(what, world_.now(), output);
+                      output.events.emplace_back(what);
+                      if (what.what == replication::event::kind::replaced) output.stop = errc::node_id_in_use;
+                      carry_out(std::move(output));
+                    },
+                .on_alarm =
+                    [this](const std::string& text) {
+                      notify_.on_log(text);
+                      core_.on_change();
+                      update_soon();
+                    }}},
+      settings_{detail::settings_of(modules_.config())},
+      core_{settings_, {}, {on.directory.genesis, {}}, modules_.facts(), random.fork("core")} {
+  update_soon();
+}
+
+node_status node_process::status() const {
+  return detail::status_of(settings_, core_.report(), modules_.facts());
+}
+
+// --- the core ---
+
+void node_process::update_soon() {
+  if (!core_.needs_update() || std::exchange(is_update_posted_, true)) return;
+  modules_.post([this] {
+    is_update_posted_ = false;
+    update();
+  });
+}
+
+void node_process::update() {
+  if (has_stopped_) return;
+  detail::node_output output;
+  core_.update(modules_.facts(), output);
+  const auto deadline = core_.next_deadline();
+  ARTILLERY_INVARIANT(!deadline || *deadline > world_.now());
+  if (deadline && (!timer_ || *deadline < *timer_)) {
+    timer_ = deadline;
+    modules_.schedule(*deadline, [this, deadline] {
+      if (timer_ != deadline) return;
+      timer_.reset();
+      update();
+    });
+  }
+  carry_out(std::move(output));
+}
+
+void node_process::carry_out(detail::node_output output) {
+  if (has_stopped_) return;
+  for (const detail::node_action& each : output.actions) {
+    notify_.on_action(each);
+    std::visit([this](const auto& what) { this->perform(what); }, each);
+  }
+  for (const auto& line : output.logs) notify_.on_log(line.second);
+  for (const node_event& each : output.events) notify_.on_event(each);
+  for (const detail::call_result& each : output.results) {
+    auto call = calls_.extract(each.call);
+    if (!call.empty()) modules_.post([done = std::move(call.mapped()), each] { done(each); });
+  }
+  has_stopped_ = output.stop.has_value();
+  has_stopped_ ? notify_.on_stop() : update_soon();
+}
+
+simulated_modules::reply_handler node_process::reply_to(std::optional<detail::ticket> to) {
+  return [this, to](detail::node_reply reply) {
+    if (!to) return;
+    reply.of = *to;
+    core_.on_reply(std::move(reply));
+    update_soon();
+  };
+}
+
+// --- the user's calls ---
+
+/// As in a real node, the own replica is asked first, whatever the core has decided about calls.
+void node_process::read(const bytes& key, time_point deadline, const answer_handler& done) {
+  const auto ask_others = [this, key, deadline, done] {
+    call([&](client_program& client, replication::request_id id, time_point now,
+             network_effects& out) { client.read(id, key, replication::strong, {}, {}, deadline, now, out); },
+         done);
+  };
+  if (modules_.replica() == nullptr) return ask_others();
+  modules_.read_own_replica(key, deadline, [ask_others, done](const call_answer& answer) {
+    answer.error&& answer.error != errc::timed_out ? ask_others() : done(answer);
+  });
+}
+
+void node_process::call(const simulated_modules::client_input& input, const answer_handler& done) {
+  if (is_serving_ && !refuses_calls_) return modules_.with_client(input, done);
+  modules_.post([done] { done({.error = errc::not_serving}); });
+}
+
+detail::call_id node_process::expect_result(result_handler done) {
+  calls_.emplace(++last_call_, std::move(done));
+  return last_call_;
+}
+
+void node_process::leave() {
+  core_.leave(++last_call_, {}, leave_options{}, world_.now());
+  update_soon();
+}
+
+void node_process::force(bool accepts_older_copy, result_handler done) {
+  core_.force({expect_result(std::move(done)), accepts_older_copy});
+  update_soon();
+}
+
+void node_process::replace(const node_id& gone, const node_id& by, result_handler done) {
+  core_.replace({expect_result(std::move(done)), gone, by, call_options::default_timeout}, world_.now());
+  update_soon();
+}
+
+void node_process::restart_chain(result_handler done) {
+  const std::uint64_t id =
+      modules_.expect_reply([done = std::move(done)](const detail::node_reply& reply) { done({0, reply.error}); });
+  modules_.with_replica([id](replication::core& replica, const step_context& step) {
+    replica.change(id, replication::view_change::restart(), step.now + 2 * call_options::default_timeout, step);
+  });
+}
+
+// --- actions: membership ---
+
+void node_process::perform(const action::set_tags& what) {
+  modules_.with_membership([what](membership::core& cluster, time_point now, auto& out) {
+    ARTILLERY_INVARIANT(cluster.set_tags(what.tags, now, out) != errc::too_large);
+  });
+}
+
+void node_process::perform(const action::send_message& what) {
+  modules_.with_membership([this, what, id = modules_.expect_reply(reply_to(what.reply))](membership::core& cluster,
+                                                                                          time_point now, auto& out) {
+    const auto error = cluster.send(id, what.to, what.topic, what.payload, {.timeout = what.timeout}, now, out);
+    if (error) modules_.reply(id, error);
+  });
+}
+
+void node_process::perform(const action::ask_members& what) {
+  modules_.with_membership([this, what, id = modules_.expect_reply(reply_to(what.reply))](membership::core& cluster,
+                                                                                          time_point now, auto& out) {
+    membership::query_options options;
+    options.members = what.members;
+    options.timeout = what.timeout;
+    if (const auto error = cluster.query(id, what.topic, what.payload, options, now, out)) modules_.reply(id, error);
+  });
+}
+
+void node_process::perform(const action::answer_query& what) {
+  modules_.with_membership([what](membership::core& cluster, time_point now, auto& out) {
+    static_cast<void>(cluster.answer(what.asked.origin, what.asked.number, what.payload, now, out));
+  });
+}
+
+void node_process::perform(const action::leave_cluster& what) {
+  modules_.expect_leave(reply_to(what.reply));
+  modules_.with_membership(
+      [](membership::core& cluster, time_point now, auto& out) { ARTILLERY_INVARIANT(!cluster.leave(now, out)); });
+}
+
+// --- actions: the replica ---
+
+/// The simulated replica starts with its address. Only a view that lists an earlier one has to change.
+void node_process::perform(const action::move_replica& what) {
+  modules_.with_replica([what](replication::core& replica, const step_context&) { replica.move(what.to); });
+}
+
+void node_process::perform(const action::hint& what) {
+  modules_.with_replica(
+      [what](replication::core& replica, const step_context& step) { replica.hint(what.about, what.what, step); });
+}
+
+void node_process::perform(const action::retire& /*what*/) {
+  modules_.with_replica([](replication::core& replica, const step_context&) { replica.retire(); });
+}
+
+void node_process::perform(const action::cancel_retire& /*what*/) {
+  modules_.with_replica([at = machine_.at(machine::port::replica)](replication::core& replica, const step_context&) {
+    replica.stay(at);
+  });
+}
+
+void node_process::perform(const action::adopt_view& what) {
+  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
+  modules_.with_replica([this, id, alone = what.alone](replication::core& replica, const step_context& step) {
+    replica.adopt(replica.fit_to_disk(alone), duration::max(), step.now, step);
+    modules_.reply(id, {});
+  });
+}
+
+void node_process::perform(const action::change_view& what) {
+  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
+  modules_.with_replica([id, what](replication::core& replica, const step_context& step) {
+    replica.change(id, what.what, step.now + what.timeout, step);
+  });
+}
+
+// --- actions: the register ---
+
+void node_process::perform(const action::locate_voters& what) {
+  modules_.with_register([what](quorum_core& voters, time_point, auto&) { voters.locate_voters(what.places); });
+}
+
+void node_process::perform(const action::found_register& what) {
+  modules_.expect_founding(reply_to(what.reply));
+  modules_.with_register([what](quorum_core& voters, time_point now, auto& out) {
+    voters.use_voters(what.voters, now, out);
+    ARTILLERY_INVARIANT(!voters.found(what.first, what.time_of_day, now, out));
+  });
+}
+
+void node_process::perform(const action::use_voters& what) {
+  modules_.with_register(
+      [what](quorum_core& voters, time_point now, auto& out) { voters.change_voters(what.voters, now, out); });
+  if (!what.is_other_chain) return;
+  modules_.with_replica([](replication::core& replica, const step_context& step) { replica.forget_view(step); });
+}
+
+void node_process::perform(const action::follow_voters& what) {
+  modules_.with_register(
+      [what](quorum_core& voters, time_point now, auto& out) { voters.follow_voters(what.voters, now, out); });
+}
+
+void node_process::perform(const action::read_register& what) {
+  const replication::authority_read question{modules_.expect_reply(reply_to(what.reply))};
+  modules_.with_register([question, own = settings_.id](quorum_core& voters, time_point now, auto& out) {
+    voters.ask({own, 0}, question, now, out);
+  });
+}
+
+void node_process::perform(const action::change_voter& what) {
+  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
+  modules_.with_register(
+      [id, what](quorum_core& voters, time_point now, auto& out) { voters.change_voter(id, what.what, now, out); });
+}
+
+void node_process::perform(const action::force_register& what) {
+  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
+  modules_.with_register([this, id, what](quorum_core& voters, time_point now, auto& out) {
+    voters.force(id, what.known, what.survivor, what.voter_at, modules_.time_of_day(), now, out);
+  });
+}
+
+void node_process::perform(const action::force_from_copy& what) {
+  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
+  modules_.with_register([this, id, what](quorum_core& voters, time_point now, auto& out) {
+    voters.force_from_copy(id, what.copy, modules_.time_of_day(), now, out);
+  });
+}
+
+// --- actions: the client ---
+
+void node_process::perform(const action::start_client& what) {
+  replication::client_config config = detail::client_config_of(modules_.config(), what.contacts);
+  if (settings_.has_replica()) {
+    config.local_node = settings_.id;
+    config.local_at = what.own_replica;
+  }
+  modules_.start_client(config);
+}
+
+void node_process::perform(const action::move_client& what) {
+  modules_.with_client([&what](client_program& client, replication::request_id, time_point now, network_effects& out) {
+    client.change_contacts(what.contacts, now, out);
+  });
+}
+
+void node_process::perform(const action::bind_client& what) {
+  modules_.with_client([&what](client_program& client, auto&&...) { client.stay_with_chain(what.epoch); });
+}
+
+void node_process::perform(const action::drop_client& /*what*/) {
+  is_serving_ = false;
+  modules_.drop_client();
+}
+
+void node_process::perform(const action::probe_chain& what) {
+  modules_.with_client(
+      [&what](client_program& client, replication::request_id id, time_point now, network_effects& out) {
+        client.read(id, "?", replication::eventual, {}, {}, now + what.timeout, now, out);
+      },
+      [done = reply_to(what.reply)](const call_answer& answer) { done({{}, answer.error}); });
+}
+
+}  // namespace artillery::sim

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "node/core.hpp"
+#include "worlds/nodes/simulated_modules.hpp"
+
+namespace artillery::sim {
+
+/// One run of a node: the production `node_core` with simulated modules. This class takes the place of src/node/io.
+class node_process {
+public:
+  struct observer {
+    std::function<void(const detail::node_action&)> on_action;
+    std::function<void(const node_event&)> on_event;
+    std::function<void(const std::string&)> on_log;
+    std::function<void()> on_stop;  ///< the node has left, or cannot continue; call `end` later
+  };
+  using result_handler = std::function<void(const detail::call_result&)>;
+
+  node_process(world& where, node_hosts& hosts, machine& on, detail::random random, observer notify);
+
+  void end(bool loses_power) { modules_.end(loses_power); }
+  [[nodiscard]] node_status status() const;
+  /// Returns the genesis of the chain that the node's register knows; 0: none.
+  [[nodiscard]] std::uint64_t chain() const { return modules_.facts().votes.genesis; }
+  [[nodiscard]] simulated_modules& modules() noexcept { return modules_; }
+  [[nodiscard]] time_point started_at() const noexcept { return started_at_; }
+
+  // --- the user's calls; they do not wait for a chain, but fail with `errc::not_serving` ---
+  void read(const bytes& key, time_point deadline, const answer_handler& done);
+  void call(const simulated_modules::client_input& input, const answer_handler& done);
+  void leave();
+  void force(bool accepts_older_copy, result_handler done);
+  void replace(const node_id& gone, const node_id& by, result_handler done);
+  void restart_chain(result_handler done);
+
+private:
+  void update_soon();
+  void update();
+  void carry_out(detail::node_output output);
+  [[nodiscard]] simulated_modules::reply_handler reply_to(std::optional<detail::ticket> to);
+  [[nodiscard]] detail::call_id expect_result(result_handler done);
+
+  void perform(const detail::action::set_tags& what);
+  void perform(const detail::action::send_message& what);
+  void perform(const detail::action::ask_members& what);
+  void perform(const detail::action::answer_query& what);
+  void perform(const detail::action::leave_cluster& what);
+  void perform(const detail::action::move_replica& what);
+  void perform(const detail::action::set_detours& what) { modules_.set_detours(what.detours); }
+  void perform(const detail::action::hint& what);
+  void perform(const detail::action::retire& what);
+  void perform(const detail::action::cancel_retire& what);
+  void perform(const detail::action::adopt_view& what);
+  void perform(const detail::action::change_view& what);
+  void perform(const detail::action::locate_voters& what);
+  void perform(const detail::action::found_register& what);
+  void perform(const detail::action::use_voters& what);
+  void perform(const detail::action::follow_voters& what);
+  void perform(const detail::action::read_register& what);
+  void perform(const detail::action::change_voter& what);
+  void perform(const detail::action::force_register& what);
+  void perform(const detail::action::force_from_copy& what);
+  void perform(const detail::action::store_genesis& what) { machine_.directory.genesis = what.genesis; }
+  void perform(const detail::action::start_client& what);
+  void perform(const detail::action::move_client& what);
+  void perform(const detail::action::bind_client& what);
+  void perform(const detail::action::drop_client& what);
+  void perform(const detail::action::probe_chain& what);
+  void perform(const detail::action::serve_calls& /*what*/) { is_serving_ = true; }
+  void perform(const detail::action::refuse_calls& what) { refuses_calls_ = what.refuses; }
+  // The simulated nodes have no keys, and UDP passes wherever TCP does.
+  static void perform(const detail::action::use_key& /*what*/) {}
+  static void perform(const detail::action::pass_vote& /*what*/) {}
+
+  world& world_;
+  machine& machine_;
+  observer notify_;
+  time_point started_at_;
+  simulated_modules modules_;
+  detail::node_settings settings_;
+  detail::node_core core_;
+  bool is_update_posted_ = false;
+  std::optional<time_point> timer_;  ///< earliest update that is scheduled
+  bool has_stopped_ = false;
+  bool is_serving_ = false;
+  bool refuses_calls_ = false;
+  detail::call_id last_call_ = 0;
+  std::map<detail::call_id, result_handler> calls_;
+};
+
+}  // namespace artillery::sim

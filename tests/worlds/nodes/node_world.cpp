@@ -1,0 +1,152 @@
+#include "worlds/nodes/node_world.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <deque>
+#include <string>
+
+#include "worlds/nodes/node_load.hpp"
+#include "worlds/nodes/node_lock_user.hpp"
+#include "worlds/nodes/node_process.hpp"
+#include "worlds/nodes/node_year.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Membership may take this long to find a member again that it has reported as failed.
+constexpr duration return_patience = 60s;
+constexpr duration advice_patience = 25s;
+constexpr int advice_rounds_max = 8;
+constexpr std::array counted_steps{
+    "starts",           "leaves",         "power_failures", "partitions",           "addresses_changed",
+    "directories_lost", "votes_lost",     "logs_cut_short", "directories_put_back", "restores",
+    "forces",           "chain_restarts", "voters_replaced"};
+
+class nodes_run {
+public:
+  nodes_run(std::uint64_t seed, const run_options& options)
+      : options_{options},
+        swarm_{nodes_swarm_of(seed, options)},
+        world_{seed, swarm_.links},
+        cluster_{world_, swarm_.nodes, detail::random{world_.seed_for("machines")}},
+        load_{world_, cluster_.machines(), cluster_.checks(), detail::random{world_.seed_for("load")}} {
+    world_.watch(options.watch);
+    detail::random random{world_.seed_for("locks")};
+    for (machine* at : {&cluster_.machines().front(), &cluster_.machines().back()})
+      lock_users_.emplace_back(world_, *at, cluster_.checks(), detail::random{random.next()});
+  }
+
+  run_result run() {
+    start_all();
+    world_.run_for(3s);
+    const std::uint64_t choices = stage_events();
+    cluster_.heal();
+    start_all();
+    if (cluster_.checks().violations().empty()) check_service();
+    cluster_.checks().finish();
+    for (machine& each : cluster_.machines()) cluster_.kill(each, false);
+    return {world_.trace_hash(), cluster_.checks().violations(), counters(), choices};
+  }
+
+private:
+  void start_all() {
+    for (machine& each : cluster_.machines()) cluster_.start(each);
+  }
+
+  /// Returns how many events there were to choose from.
+  std::uint64_t stage_events() {
+    constexpr duration event_takes = 10s;
+    const auto events = static_cast<std::uint64_t>(swarm_.time / event_takes);
+    node_year year{world_, cluster_, options_, swarm_.has_damage};
+    for (std::uint64_t i = 0; i < events && cluster_.checks().violations().empty(); ++i) {
+      if (!std::ranges::binary_search(options_.without, i))
+        year.next_event(detail::random{world_.seed_for("event " + std::to_string(i))});
+    }
+    return events;
+  }
+
+  /// Runs the world until all nodes, or any, have answered a write and a strong read.
+  bool await_service(bool of_all, duration patience) {
+    const time_point since = world_.now();
+    const auto serves = [&](const machine& at) { return load_.served_since(at.index) >= since; };
+    const auto& all = cluster_.machines();
+    return world_.run_until(
+        [&] { return of_all ? std::ranges::all_of(all, serves) : std::ranges::any_of(all, serves); }, patience);
+  }
+
+  void check_service() {
+    if (cluster_.checks().must_return_by_itself() && !await_service(false, return_patience))
+      return fail("the chain does not return, though a majority of its voters and a current copy are there");
+    node_operator follower{world_, cluster_};
+    for (int round = 0; round < advice_rounds_max; ++round) {
+      if (await_service(true, round == 0 ? return_patience : advice_patience)) return;
+      follower.follow_advice(true);
+    }
+    if (!await_service(true, return_patience)) fail("the advice of the nodes does not lead to service");
+  }
+
+  void fail(std::string what) {
+    for (const machine& each : cluster_.machines()) {
+      const node_status status = each.process == nullptr ? node_status{} : each.process->status();
+      what += "; " + each.config.name + ": " + status.chain_remark +
+              (status.chain_remark.empty() ? status.write_remark : "");
+    }
+    cluster_.checks().fail(what);
+  }
+
+  [[nodiscard]] std::vector<std::pair<std::string, std::uint64_t>> counters() {
+    std::vector<std::pair<std::string, std::uint64_t>> all{
+        {"events", world_.counters().events},
+        {"operations", load_.answered()},
+        {"changes_watched", load_.changes_watched()},
+        {"watches_compacted", load_.watches_compacted()},
+        {"locks_taken", lock_users_.front().locks_taken() + lock_users_.back().locks_taken()},
+        {"histories_ended", cluster_.checks().histories_ended()},
+        {"alarms", cluster_.checks().alarms()}};
+    for (const char* step : counted_steps) all.emplace_back(step, cluster_.count_of(step));
+    return all;
+  }
+
+  const run_options& options_;
+  nodes_swarm swarm_;
+  world world_;
+  node_cluster cluster_;
+  node_load load_;
+  std::deque<node_lock_user> lock_users_;
+};
+
+}  // namespace
+
+nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options) {
+  detail::random random = detail::random{seed}.fork("nodes");
+  constexpr std::array<std::size_t, 8> expects{1, 2, 3, 3, 3, 3, 3, 5};
+  std::size_t expect = expects.at(static_cast<std::size_t>(random.below(expects.size())));
+  const auto drawn = std::min(node_config::expect_max, expect + static_cast<std::size_t>(random.below(4)));
+  const std::size_t count = std::clamp<std::size_t>(options.nodes.value_or(drawn), 1, node_config::expect_max);
+  expect = std::min(expect, count);
+  const bool is_mixed = random.chance(1, 4);
+  nodes_swarm swarm;
+  swarm.has_damage = random.chance(2, 3);
+  swarm.time = options.time.value_or(std::chrono::seconds{random.between(20, 70)});
+  constexpr std::uint64_t loss_max = 30;
+  const auto loss = static_cast<std::uint32_t>(random.chance(1, 3) ? random.below(loss_max) : 0);
+  if (options.has(fault_family::loss)) swarm.links.loss = loss;
+  for (std::size_t i = 0; i < count; ++i) {
+    node_config& node = swarm.nodes.emplace_back();
+    node.name = "n" + std::to_string(i);
+    node.expect = i >= expect && (random.chance(1, 5) || expect == 1) ? 0 : expect;
+    if (!is_mixed || !random.chance(1, 4)) node.directory = node.name;
+    node.store_objects = !is_mixed || !random.chance(1, 3);
+  }
+  return swarm;
+}
+
+run_result run_nodes_seed(std::uint64_t seed, const run_options& options) {
+  return nodes_run{seed, options}.run();
+}
+
+}  // namespace artillery::sim

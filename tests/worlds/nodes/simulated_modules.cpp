@@ -1,0 +1,258 @@
+#include "worlds/nodes/simulated_modules.hpp"
+
+#include <chrono>
+#include <utility>
+#include <variant>
+
+#include "node/module_configs.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+constexpr std::uint64_t first_node_call = std::uint64_t{1} << 40U;
+constexpr duration log_sync_max = std::chrono::milliseconds{4};
+
+}  // namespace
+
+simulated_modules::simulated_modules(world& where, node_hosts& hosts, machine& on, detail::random random,
+                                     handlers notify)
+    : world_{where},
+      hosts_{hosts},
+      machine_{on},
+      config_{on.config},
+      random_{random},
+      notify_{std::move(notify)},
+      last_call_{first_node_call} {
+  if (!on.has_directory()) on.directory = {};
+  if (on.directory.id.is_none()) on.directory.id = random_.identity();
+  config_.id = on.directory.id;
+  if (config_.expect > 1) start_register();
+  if (config_.expect != 0) start_replica();
+  start_membership();
+}
+
+void simulated_modules::start_register() {
+  replication::proposer_config config;
+  config.cluster = config_.cluster;
+  config.chain = detail::chain_of_nodes;
+  config.node = config_.id;
+  config.voters_move = true;
+  const endpoint at = machine_.at(machine::port::voter);
+  register_ = std::make_shared<quorum_program>(config, at, machine_.directory, random_.fork("register"),
+                                               [this](auto event) { on_register(std::move(event)); });
+  hosts_.run(at, register_, nullptr);
+}
+
+void simulated_modules::start_replica() {
+  std::shared_ptr<replica_disk>& log = machine_.directory.log;
+  const bool has_log = detail::settings_of(config_).stores_objects;
+  const bool restarts = has_log && log != nullptr && log->was_used() && log->is_readable();
+  if (has_log && !restarts && log != nullptr && log->was_used()) machine_.directory.has_damaged_log = true;
+  const std::uint64_t incarnation =
+      restarts ? log->incarnation() : detail::incarnation_at(time_of_day(), random_.next());
+  if (has_log && !restarts)
+    log = std::make_shared<replica_disk>(incarnation, random_.next(), log_sync_max, replica_disk::engines::never);
+  const endpoint at = machine_.at(machine::port::replica);
+  replica_callers callers;
+  if (has_log) callers.disk = log;
+  callers.on_read = [this](replication::request_id call, std::error_code error, const replication::read_result& read) {
+    answer(replica_reads_, call, {.error = error, .read = read});
+  };
+  callers.on_change = [this](replication::request_id call, std::error_code error) { reply(call, error); };
+  callers.on_event = [this](const replication::event& what) { post([this, what] { notify_.on_replica(what); }); };
+  const auto ask = [this](const replication::authority_question& question) {
+    with_register([question, who = replica_->core().self()](replication::quorum_core& core, time_point now, auto& out) {
+      core.ask(who, question, now, out);
+    });
+  };
+  if (register_ != nullptr) callers.seat = authority_seat{at, ask, [](std::uint64_t drawn) { return drawn; }};
+  replica_driving driving;
+  driving.adopt_delay = std::chrono::hours{24};  // the node adopts the view of a chain of its own
+  replica_ = std::make_shared<replica_program>(detail::replica_config_of(config_, incarnation), replication::view{},
+                                               random_.next(), driving, std::move(callers));
+  hosts_.run(at, replica_, detours_);
+  if (register_ != nullptr || !restarts) return;
+  const auto restore = [&](replication::core& core, const replication::step_context& step) {
+    core.restore(log->read_back(step.objects), step);
+    core.end_restore(step);
+  };
+  hosts_.call(at, [&](time_point now, network_effects& out) { replica_->run(restore, now, out); });
+}
+
+void simulated_modules::start_membership() {
+  const endpoint at = machine_.at(machine::port::membership);
+  const membership::identity who{config_.id, time_of_day()};
+  constexpr std::uint32_t inputs_per_check = 1024;
+  membership::core core{detail::membership_config_of(config_), who, random_.fork("membership")};
+  membership_ = std::make_shared<membership_host>(machine_.index, std::move(core), at, std::vector<endpoint>{},
+                                                  static_cast<membership_observer&>(*this), inputs_per_check);
+  hosts_.run(at, membership_, nullptr);
+  const discovery::core_config config{
+      .cluster = config_.cluster, .node = config_.id, .epoch_us = time_of_day(), .started = world_.now()};
+  hosts_.run_discovery(
+      machine_.index, config, detail::service_of(config_, at), [this](const discovery::service& found) {
+        if (found.instance == config_.id) return;
+        with_membership([seed = found.endpoints.front()](membership::core& cluster, time_point now, auto& out) {
+          static_cast<void>(cluster.add_seed(seed, now, out));  // too many seeds are no fault
+        });
+      });
+}
+
+void simulated_modules::end(bool loses_power) {
+  *is_running_ = false;
+  hosts_.end(machine_.index, loses_power);
+  if (machine_.directory.log != nullptr) machine_.directory.log->crash();
+}
+
+void simulated_modules::schedule(time_point when, std::function<void()> what) {
+  world_.schedule(when, [is_running = is_running_, what = std::move(what)] {
+    if (*is_running) what();
+  });
+}
+
+std::uint64_t simulated_modules::time_of_day() const noexcept {
+  const duration since_1970 = world_.wall_clock(machine_.index).time_since_epoch();
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count());
+}
+
+detail::node_facts simulated_modules::facts() const {
+  detail::node_facts known;
+  known.now = world_.now();
+  known.time_of_day = time_of_day();
+  known.had_damaged_log = machine_.directory.has_damaged_log;
+  known.self = membership_->core().self();
+  known.members = membership_->core().members();
+  if (replica_ != nullptr) {
+    known.replica = replica_->core().status();
+    known.replica_at = machine_.at(machine::port::replica);
+  }
+  if (register_ != nullptr) {
+    known.votes = register_->core().status();
+    known.voter_at = machine_.at(machine::port::voter);
+  }
+  if (client_ != nullptr) {
+    known.client_view = client_->core().view();
+    known.client = client_->core().status();
+  }
+  return known;
+}
+
+// --- replies ---
+
+std::uint64_t simulated_modules::expect_reply(reply_handler done) {
+  replies_.emplace(++last_call_, open_call{std::move(done), {}});
+  return last_call_;
+}
+
+void simulated_modules::reply(std::uint64_t call, std::error_code error, replication::view view) {
+  auto open = replies_.extract(call);
+  if (open.empty()) return;
+  open.mapped().so_far.error = error;
+  open.mapped().so_far.view = std::move(view);
+  post([ended = std::move(open.mapped())] { ended.done(ended.so_far); });
+}
+
+void simulated_modules::answer(std::map<std::uint64_t, answer_handler>& calls, std::uint64_t call, call_answer result) {
+  auto open = calls.extract(call);
+  if (!open.empty()) post([done = std::move(open.mapped()), result = std::move(result)] { done(result); });
+}
+
+void simulated_modules::delivered(std::size_t /*process*/, const membership::event& event, time_point /*now*/) {
+  post([this, event] { notify_.on_member(event); });
+}
+
+void simulated_modules::ended(std::size_t /*process*/, const membership::finished_call& what, time_point /*now*/) {
+  reply(what.call, what.error);
+}
+
+void simulated_modules::came(std::size_t /*process*/, const membership::query_news& what, time_point /*now*/) {
+  const auto* one = std::get_if<membership::answer>(&what.what);
+  if (one == nullptr) return reply(what.call, {});
+  replies_.at(what.call).so_far.answers.emplace_back(one->from, one->payload.text());
+}
+
+void simulated_modules::on_register(replication::quorum_core_event event) {
+  using namespace replication;
+  if (const auto* failed = std::get_if<question_failed>(&event)) return reply(failed->id, failed->error);
+  if (const auto* founded = std::get_if<founding_ended>(&event))
+    return reply(founding_, founded->error, founded->first);
+  if (const auto* forced = std::get_if<force_ended>(&event))
+    return reply(forced->id, forced->error, forced->begun.first);
+  if (const auto* changed = std::get_if<voter_change_ended>(&event))
+    return reply(changed->id, changed->error, changed->now);
+  if (const auto* alarm = std::get_if<quorum_alarm>(&event)) return notify_.on_alarm(alarm->explanation);
+  const auto* answer = std::get_if<authority_answer>(&event);
+  if (answer == nullptr) return;
+  const auto* newest = std::get_if<authority_view>(answer);
+  if (newest != nullptr && newest->id > first_node_call) return reply(newest->id, {}, newest->newest.view);
+  post([this, told = *answer] {
+    hosts_.call(machine_.at(machine::port::replica),
+                [&](time_point now, network_effects& out) { replica_->answered(told, now, out); });
+  });
+}
+
+// --- inputs ---
+
+void simulated_modules::with_membership(membership_host::call input) {
+  post([this, input = std::move(input)] {
+    hosts_.call(machine_.at(machine::port::membership),
+                [&](time_point now, network_effects& out) { membership_->run(input, now, out); });
+  });
+}
+
+void simulated_modules::with_replica(replica_input input) {
+  post([this, input = std::move(input)] {
+    hosts_.call(machine_.at(machine::port::replica),
+                [&](time_point now, network_effects& out) { replica_->run(input, now, out); });
+  });
+}
+
+void simulated_modules::with_register(quorum_program::input input) {
+  post([this, input = std::move(input)] {
+    hosts_.call(machine_.at(machine::port::voter),
+                [&](time_point now, network_effects& out) { register_->run(input, now, out); });
+  });
+}
+
+void simulated_modules::read_own_replica(const bytes& key, time_point deadline, answer_handler done) {
+  replica_reads_.emplace(++last_call_, std::move(done));
+  with_replica([call = last_call_, key, deadline](replication::core& core, const replication::step_context& step) {
+    core.read(call, key, replication::strong, {}, deadline, step);
+  });
+}
+
+void simulated_modules::start_client(const replication::client_config& config) {
+  const auto on_read = [this](replication::request_id call, std::error_code error,
+                              const replication::read_result& read) {
+    answer(client_calls_, call, {.error = error, .read = read});
+  };
+  const auto on_write = [this](replication::request_id call, std::error_code error, const auto& write) {
+    answer(client_calls_, call, {.error = error, .write = write});
+  };
+  client_ = std::make_shared<client_program>(config, random_.next(), on_read, on_write);
+  client_->on_query = [this](replication::request_id call, const replication::query_result& result) {
+    answer(client_calls_, call, {.error = result.refusal, .query = result});
+  };
+  client_->on_plan = [this](replication::request_id call, const replication::write_result& write,
+                            const bytes& outcome) {
+    answer(client_calls_, call, {.write = write, .outcome = outcome});
+  };
+  hosts_.run(machine_.at(machine::port::client), client_, detours_);
+}
+
+void simulated_modules::drop_client() {
+  hosts_.stop(machine_.at(machine::port::client));
+  client_.reset();
+  while (!client_calls_.empty()) answer(client_calls_, client_calls_.begin()->first, {.error = errc::outcome_unknown});
+}
+
+void simulated_modules::with_client(client_input input, answer_handler done) {
+  const std::uint64_t call = ++last_call_;
+  if (done) client_calls_.emplace(call, std::move(done));
+  if (client_ == nullptr) return answer(client_calls_, call, {.error = errc::not_serving});
+  hosts_.call(machine_.at(machine::port::client),
+              [&](time_point now, network_effects& out) { input(*client_, call, now, out); });
+}
+
+}  // namespace artillery::sim
