@@ -19,8 +19,8 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
-      - When to take something else: alternatives.md
-      - Limitations: limitations.md
+      - When to take something else: reference/alternatives.md
+      - Limitations: reference/limitations.md
   - Guides:
       - guides/three-machines.md
       - guides/embed-a-node.md
@@ -35,37 +35,37 @@ nav:
       - guides/guarantees.md
       - guides/tuning.md
   - Operate:
-      - The command: command.md
-      - Configuration: configuration.md
-      - Monitoring: monitoring.md
-      - Security: security.md
-      - Discovery on every network: discovery-networks.md
-      - Measure your chain: bench.md
-      - Membership settings: membership-tuning.md
+      - The command: reference/command.md
+      - Configuration: reference/configuration.md
+      - Monitoring: reference/monitoring.md
+      - Security: reference/security.md
+      - Discovery on every network: reference/discovery-networks.md
+      - Measure your chain: reference/bench.md
+      - Membership settings: reference/membership-tuning.md
   - Program:
-      - The node: node.md
-      - Recovery: recovery.md
-      - Data model: data-model.md
-      - Other languages: other-languages.md
-      - Clients of Redis: redis.md
-      - Discovery providers: discovery-providers.md
-      - Certificates: certificates.md
-      - The simulator: simulator.md
-      - Fail points: fail-points.md
+      - The node: reference/node.md
+      - Recovery: reference/recovery.md
+      - Data model: reference/data-model.md
+      - Other languages: reference/other-languages.md
+      - Clients of Redis: reference/redis.md
+      - Discovery providers: reference/discovery-providers.md
+      - Certificates: reference/certificates.md
+      - The simulator: reference/simulator.md
+      - Fail points: reference/fail-points.md
   - Protocols and formats:
-      - Discovery: discovery.md
-      - Membership: membership.md
-      - Replication: replication.md
-      - The register: register.md
-      - Wire format: wire-format.md
-      - Storage format: storage-format.md
-      - History format: history-format.md
+      - Discovery: internals/discovery.md
+      - Membership: internals/membership.md
+      - Replication: internals/replication.md
+      - The register: internals/register.md
+      - Wire format: internals/wire-format.md
+      - Storage format: internals/storage-format.md
+      - History format: internals/history-format.md
   - Evidence:
       - Benchmark results: source/bench/RESULTS.md
-      - Verification: verification.md
-      - Simulating: simulating.md
-      - The explorer: explorer.md
-      - Scenarios: scenarios.md
+      - Verification: internals/verification.md
+      - Simulating: internals/simulating.md
+      - The explorer: internals/explorer.md
+      - Scenarios: internals/scenarios.md
   - Project:
       - Architecture: source/ARCHITECTURE.md
       - Contributing: source/CONTRIBUTING.md

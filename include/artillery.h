@@ -1,5 +1,5 @@
 /* The C interface of artillery (C99). Link `artillery::c` in CMake, or `artillery-c` with pkg-config.
- * docs/other-languages.md is the guide.
+ * docs/reference/other-languages.md is the guide.
  *
  * Calls: a function that returns `artillery_call` starts an operation and returns at once. A positive number names the
  * call, which then gets exactly one result, also if an argument is invalid. A negative number is an `artillery_status`:
@@ -211,7 +211,7 @@ typedef struct artillery_options {
 typedef struct artillery_node artillery_node;
 
 /** Creates a node and starts it in the background. `settings` is a list of "name=value" that ends with NULL, such as
- * `{"cluster=orders", "expect=3", NULL}`. docs/other-languages.md lists the settings. NULL means the defaults.
+ * `{"cluster=orders", "expect=3", NULL}`. docs/reference/other-languages.md lists the settings. NULL means the defaults.
  * Returns a status. After an error, `*node` is NULL, and `problem` has cause and remedy, cut to `problem_size` bytes.
  * `problem` may be NULL. `artillery_started` reports errors of ports and directories. */
 int artillery_node_create(const char* const* settings, artillery_node** node, char* problem, size_t problem_size);

@@ -1,7 +1,7 @@
 #pragma once
 
 // Fail points: named places in the code that crash, fail, wait or write only a part on demand, to test how a program
-// recovers. docs/fail-points.md describes them.
+// recovers. docs/reference/fail-points.md describes them.
 //
 //   ARTILLERY_FAIL_POINT("shop.before_commit");
 //   ARTILLERY_FAIL_POINT("shop.sync", return last_error());

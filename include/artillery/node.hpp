@@ -29,7 +29,7 @@ namespace artillery {
 ///     node.async_run(…);                                       // owns all background work
 ///     co_await node.async_put("limit", "100", use_awaitable);  // waits until the chain is formed
 ///
-/// docs/node.md explains how a chain is formed, and what happens when a node fails.
+/// docs/reference/node.md explains how a chain is formed, and what happens when a node fails.
 ///
 /// Thread safety: all member functions may be called from any thread until the destructor begins. Completion handlers
 /// run on their associated executors. The default is the node's executor.

@@ -66,8 +66,9 @@ struct replica_options {
   /// Executor for writing to `directory`. An operation may occupy one of its threads for as long as the disk needs. If
   /// no executor is set (default), the replica starts a thread.
   asio::any_io_executor disk_on{};
-  /// Keys that protect everything the replica sends: see docs/security.md. Only replicas and clients with one of these
-  /// keys can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the port can.
+  /// Keys that protect everything the replica sends: see docs/reference/security.md. Only replicas and clients with one
+  /// of these keys can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the port
+  /// can.
   std::shared_ptr<cluster_keys> keys = {};
   /// Executors that serve the connections of clients, so that several threads answer reads. Each new connection goes to
   /// the next executor in turn. Each entry uses one thread at a time: name a thread pool once for each of its threads.

@@ -26,7 +26,7 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_INVALID_ARGUMENT,
                  "an argument is invalid: check for NULL, for options without ARTILLERY_OPTIONS_INIT or with both "
                  "callback and poll, and for a call that is not open for artillery_wait"),
-    plain_result(ARTILLERY_INVALID_CONFIGURATION, "a setting is invalid: see docs/other-languages.md"),
+    plain_result(ARTILLERY_INVALID_CONFIGURATION, "a setting is invalid: see docs/reference/other-languages.md"),
     plain_result(ARTILLERY_TOO_LARGE, "the data is larger than its limit"),
     plain_result(ARTILLERY_BUSY, "too many calls are open: fetch their results, and try again"),
     plain_result(ARTILLERY_TIMED_OUT, "the time limit passed before an answer came"),

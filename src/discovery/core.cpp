@@ -10,8 +10,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Delay of an answer (docs/discovery.md). With many hosts the answers spread out; a host that knows no others answers
-// at once.
+// Delay of an answer (docs/internals/discovery.md). With many hosts the answers spread out; a host that knows no others
+// answers at once.
 constexpr duration answer_delay_per_node = milliseconds{2};
 constexpr duration answer_delay_max = milliseconds{120};
 

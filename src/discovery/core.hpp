@@ -83,7 +83,7 @@ struct core_counters {
   std::uint64_t forwards_limited = 0;  ///< not forwarded because of a limit
 };
 
-/// The protocol of the broadcast provider as a value: one node and its links. See docs/discovery.md.
+/// The protocol of the broadcast provider as a value: one node and its links. See docs/internals/discovery.md.
 ///
 /// The connection number of a datagram is the index of its interface. To reach everyone on a link, the core sends to
 /// the interface's broadcast address.

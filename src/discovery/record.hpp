@@ -26,8 +26,8 @@ struct record {
   return what.written > now - std::chrono::duration_cast<std::chrono::microseconds>(what.what.ttl);
 }
 
-/// Encodes a record as an ANNOUNCE frame (docs/discovery.md) of at most `frame_size_max` bytes. Returns nothing if the
-/// service, its instance id, its ttl or the node is not set or not valid.
+/// Encodes a record as an ANNOUNCE frame (docs/internals/discovery.md) of at most `frame_size_max` bytes. Returns
+/// nothing if the service, its instance id, its ttl or the node is not set or not valid.
 [[nodiscard]] std::vector<std::byte> encode_record(const record& what, std::string_view cluster);
 
 /// Decodes a record. Returns nothing if the bytes are damaged, are no record, or belong to another cluster. The service

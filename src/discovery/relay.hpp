@@ -20,8 +20,8 @@ namespace artillery::discovery {
 /// that relays need no configuration at other nodes.
 inline constexpr std::uint8_t hop_limit_max = 8;
 
-/// Decides which frames of other nodes this node forwards from one of its links to the others (docs/discovery.md,
-/// "Relays"). Answers return by the way of their question.
+/// Decides which frames of other nodes this node forwards from one of its links to the others
+/// (docs/internals/discovery.md, "Relays"). Answers return by the way of their question.
 class relay {
 public:
   static constexpr std::size_t seen_max = 1024;

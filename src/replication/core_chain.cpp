@@ -1,4 +1,4 @@
-// Records down the chain, watermarks up: rules R3 to R5 and R11 of docs/replication.md.
+// Records down the chain, watermarks up: rules R3 to R5 and R11 of docs/internals/replication.md.
 #include <algorithm>
 #include <array>
 #include <utility>

@@ -1,5 +1,5 @@
 // A replica with a disk: what counts as durable (R5, R8), how it restarts from its disk (R14), and where its log
-// branches (R15 of docs/replication.md).
+// branches (R15 of docs/internals/replication.md).
 #include <algorithm>
 #include <utility>
 

@@ -1,5 +1,5 @@
 // Learners: the tail synchronises and promotes them. They receive a checkpoint first, then the log in order (R4, R9 and
-// R11 of docs/replication.md). The tail's side comes first, then the learner's.
+// R11 of docs/internals/replication.md). The tail's side comes first, then the learner's.
 #include <algorithm>
 #include <iterator>
 #include <utility>

@@ -1,4 +1,4 @@
-// Reads: from memory where that is correct, otherwise with the tail's watermark (R7 of docs/replication.md).
+// Reads: from memory where that is correct, otherwise with the tail's watermark (R7 of docs/internals/replication.md).
 #include <algorithm>
 #include <map>
 #include <utility>

@@ -1,5 +1,5 @@
 // The settings of a chain's replicas: sent to neighbours and clients, compared, and applied where another replica has a
-// smaller limit. See "Settings that differ" in docs/replication.md.
+// smaller limit. See "Settings that differ" in docs/internals/replication.md.
 #include <algorithm>
 
 #include "base/assert.hpp"

@@ -1,4 +1,5 @@
-// Session tokens: whether this replica holds what a session has already seen (docs/replication.md, "Session tokens").
+// Session tokens: whether this replica holds what a session has already seen (docs/internals/replication.md, "Session
+// tokens").
 #include <algorithm>
 #include <utility>
 

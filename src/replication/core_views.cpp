@@ -1,4 +1,5 @@
-// Which view is in force, and what it lets this replica do: rules R1 to R3, R6, R8 and R9 of docs/replication.md.
+// Which view is in force, and what it lets this replica do: rules R1 to R3, R6, R8 and R9 of
+// docs/internals/replication.md.
 #include <algorithm>
 #include <utility>
 

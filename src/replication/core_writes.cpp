@@ -1,4 +1,4 @@
-// Writes at the head: evaluated against its newest state, exactly once (R10 of docs/replication.md).
+// Writes at the head: evaluated against its newest state, exactly once (R10 of docs/internals/replication.md).
 #include <algorithm>
 #include <utility>
 

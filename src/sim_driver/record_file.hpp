@@ -13,8 +13,8 @@
 
 namespace artillery::sim {
 
-/// The file of a program's records. docs/simulator.md describes its format. The calls block until the disk has
-/// finished. Thread safety: one call at a time.
+/// The file of a program's records. docs/reference/simulator.md describes its format. The calls block until the disk
+/// has finished. Thread safety: one call at a time.
 class record_file {
 public:
   static constexpr const char* name = "records";

@@ -8,7 +8,7 @@
 #include "fuzz/target.hpp"
 #include "replication/storage/segment.hpp"
 
-// Groups of items, of which logs and backups consist (docs/storage-format.md).
+// Groups of items, of which logs and backups consist (docs/internals/storage-format.md).
 
 namespace fuzz {
 

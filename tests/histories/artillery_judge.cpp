@@ -1,4 +1,4 @@
-// Checks recorded histories of real processes with the simulator's checkers: docs/history-format.md.
+// Checks recorded histories of real processes with the simulator's checkers: docs/internals/history-format.md.
 //   ./dev sim judge <file>…
 #include <algorithm>
 #include <cstdio>
@@ -51,7 +51,7 @@ int judge_file(const char* file) {
 constexpr const char* usage =
     "Usage: ./dev sim judge <history>...\n"
     "Checks recorded histories of real processes: reads are linearizable, writes are applied once, and nothing\n"
-    "acknowledged is lost. docs/history-format.md has the format.\n"
+    "acknowledged is lost. docs/internals/history-format.md has the format.\n"
     "Exit codes: 0 sound, 1 a violation, 2 wrong use or not a history\n";
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 #include "sim/protocols/history.hpp"
 
-/// Histories as files with one JSON object per line: docs/history-format.md.
+/// Histories as files with one JSON object per line: docs/internals/history-format.md.
 namespace histories {
 
 inline constexpr int format_version = 1;

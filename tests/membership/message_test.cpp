@@ -47,7 +47,7 @@ std::vector<std::byte> ping_with_items() {
 
 }  // namespace
 
-TEST_CASE("a ping has the bytes that docs/membership.md shows", "[membership][message]") {
+TEST_CASE("a ping has the bytes that docs/internals/membership.md shows", "[membership][message]") {
   std::vector<std::byte> buffer;
   datagram_writer writer{buffer, cluster, 1'400};
   writer.begin(
@@ -72,7 +72,7 @@ TEST_CASE("a ping and its ack without claims or events take at most 83 bytes", "
   CHECK(asked + writer.seal().size() <= 83);
 }
 
-TEST_CASE("a claim and an event have the bytes that docs/membership.md shows", "[membership][message]") {
+TEST_CASE("a claim and an event have the bytes that docs/internals/membership.md shows", "[membership][message]") {
   std::vector<std::byte> buffer;
   datagram_writer writer{buffer, cluster, 1'400};
   writer.begin(gossip{});
@@ -101,7 +101,7 @@ TEST_CASE("a claim and an event have the bytes that docs/membership.md shows", "
         "7061796c6f6164");
 }
 
-TEST_CASE("a message to one member and its receipt have the bytes that docs/membership.md shows",
+TEST_CASE("a message to one member and its receipt have the bytes that docs/internals/membership.md shows",
           "[membership][message]") {
   const direct m{.sender = {7},
                  .boot = 3,
@@ -129,7 +129,8 @@ TEST_CASE("a message to one member and its receipt have the bytes that docs/memb
   CHECK(hex(buffer) == "0cac020305");
 }
 
-TEST_CASE("a query and the replies to it have the bytes that docs/membership.md shows", "[membership][message]") {
+TEST_CASE("a query and the replies to it have the bytes that docs/internals/membership.md shows",
+          "[membership][message]") {
   event_record asked = some_event();
   asked.question =
       std::make_shared<const question>(question{.timeout_ms = 300, .tags = {{"role", "db"}}, .members = {{8}}});
@@ -169,7 +170,7 @@ TEST_CASE("a query and the replies to it have the bytes that docs/membership.md 
   CHECK(hex(bytes_view{buffer}.subspan(13)) == "ac0201");
 }
 
-TEST_CASE("a query to one member and a wrapped datagram have the bytes that docs/membership.md shows",
+TEST_CASE("a query to one member and a wrapped datagram have the bytes that docs/internals/membership.md shows",
           "[membership][message]") {
   std::vector<std::byte> buffer;
   datagram_writer writer{buffer, cluster, 1'400};
@@ -210,7 +211,7 @@ TEST_CASE("a query to one member and a wrapped datagram have the bytes that docs
   CHECK(read_datagram(writer.seal(), cluster).error == errc::malformed);  // for streams only
 }
 
-TEST_CASE("an event notice, its request and its reply have the bytes that docs/membership.md shows",
+TEST_CASE("an event notice, its request and its reply have the bytes that docs/internals/membership.md shows",
           "[membership][message]") {
   event_record large = some_event();
   large.payload = bytes{std::string(2'000, 'x')};

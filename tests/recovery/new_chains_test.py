@@ -8,7 +8,7 @@ import time
 from agents import check, wait_until
 from cluster import keep_checking
 
-# Versions rise from one chain to the next if their starts are this many seconds apart (docs/register.md).
+# Versions rise from one chain to the next if their starts are this many seconds apart (docs/internals/register.md).
 RESOLUTION = 1.1
 COMPACTED = 9
 

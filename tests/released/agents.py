@@ -32,7 +32,7 @@ def wait_until(what, condition):
 
 
 class Connection:
-    """A client of an agent's control protocol (docs/command.md), which is the same in all releases."""
+    """A client of an agent's control protocol (docs/reference/command.md), which is the same in all releases."""
 
     def __init__(self, path):
         with socket.socket(socket.AF_UNIX) as link:
@@ -117,7 +117,7 @@ class Agent:
             connection.close()
 
     def has_in_log(self, key):
-        """Returns whether the replica has written this key to its directory (docs/storage-format.md)."""
+        """Returns whether the replica has written this key to its directory (docs/internals/storage-format.md)."""
         try:
             return any(key in segment.read_bytes() for segment in self.directory.glob("chain/log-*"))
         except FileNotFoundError:  # the replica has just deleted a segment

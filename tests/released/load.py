@@ -1,4 +1,4 @@
-"""Clients that read and write through the agents that run, and record a history (docs/history-format.md)."""
+"""Clients that read and write through the agents that run, and record a history (docs/internals/history-format.md)."""
 
 import collections
 import contextlib

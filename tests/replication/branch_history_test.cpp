@@ -1,4 +1,4 @@
-// Which records are in a chain whose log has branched (R15 of docs/replication.md).
+// Which records are in a chain whose log has branched (R15 of docs/internals/replication.md).
 #include "replication/chain/branch_history.hpp"
 
 #include "catch.hpp"

@@ -1,5 +1,5 @@
 // Restarts with damaged logs (R14), committed data that the chain lacks (R15), and watches of another history. See
-// docs/replication.md.
+// docs/internals/replication.md.
 #include "catch.hpp"
 #include "replication/chain_on_disks.hpp"
 

@@ -1,5 +1,5 @@
 // A chain whose replicas have disks. Acknowledged writes are on every disk, and one disk is enough to restart the chain
-// (R2, R5, R8, R9 and R14 of docs/replication.md).
+// (R2, R5, R8, R9 and R14 of docs/internals/replication.md).
 #include "catch.hpp"
 #include "replication/simulated_healing_chain.hpp"
 

@@ -1,4 +1,4 @@
-// When a passive replica restarts the chain (R14 of docs/replication.md).
+// When a passive replica restarts the chain (R14 of docs/internals/replication.md).
 #include "replication/views/restart_election.hpp"
 
 #include "catch.hpp"

@@ -12,7 +12,8 @@
 
 #include "artillery/clock.hpp"
 
-// A scenario file (docs/scenarios.md) has a comment that says what it shows, commands, a line `----`, and the trace.
+// A scenario file (docs/internals/scenarios.md) has a comment that says what it shows, commands, a line `----`, and the
+// trace.
 
 namespace artillery::scenarios {
 

@@ -202,7 +202,7 @@ def prometheus(cluster):
     rules = [{"record": f"panel{i}", "expr": query.replace("$__rate_interval", "1m")} for i, query in enumerate(queries)]
     (as_rules := pathlib.Path(cluster.scratch, "panels.yml")).write_text(json.dumps({"groups": [{"name": "a", "rules": rules}]}))
     run_promtool("check", "rules", as_rules)
-    texts = dashboard + (files / "alerts.yml").read_text() + (HERE.parents[1] / "docs/monitoring.md").read_text()
+    texts = dashboard + (files / "alerts.yml").read_text() + (HERE.parents[1] / "docs/reference/monitoring.md").read_text()
     unknown = {name for name in re.findall(r"\b(?:artillery|process)_\w+", texts) if "\n" + name not in metrics}
     check(not unknown, f"dashboard, alerts and documentation name only metrics that exist, not {unknown}")
 

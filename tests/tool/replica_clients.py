@@ -1,4 +1,4 @@
-"""Disturbs an agent at its replica's port (docs/wire-format.md). Arguments: the command, the agent's process id."""
+"""Disturbs an agent at its replica's port (docs/internals/wire-format.md). Arguments: the command, the agent's process id."""
 
 import json
 import socket

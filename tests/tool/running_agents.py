@@ -375,7 +375,7 @@ class Scripts(WithAgents):
         self.assertEqual(agent.process.wait(PATIENCE), 0)
 
     def test_each_documented_event_is_a_filter(self):
-        rows = re.findall(r"(?m)^\| `(\w+)` \| (`.*?) \|", (SOURCE / "docs/command.md").read_text().split("### Events")[1])
+        rows = re.findall(r"(?m)^\| `(\w+)` \| (`.*?) \|", (SOURCE / "docs/reference/command.md").read_text().split("### Events")[1])
         names = {kind for kind, _ in rows} | {name for _, cell in rows for name in re.findall(r"`(\w+)`", cell)}
         self.assertIn("disk_full", names)
         Agent(self, "a", "--on-event", ",".join(names) + "=true")

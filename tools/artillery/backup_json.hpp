@@ -6,7 +6,7 @@
 
 namespace tool {
 
-/// Describes a backup, as in docs/command.md.
+/// Describes a backup, as in docs/reference/command.md.
 [[nodiscard]] nlohmann::json to_json(const artillery::replication::backup_info& backup);
 
 }  // namespace tool

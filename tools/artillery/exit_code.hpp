@@ -5,7 +5,8 @@
 
 namespace tool {
 
-/// Exit codes of the command. Documented in docs/command.md and in `artillery --help`; scripts rely on the numbers.
+/// Exit codes of the command. Documented in docs/reference/command.md and in `artillery --help`; scripts rely on the
+/// numbers.
 enum class exit_code : int {
   done = 0,
   failed = 1,             ///< refused or failed; the text says why, and nothing changed unless it says so

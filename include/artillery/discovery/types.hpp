@@ -203,8 +203,8 @@ struct config {
   /// never relayed.
   bool relay = false;
 
-  /// Keys that protect everything the beacon sends: see docs/security.md. Only beacons with one of these keys can take
-  /// part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
+  /// Keys that protect everything the beacon sends: see docs/reference/security.md. Only beacons with one of these keys
+  /// can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 
   /// Checks the configuration. Returns a description of the first problem, with the option and its allowed values.

@@ -428,8 +428,9 @@ struct config {
   /// Function that receives the log messages. If no function is set (default), nothing is logged.
   log_sink log;
 
-  /// Keys that protect everything this member sends: see docs/security.md. Only members with one of these keys can take
-  /// part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
+  /// Keys that protect everything this member sends: see docs/reference/security.md. Only members with one of these
+  /// keys can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take
+  /// part.
   std::shared_ptr<cluster_keys> keys = {};
 
   /// Maximum size of all payloads in the queue of events, in bytes (default: 64 MiB). An event that does not fit is

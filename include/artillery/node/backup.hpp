@@ -10,7 +10,8 @@
 #include "artillery/node.hpp"
 #include "artillery/replication/backup.hpp"
 
-/// Backups of a running node or of a directory, and new chains that begin with one. docs/node.md explains them.
+/// Backups of a running node or of a directory, and new chains that begin with one. docs/reference/node.md explains
+/// them.
 namespace artillery {
 
 namespace detail {

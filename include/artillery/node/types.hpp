@@ -134,14 +134,12 @@ struct node_config {
   timing_preset timings = timing_preset::lan;
 
   // --- the chain ---
-  /// Number of nodes that form the chain. The number must be the same at all of these nodes. See docs/node.md for
-  /// details.
-  /// With 1 (default), this node alone forms the chain, at once and permanently.
-  /// With 2 to `expect_max`, the chain is founded when that many nodes are known. The nodes with the lowest ids found
-  /// it, after each of them has confirmed the same list of nodes. The founding nodes then vote on the views of the
-  /// chain. All other nodes are clients of the chain, and replace replicas that fail.
-  /// With 0, this node never hosts a replica. It is a client of the chain that other nodes form, or of the only node
-  /// with 1 if no node expects others.
+  /// Number of nodes that form the chain. The number must be the same at all of these nodes. See docs/reference/node.md
+  /// for details. With 1 (default), this node alone forms the chain, at once and permanently. With 2 to `expect_max`,
+  /// the chain is founded when that many nodes are known. The nodes with the lowest ids found it, after each of them
+  /// has confirmed the same list of nodes. The founding nodes then vote on the views of the chain. All other nodes are
+  /// clients of the chain, and replace replicas that fail. With 0, this node never hosts a replica. It is a client of
+  /// the chain that other nodes form, or of the only node with 1 if no node expects others.
   std::size_t expect = 1;
   /// Selects the replica that answers reads of this node.
   read_routing reads = read_routing::own_replica;
@@ -189,8 +187,8 @@ struct node_config {
   /// networks then find those in the others. See `discovery::config::relay`.
   bool relay = false;
 
-  /// Keys that protect everything the node sends: see docs/security.md. Only nodes with one of these keys can take
-  /// part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
+  /// Keys that protect everything the node sends: see docs/reference/security.md. Only nodes with one of these keys can
+  /// take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 
   /// Maximum number of clients that are connected to this node's replica, at least 1. Each node of the cluster tries to

@@ -12,8 +12,8 @@
 #include "artillery/detail/async.hpp"
 #include "artillery/replication.hpp"
 
-/// Backups of a running chain. artillery/node/backup.hpp has the same for nodes, and restores them. docs/node.md
-/// explains what a backup contains.
+/// Backups of a running chain. artillery/node/backup.hpp has the same for nodes, and restores them.
+/// docs/reference/node.md explains what a backup contains.
 namespace artillery::replication {
 
 /// Describes a backup.

@@ -27,7 +27,7 @@ namespace artillery::replication {
 class chain_access;
 
 /// The calls for transactions, scans, watches, sessions, commands and large values. `client` and `artillery::node` both
-/// have them. Code that works with either takes an `object_operations&`. docs/data-model.md explains them.
+/// have them. Code that works with either takes an `object_operations&`. docs/reference/data-model.md explains them.
 ///
 /// Timeouts, errors and cancellation are those of the reads and writes of the class that has these calls. The comments
 /// name further errors. After these, nothing has changed. All calls fail with `errc::unsupported_version` if they
@@ -188,12 +188,11 @@ public:
 
   /// Waits until the object `key` is absent, and then writes it with `value` for the session. The session holds the
   /// lock until it ends, or the object is erased. If it already holds the lock, the call completes at once. Waiting
-  /// callers get the lock in the order of their arrival (docs/data-model.md has the exceptions). The call waits without
-  /// a time limit, also through failovers.
-  /// Completes: with the object's version, which is a fencing token: each later holder gets a higher one.
-  /// Signature: void(std::error_code, version).
-  /// Errors: `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`.
-  /// Cancellation: all types. The caller leaves the queue. The session may hold the lock all the same.
+  /// callers get the lock in the order of their arrival (docs/reference/data-model.md has the exceptions). The call
+  /// waits without a time limit, also through failovers. Completes: with the object's version, which is a fencing
+  /// token: each later holder gets a higher one. Signature: void(std::error_code, version). Errors:
+  /// `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`. Cancellation: all types. The caller
+  /// leaves the queue. The session may hold the lock all the same.
   template <class Token>
   auto async_lock(bytes key, bytes value, const client_session& holder, Token&& token) {
     return begin<lock_signature>(std::forward<Token>(token), start_lock, std::move(key), std::move(value), holder.id());

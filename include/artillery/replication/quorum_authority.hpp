@@ -76,8 +76,8 @@ struct quorum_config {
   /// use, the voter takes another port. If false (default), a voter must keep its address.
   bool voters_move = false;
 
-  /// Keys that protect everything this node sends: see docs/security.md. Only nodes with one of these keys can take
-  /// part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
+  /// Keys that protect everything this node sends: see docs/reference/security.md. Only nodes with one of these keys
+  /// can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 
   /// Checks the configuration. Returns a description of the first problem, or an empty string if the configuration is
@@ -106,7 +106,7 @@ class quorum_binding;
 /// An authority that needs no external system. The view is kept in a register on 2f + 1 voters (CASPaxos: Rystsov,
 /// arXiv 1802.07000). The register is available while at most f voters are down. Each node of a chain has one
 /// `quorum_authority`. A node with a directory votes. A node that votes but has no replica is called a witness. See
-/// docs/register.md for details.
+/// docs/internals/register.md for details.
 ///
 ///     replication::quorum_authority decides{context.get_executor(), config};
 ///     decides.async_run(…);                              // owns the socket; runs until cancelled

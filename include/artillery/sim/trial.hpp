@@ -16,8 +16,8 @@ namespace artillery::sim {
 
 /// Limits the faults that `trial::run_with_faults` draws.
 struct fault_plan {
-  /// Families of faults that may occur: names separated by commas, "all" or "none". docs/simulator.md lists them. The
-  /// default leaves out `corruption`, `garbage` and `disk`, which only a program with checksums survives.
+  /// Families of faults that may occur: names separated by commas, "all" or "none". docs/reference/simulator.md lists
+  /// them. The default leaves out `corruption`, `garbage` and `disk`, which only a program with checksums survives.
   std::string families =
       "loss,duplication,reorder,reset,congestion,slow-link,clog,partition,one-way,crash,restart,pause,clock,"
       "descriptors";

@@ -8,7 +8,8 @@
 
 #include "artillery/bytes.hpp"
 
-// The header of encrypted datagrams (docs/wire-format.md). Nodes without keys read it, too, to recognise them.
+// The header of encrypted datagrams (docs/internals/wire-format.md). Nodes without keys read it, too, to recognise
+// them.
 
 namespace artillery::detail {
 

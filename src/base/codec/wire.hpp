@@ -7,7 +7,8 @@
 #include "artillery/error.hpp"
 #include "base/codec/cursor.hpp"
 
-// The prefix of everything that artillery sends, and the layout of datagrams and streams (docs/wire-format.md).
+// The prefix of everything that artillery sends, and the layout of datagrams and streams
+// (docs/internals/wire-format.md).
 //
 //   prefix    magic 0xA7 | wire version | module (3 bits), kind (5 bits) | flags
 //   datagram  prefix | key id 1 | cluster tag 4 | CRC-32C 4 | body

@@ -273,7 +273,8 @@ void beacon::state::after_input(time_point now) {
   if ((fresh.core.refused != 0 || fresh.core.evicted != 0 || core().refused() != 0) &&
       !std::exchange(is_full_list_logged_, true))
     log(log_level::warning,
-        "services are missing, since more are announced than a beacon lists: see the limits in docs/discovery.md");
+        "services are missing, since more are announced than a beacon lists: see the limits in "
+        "docs/internals/discovery.md");
   const std::lock_guard lock{figures_mutex};
   published = fresh;
   foreign_seen = foreign_.present(now);

@@ -32,8 +32,8 @@ struct mdns_counters {
   friend bool operator==(const mdns_counters&, const mdns_counters&) = default;
 };
 
-/// Multicast DNS and DNS-SD as a value: one node on all its links (docs/discovery-providers.md). The connection number
-/// of a datagram is the index of its interface.
+/// Multicast DNS and DNS-SD as a value: one node on all its links (docs/reference/discovery-providers.md). The
+/// connection number of a datagram is the index of its interface.
 class mdns_core {
 public:
   /// Hosts whose rate is limited separately. Others share one limit.

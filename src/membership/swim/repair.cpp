@@ -1,5 +1,5 @@
-// Repairs what gossip did not deliver: digests detect a difference, summaries find it (docs/membership.md, "How news
-// travels").
+// Repairs what gossip did not deliver: digests detect a difference, summaries find it (docs/internals/membership.md,
+// "How news travels").
 #include <algorithm>
 
 #include "membership/core.hpp"

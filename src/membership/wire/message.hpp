@@ -13,8 +13,9 @@
 #include "base/codec/wire.hpp"
 #include "base/random.hpp"
 
-// The messages between members; docs/membership.md describes their bytes. A datagram has a fixed body per kind. Items
-// (claims and user events) follow until its end. Frames of a stream are the same messages without a checksum.
+// The messages between members; docs/internals/membership.md describes their bytes. A datagram has a fixed body per
+// kind. Items (claims and user events) follow until its end. Frames of a stream are the same messages without a
+// checksum.
 
 namespace artillery::membership {
 

@@ -58,7 +58,8 @@ struct founder {
 /// 3. A node that finds itself on a list confirms it, too, if no node on it has confirmed another list.
 /// 4. In each run, a node confirms only one list. When it knows that all nodes on the list have confirmed it, it may
 ///    found the chain with them.
-/// 5. From then on the register decides (docs/register.md). Voters and replicas of the chain publish its genesis, and
+/// 5. From then on the register decides (docs/internals/register.md). Voters and replicas of the chain publish its
+/// genesis, and
 ///    all other nodes find the chain by that.
 /// 6. If no node expects others, clients use the only node that is a chain of its own.
 /// 7. If nodes were restored from a backup, one of them is on the list. The chain begins with its data. Such a node

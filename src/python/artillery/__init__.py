@@ -1,4 +1,4 @@
-"""A node of an artillery cluster in an asyncio program. docs/other-languages.md is the guide.
+"""A node of an artillery cluster in an asyncio program. docs/reference/other-languages.md is the guide.
 
     async with artillery.Node(cluster="orders", expect=3) as node:
         await node.put("limit", "100")

@@ -43,7 +43,7 @@ def _range(prefix: Data, start: Data, end: Data) -> c.Range:
 class Node:
     """A complete cluster node. It runs on threads of the library, so a busy event loop does not make it fail.
 
-    Create and use it in coroutines of one event loop. Each keyword is a setting of docs/other-languages.md; None means
+    Create and use it in coroutines of one event loop. Each keyword is a setting of docs/reference/other-languages.md; None means
     the default. Times are in seconds. Every coroutine can be cancelled; a cancelled write may still take effect. The
     node's log goes to the logger "artillery".
     """

@@ -19,7 +19,7 @@
 #include "replication/wire/record.hpp"
 
 // What a replica with a disk keeps there, and how much of it is known to be on disk. These are the durable parts of R2,
-// R5, R8, R9, R14 and R15 of docs/replication.md.
+// R5, R8, R9, R14 and R15 of docs/internals/replication.md.
 
 namespace artillery::replication {
 

@@ -10,7 +10,7 @@
 #include "replication/model/request.hpp"
 #include "replication/wire/message.hpp"
 
-// Reads of several objects, scans, and the polls of watches (docs/wire-format.md, "Queries").
+// Reads of several objects, scans, and the polls of watches (docs/internals/wire-format.md, "Queries").
 
 namespace artillery::replication {
 

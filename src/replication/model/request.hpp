@@ -14,7 +14,8 @@
 #include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
 
-// Writes that the head evaluates to any number of effects and to an outcome (docs/wire-format.md, "Requests").
+// Writes that the head evaluates to any number of effects and to an outcome (docs/internals/wire-format.md,
+// "Requests").
 
 namespace artillery::replication {
 

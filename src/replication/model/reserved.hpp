@@ -11,8 +11,9 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/transaction.hpp"
 
-// The objects under `reserved_prefix` (docs/storage-format.md, "Reserved objects"). They are ordinary objects, so every
-// store, disk, backup and older replica keeps them. Their times are those of the chain's clock: see `chain_clock`.
+// The objects under `reserved_prefix` (docs/internals/storage-format.md, "Reserved objects"). They are ordinary
+// objects, so every store, disk, backup and older replica keeps them. Their times are those of the chain's clock: see
+// `chain_clock`.
 
 namespace artillery::replication {
 

@@ -48,7 +48,7 @@ struct voter_state {
 /// Whether two views agree in what the genesis fixes: chain, length and kind of leases, and drift of clocks.
 [[nodiscard]] bool is_same_register(const view& a, const view& b) noexcept;
 
-// --- the voter's file: docs/register.md has the bytes ---
+// --- the voter's file: docs/internals/register.md has the bytes ---
 
 /// Newest format that this release reads and writes. Voters whose chain never changed its voters write format 1, which
 /// the first release reads, too.

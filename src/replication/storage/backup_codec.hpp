@@ -11,7 +11,8 @@
 #include "artillery/replication/types.hpp"
 #include "replication/storage/segment.hpp"
 
-// The file of a backup: a header, groups of items as in a replica's log, and a summary (docs/storage-format.md).
+// The file of a backup: a header, groups of items as in a replica's log, and a summary
+// (docs/internals/storage-format.md).
 
 namespace artillery::replication {
 

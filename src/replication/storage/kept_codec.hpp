@@ -8,7 +8,7 @@
 #include "base/codec/cursor.hpp"
 #include "replication/chain/durability.hpp"
 
-// The items of a replica's log as bytes (docs/storage-format.md).
+// The items of a replica's log as bytes (docs/internals/storage-format.md).
 
 namespace artillery::replication {
 

@@ -11,7 +11,8 @@
 #include "artillery/node_id.hpp"
 #include "replication/storage/kept_codec.hpp"
 
-// The files of a replica's log: segments, which consist of a header and of groups of items (docs/storage-format.md).
+// The files of a replica's log: segments, which consist of a header and of groups of items
+// (docs/internals/storage-format.md).
 
 namespace artillery::replication {
 

@@ -12,8 +12,8 @@
 
 // A checkpoint is what a learner receives when the records it lacks are no longer kept. It consists of the sessions as
 // of one place in the log, and of the objects as they are when they are copied. The records after that place follow. An
-// object may already include the effect of a later record. The learner then skips that record (docs/wire-format.md,
-// "Replication").
+// object may already include the effect of a later record. The learner then skips that record
+// (docs/internals/wire-format.md, "Replication").
 
 namespace artillery::replication {
 

@@ -6,7 +6,8 @@
 
 #include "artillery/replication/view.hpp"
 
-// An epoch grows by one with each view of a chain. The first epoch has one of two forms (docs/register.md, "Epochs").
+// An epoch grows by one with each view of a chain. The first epoch has one of two forms (docs/internals/register.md,
+// "Epochs").
 //
 // Timed: the time of day in microseconds since 1970, with drawn bits in place of the low 20.
 //

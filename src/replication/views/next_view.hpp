@@ -42,7 +42,7 @@ namespace artillery::replication {
 /// Adds a learner. Its node is no longer kept out.
 [[nodiscard]] std::optional<view> with_learner(const view& now, const member& who, bool tail_opened);
 
-/// Ends the term of the present voters (docs/register.md). `voters`: those of the next term.
+/// Ends the term of the present voters (docs/internals/register.md). `voters`: those of the next term.
 [[nodiscard]] std::optional<view> with_voters(const view& now, std::vector<member> voters);
 
 [[nodiscard]] bool is_replica(const view& now, const replica_id& who) noexcept;

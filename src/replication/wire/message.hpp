@@ -14,7 +14,7 @@
 #include "replication/chain/branch_point.hpp"
 #include "replication/wire/record.hpp"
 
-// The frames of replication, on streams (docs/wire-format.md, "Replication").
+// The frames of replication, on streams (docs/internals/wire-format.md, "Replication").
 //
 // The first frame from either side is a handshake: the start that all modules share, then the sender, its chain and its
 // epoch. Every further frame starts with kind, flags, channel and the sender's epoch. Chain and incarnation are sent

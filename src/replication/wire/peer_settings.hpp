@@ -10,7 +10,7 @@
 #include "artillery/replication/types.hpp"
 #include "replication/wire/message.hpp"
 
-// The settings that the two ends of a stream exchange (docs/wire-format.md, "Settings").
+// The settings that the two ends of a stream exchange (docs/internals/wire-format.md, "Settings").
 
 namespace artillery::replication {
 

@@ -97,7 +97,7 @@ void stage::start_agents(const std::string& cluster, const options& how) {
                                    how.preset};
     if (how.is_in_memory) words.emplace_back("--in-memory");
     crowd_.start(name, words, prefix);
-    // Spares start when the chain exists, as docs/node.md advises.
+    // Spares start when the chain exists, as docs/reference/node.md advises.
     if (crowd_.all().size() >= how.expect) crowd_.wait_until(is_ready, start_limit, "a whole chain");
   }
 }

@@ -60,8 +60,8 @@ private:
   std::uint64_t repeated_ = 0;
 };
 
-// One function for each invariant of docs/replication.md. It returns nothing if the invariant holds, otherwise a
-// description of the fault.
+// One function for each invariant of docs/internals/replication.md. It returns nothing if the invariant holds,
+// otherwise a description of the fault.
 
 /// I2: a replica's epoch never decreases.
 [[nodiscard]] std::optional<std::string> check_epochs(const chain_members& members);

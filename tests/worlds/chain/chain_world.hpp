@@ -9,8 +9,8 @@ namespace artillery::sim {
 
 /// Runs a chain with a static view, clients, and readers in the replicas' own processes, under random faults. Then it
 /// ends the faults and checks that the chain makes progress. If a replica is lost, the chain must instead report that
-/// it has stopped, and clean objects must be readable. Checks every invariant of docs/replication.md that does not need
-/// view changes: those of the members after every event, and those of histories at the end.
+/// it has stopped, and clean objects must be readable. Checks every invariant of docs/internals/replication.md that
+/// does not need view changes: those of the members after every event, and those of histories at the end.
 [[nodiscard]] run_result run_chain_seed(std::uint64_t seed, const run_options& options = {});
 
 }  // namespace artillery::sim

@@ -12,7 +12,7 @@ using std::chrono::seconds;
 
 /// A burst announces a service at 0, 250, 500, 1000 and 3000 ms. Anything faster is a storm.
 constexpr std::size_t announcements_per_second_max = 4;
-/// docs/discovery.md, "Limits": 20 at once and then 10 a second, to one source.
+/// docs/internals/discovery.md, "Limits": 20 at once and then 10 a second, to one source.
 constexpr std::size_t answers_per_second_max = 30;
 /// They are sent at 0, 1, 3, 7, 15, 31 and 63 s.
 constexpr std::size_t questions_per_minute_max = 7;

@@ -25,9 +25,9 @@ struct answered_call {
   time_point ended_at;
 };
 
-/// What must hold in a simulation of whole nodes (docs/simulating.md, "Whole nodes").
+/// What must hold in a simulation of whole nodes (docs/internals/simulating.md, "Whole nodes").
 ///
-/// A history is a range of the epochs of one chain. It ends where docs/recovery.md allows that writes are
+/// A history is a range of the epochs of one chain. It ends where docs/reference/recovery.md allows that writes are
 /// lost.
 class node_checks {
 public:

@@ -19,7 +19,8 @@ struct nodes_swarm {
 };
 
 [[nodiscard]] nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options);
-/// Runs whole nodes through the events of a year, and then checks that they serve (docs/simulating.md, "Whole nodes").
+/// Runs whole nodes through the events of a year, and then checks that they serve (docs/internals/simulating.md, "Whole
+/// nodes").
 [[nodiscard]] run_result run_nodes_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace artillery::sim

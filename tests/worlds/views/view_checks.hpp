@@ -36,7 +36,7 @@ struct replica_life {
 };
 
 /// Observes a chain whose view changes, with all lives of all its replicas. Checks the invariants of
-/// docs/replication.md that concern more than one view.
+/// docs/internals/replication.md that concern more than one view.
 class view_observer {
 public:
   using views = std::map<std::uint64_t, replication::view>;

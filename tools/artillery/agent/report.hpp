@@ -8,7 +8,7 @@
 
 #include "artillery/node.hpp"
 
-/// The state and events of the node, as JSON. docs/command.md lists the members.
+/// The state and events of the node, as JSON. docs/reference/command.md lists the members.
 namespace tool::agent {
 
 /// An event and its kind, which a `watch` request can select: "member", "user", "discovery", "chain" or "agent".

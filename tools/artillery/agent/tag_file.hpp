@@ -6,7 +6,8 @@
 
 #include "artillery/membership/types.hpp"
 
-// The file `tags` in the agent's directory (docs/storage-format.md). Both calls block until the disk has finished.
+// The file `tags` in the agent's directory (docs/internals/storage-format.md). Both calls block until the disk has
+// finished.
 namespace tool::agent {
 
 /// The tags of an agent, and those of its configuration at the same time. They differ by the changes at run time.

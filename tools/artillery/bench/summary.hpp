@@ -8,7 +8,8 @@
 
 namespace tool::bench {
 
-/// Returns the result of a run, as docs/bench.md describes it. `ended_early`: the reason, if the run is incomplete.
+/// Returns the result of a run, as docs/reference/bench.md describes it. `ended_early`: the reason, if the run is
+/// incomplete.
 [[nodiscard]] nlohmann::json summary_of(const bench_options& wanted, const figures& found,
                                         const std::string& ended_early);
 /// Writes such a result for people.

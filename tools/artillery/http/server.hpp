@@ -7,7 +7,7 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/node.hpp"
 
-/// The agent's metrics, health checks and live page. docs/monitoring.md describes them.
+/// The agent's metrics, health checks and live page. docs/reference/monitoring.md describes them.
 namespace tool::http {
 
 /// Serves HTTP on a thread of its own. Use the object only on the thread of the node's executor.

@@ -14,8 +14,8 @@
 
 namespace artillery::replication {
 
-/// The log of a durable replica, in a directory that is locked against other processes. docs/storage-format.md
-/// describes its files.
+/// The log of a durable replica, in a directory that is locked against other processes.
+/// docs/internals/storage-format.md describes its files.
 ///
 /// Create the object, `open` the directory once, then pass every item that the core keeps. The items that were passed
 /// while the disk was busy are written and synced together.
