@@ -217,3 +217,14 @@ need_system_toolchain() {
   fail "missing or too old: ${list%, }. Install these or later versions with the system's package manager." \
     "Or install micromamba or conda: ./dev then takes everything from conda-forge."
 }
+
+# ---- the command -----------------------------------------------------------------------------------------------------
+
+command_setup() {
+  (($# == 0)) || wrong_use "setup takes no arguments"
+  need_toolchain bench
+  need "$packages_clang" "$packages_format" "$packages_tidy" "$packages_script_lint" "$packages_plot" "$packages_peers" \
+    "$packages_pip" "$packages_pages" "$packages_site" "$packages_debian" "$packages_clean_root" "$packages_browser" \
+    "$packages_mdns" "$packages_redis" "$packages_aarch64"
+  say "dev: everything is installed"
+}

@@ -1,0 +1,65 @@
+# shellcheck shell=bash disable=SC2154  # ./dev sets the variables
+# ./dev bench: the benchmarks and their peers. ./dev reads this file.
+
+# bench_help [name…]: what they measure and take, as their sources say at the top.
+bench_help() {
+  local name
+  if (($# == 0)); then
+    echo './dev bench [name…] [-- arguments]   builds and runs all benchmarks, or those named:'
+    for name in bench/*.cpp; do set -- "$@" "$(basename "$name" .cpp)"; done
+  fi
+  for name in "$@"; do
+    [[ -e "bench/$name.cpp" ]] || wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
+    printf '\n%s\n' "$name"
+    sed -n '/^\/\//!q; s/^\/\/ \{0,1\}/  /p' "bench/$name.cpp"
+  done
+}
+
+bench_names() { find bench -maxdepth 1 -name '*.cpp' -printf '%f ' | sed 's/\.cpp//g'; }
+
+command_bench() {
+  local names=() name program
+  while (($#)) && [[ "$1" != -* ]]; do
+    names+=("$1")
+    shift
+  done
+  if [[ "${1:-}" == -- ]]; then shift; fi
+  if [[ " $* " == *" --help "* || " $* " == *" -h "* ]]; then
+    bench_help "${names[@]}"
+    return
+  fi
+  if [[ " $* " == *" --peers "* ]]; then
+    for name in "${names[@]}"; do
+      case "$name" in
+        membership) need "$packages_peers" ;;
+        discovery)
+          need "$packages_namespaces"
+          need_avahi || fail "Avahi and python-zeroconf are missing; see above"
+          ;;
+        replication | storage) need_storage_peers || fail "Redis and etcd are missing; see above" ;;
+      esac
+    done
+  fi
+  configure release
+  if ((${#names[@]} == 0)); then
+    for program in bench/*.cpp; do
+      [[ -e "$program" ]] || fail "there are no benchmarks in this checkout yet"
+      name="$(basename "$program" .cpp)"
+      names+=("$name")
+    done
+  fi
+  for name in "${names[@]}"; do
+    has_target release "bench_$name" ||
+      wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
+  done
+  build release "${names[@]/#/bench_}"
+  ARTILLERY_COMMIT="$(git describe --always --dirty --exclude='*' 2>/dev/null || true)"
+  export ARTILLERY_COMMIT
+  for name in "${names[@]}"; do
+    say "dev: bench $name"
+    local code=0
+    "build/release/bench/bench_$name" "$@" || code=$?
+    ((code != 2)) || exit 2  # it has said what is wrong with the command line
+    ((code == 0)) || fail "the benchmark $name failed"
+  done
+}

@@ -1,0 +1,29 @@
+# shellcheck shell=bash disable=SC2154  # ./dev sets the variables
+# ./dev package: the Debian packages. ./dev reads this file.
+
+command_package() {
+  local test=''
+  if [[ "${1:-}" == --test ]]; then
+    test=yes
+    shift
+  fi
+  (($# == 0)) || wrong_use "package takes --test or nothing, not '$1'"
+  need "$packages_debian"
+  build release artillery artillery_written_pages artillery_sim artillery_sim_driver artillery_sim_protocols artillery_c
+  # The package of a later commit is a later version, and the same commit always gives the same package.
+  local time log=build/packages/cpack.log
+  time="$(git log -1 --format=%ct 2>/dev/null || date +%s)"
+  rm -rf build/packages
+  mkdir -p build/packages
+  SOURCE_DATE_EPOCH="$time" cpack --config build/release/CPackConfig.cmake -B build/packages \
+    -D CPACK_DEBIAN_PACKAGE_RELEASE="$(date -u -d "@$time" +%Y%m%d%H%M%S)" >"$log" 2>&1 || {
+    cat "$log" >&2
+    fail "cpack failed; see above"
+  }
+  rm -rf build/packages/_CPack_Packages
+  ls build/packages/*.deb
+  [[ -n "$test" ]] || return 0
+  # Without root the test says that it is skipped.
+  if ((EUID == 0)); then need "$packages_clean_root"; fi
+  exec tests/packages/in-clean-debian.sh build/packages
+}
