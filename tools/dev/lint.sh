@@ -20,10 +20,17 @@ lint_sources() {
   done | sort -u
 }
 
-# same_code <commit> <file>: whether only comments and blank space of a file changed since the commit.
-same_code() {
-  local strip='g++ -fpreprocessed -dD -E -P -x c++ -'
-  git cat-file -e "$1:$2" 2>/dev/null && cmp -s <(git show "$1:$2" | $strip 2>/dev/null) <($strip <"$2" 2>/dev/null)
+# Prints the C++ code of the input without comments, blank space and includes.
+bare_code() { g++ -fpreprocessed -dD -E -P -x c++ - 2>/dev/null | sed '/^#include /d' | tr -d ' \n'; }
+
+# changed_code <commit>: the C++ files whose code changed since the commit. A file that has only moved is not among them.
+changed_code() {
+  local change before file
+  git diff --name-status --find-renames -l0 --diff-filter=d "$1" -- '*.cpp' '*.hpp' | while read -r change before file; do
+    file="${file:-$before}"
+    if [[ "$change" == A ]] || ! cmp -s <(git show "$1:$before" | bare_code) <(bare_code <"$file"); then echo "$file"; fi
+  done
+  git ls-files --others --exclude-standard -- '*.cpp' '*.hpp'
 }
 
 # lint_cpp <commit>: the C++ files that changed since that commit.
@@ -31,14 +38,7 @@ lint_cpp() {
   local base="$1" files=() sources=() units=() unit
   need "$packages_tidy"
   # Programs written against released commits stay as they are, and the consumer tests are projects of their own.
-  mapfile -t files < <(
-    {
-      git diff --name-only --diff-filter=d "$base" -- '*.cpp' '*.hpp'
-      git ls-files --others --exclude-standard -- '*.cpp' '*.hpp'
-    } | grep -vE '^tests/(released/[0-9a-f]+|consumer)/' | sort -u | while read -r file; do
-      same_code "$base" "$file" || echo "$file"
-    done
-  )
+  mapfile -t files < <(changed_code "$base" | grep -vE '^tests/(released/[0-9a-f]+|consumer)/' | sort -u)
   if ((${#files[@]} == 0)); then
     say "dev: no C++ code changed since ${base:0:10}"
     return
