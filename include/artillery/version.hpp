@@ -4,7 +4,7 @@
 /// This header alone defines the version; the build reads these three numbers.
 
 #define ARTILLERY_VERSION_MAJOR 0
-#define ARTILLERY_VERSION_MINOR 1
+#define ARTILLERY_VERSION_MINOR 3
 #define ARTILLERY_VERSION_PATCH 0
 
 #include <string_view>

@@ -503,7 +503,8 @@ TEST_CASE("the options --version and -V print the version", "[tool][command line
       (void)tool::parse_command_line({flag});
       FAIL("no text");
     } catch (const tool::help_requested& requested) {
-      CHECK(requested.text == "artillery " + std::string{artillery::version_text} + "\n");
+      CHECK_THAT(requested.text, Catch::Matchers::Matches("artillery " + std::string{artillery::version_text} +
+                                                          R"(( \([0-9a-f]{8,}\))?\n)"));
     }
   }
 }

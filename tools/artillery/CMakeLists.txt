@@ -94,6 +94,7 @@ add_library(artillery_command STATIC
   redis/words.cpp
   redis/workspace.cpp
   suggestion.cpp
+  version_line.cpp
 )
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -110,6 +111,17 @@ if(TARGET artillery_tls)
   target_link_libraries(artillery_command PRIVATE artillery_tls)
   set_source_files_properties(key_support.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_TLS)
 endif()
+# Likewise for the commit. Git's log of HEAD changes with it, and lets CMake configure again.
+set(commit "")
+if(EXISTS "${PROJECT_SOURCE_DIR}/.git")
+  execute_process(COMMAND git rev-parse --short=8 HEAD WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+endif()
+if(EXISTS "${PROJECT_SOURCE_DIR}/.git/logs/HEAD")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.git/logs/HEAD")
+endif()
+set_source_files_properties(version_line.cpp
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_DEFINITIONS "ARTILLERY_COMMIT=\"${commit}\"")
 # Always a unity build, since headers of the same few libraries take most of the compile time.
 set_target_properties(artillery_command PROPERTIES UNITY_BUILD ON CXX_EXTENSIONS OFF)
 

@@ -17,6 +17,7 @@
 #include "help_format.hpp"
 #include "notation.hpp"
 #include "verbatim_words.hpp"
+#include "version_line.hpp"
 
 namespace tool {
 
@@ -118,10 +119,6 @@ std::string host_name() {
   if (::gethostname(name.data(), name.size() - 1) != 0 || name[0] == '\0') return "agent";
   std::string text{name.data()};
   return text.substr(0, std::min(text.find('.'), artillery::membership::name_size_max));
-}
-
-std::string version_line() {
-  return "artillery " + std::string{artillery::version_text} + '\n';
 }
 
 namespace {

@@ -12,9 +12,6 @@
 
 namespace tool {
 
-/// The output of `artillery --version`, a line.
-[[nodiscard]] std::string version_line();
-
 /// The name of this machine without its domain.
 [[nodiscard]] std::string host_name();
 

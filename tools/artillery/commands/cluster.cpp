@@ -10,6 +10,7 @@
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
+#include "version_line.hpp"
 
 namespace tool {
 
