@@ -21,6 +21,7 @@ nav:
       - Overview: index.md
       - When to take something else: reference/alternatives.md
       - Limitations: reference/limitations.md
+      - Benchmark results: source/bench/RESULTS.md
   - Guides:
       - guides/three-machines.md
       - guides/embed-a-node.md
@@ -34,38 +35,44 @@ nav:
       - guides/rescue-data.md
       - guides/guarantees.md
       - guides/tuning.md
-  - Operate:
-      - The command: reference/command.md
-      - Configuration: reference/configuration.md
-      - Monitoring: reference/monitoring.md
-      - Security: reference/security.md
-      - Discovery on every network: reference/discovery-networks.md
-      - Measure your chain: reference/bench.md
-      - Membership settings: reference/membership-tuning.md
-  - Program:
+  - Library reference:
+      - reference/building.md
       - The node: reference/node.md
-      - Recovery: reference/recovery.md
-      - Data model: reference/data-model.md
-      - Other languages: reference/other-languages.md
-      - Clients of Redis: reference/redis.md
+      - reference/data-model.md
+      - reference/discovery.md
+      - Discovery on every network: reference/discovery-networks.md
       - Discovery providers: reference/discovery-providers.md
-      - Certificates: reference/certificates.md
+      - reference/membership.md
+      - Membership settings: reference/membership-tuning.md
+      - reference/replication.md
+      - reference/stores.md
+      - reference/certificates.md
+      - reference/other-languages.md
       - The simulator: reference/simulator.md
-      - Fail points: reference/fail-points.md
-  - Protocols and formats:
-      - Discovery: internals/discovery.md
-      - Membership: internals/membership.md
-      - Replication: internals/replication.md
-      - The register: internals/register.md
-      - Wire format: internals/wire-format.md
-      - Storage format: internals/storage-format.md
-      - History format: internals/history-format.md
-  - Evidence:
-      - Benchmark results: source/bench/RESULTS.md
-      - Verification: internals/verification.md
+      - reference/fail-points.md
+  - Operations reference:
+      - reference/command.md
+      - reference/agent.md
+      - Configuration: reference/configuration.md
+      - reference/monitoring.md
+      - reference/security.md
+      - Recovery: reference/recovery.md
+      - reference/redis.md
+      - reference/bench.md
+      - reference/versions.md
+  - Internals:
+      - internals/discovery.md
+      - internals/membership.md
+      - internals/replication.md
+      - internals/register.md
+      - internals/node.md
+      - internals/wire-format.md
+      - internals/storage-format.md
+      - internals/verification.md
       - Simulating: internals/simulating.md
       - The explorer: internals/explorer.md
-      - Scenarios: internals/scenarios.md
+      - internals/scenarios.md
+      - internals/history-format.md
   - Project:
       - Architecture: source/ARCHITECTURE.md
       - Contributing: source/CONTRIBUTING.md

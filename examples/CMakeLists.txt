@@ -14,6 +14,9 @@ foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dn
   artillery_example(${name} LINKS ${room})
 endforeach()
 
+# The program of README.md.
+artillery_example(hello LINKS node)
+
 # Without replication: `artillery/node/forward_seeds.hpp` needs only these two modules.
 artillery_example(find_members LINKS discovery membership)
 

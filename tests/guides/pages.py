@@ -97,6 +97,13 @@ def check_excerpt(step):
         rest = "\n" + rest
 
 
+def check_readme():
+    """The README shows the whole example, without the comment in its first line."""
+    program = (ROOT / "examples/hello.cpp").read_text().partition("\n")[2]
+    if f"```cpp\n{program}```" not in (ROOT / "README.md").read_text():
+        raise Wrong("the program in README.md differs from examples/hello.cpp; copy it again, without its first line")
+
+
 def check(name):
     """Checks what needs no machines."""
     page = (GUIDES / f"{name}.md").read_text()

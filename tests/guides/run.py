@@ -168,7 +168,8 @@ def main():
     if not arguments.guides:
         for guide in known:
             pages.check(guide)
-        print(f"right: the blocks of {len(known)} guides are marked, and their excerpts match")
+        pages.check_readme()
+        print(f"right: the blocks of {len(known)} guides are marked; their excerpts and the README's program match")
     elif not arguments.artillery and not (arguments.debian and arguments.packages):
         parser.error("name the command with --artillery, or a system with --debian and --packages")
     elif arguments.scratch and os.getpid() == 1:
