@@ -4,6 +4,7 @@
 
 #include "base/assert.hpp"
 #include "membership/mutant.hpp"
+#include "membership/swim/duplicate_ids.hpp"
 #include "membership/transport/datagram_room.hpp"
 
 namespace artillery::membership {
@@ -12,93 +13,451 @@ namespace {
 /// Number of nodes of other clusters that one input, or several in a row, can report.
 constexpr std::size_t foreign_max = 16;
 
+/// Number of times that an origin renews its facts within `sequence_jump_max` events.
+constexpr std::uint64_t facts_per_jump = 4;
+
 }  // namespace
 
 core::core(config settings, identity who, detail::random random)
-    : size_safe_{datagram_size_safe - encryption_overhead(settings)},
+    : datagrams_{settings},
+      streams_{detail::cluster_tag(settings.cluster)},
       config_{with_room_for_encryption(std::move(settings))},
-      self_{who},
-      cluster_{detail::cluster_tag(config_.cluster)},
       random_{random},
-      awareness_{config_.awareness_max},
-      members_{random_.fork("members").next()},
-      user_events_{random_.fork("user_events").next(), config_},
-      budget_{config_.bytes_per_second_max},
-      messages_{random_.fork("messages").next()} {
+      events_{random.fork("user_events").next(), config_},
+      messages_{random.fork("messages").next()},
+      self_{who},
+      roster_{random.fork("members").next()},
+      detector_{config_.awareness_max, static_cast<std::uint32_t>(random_.next())} {
   ARTILLERY_INVARIANT(!who.id.is_none());
-  last_sequence_ = static_cast<std::uint32_t>(random_.next());
-}
-
-void core::start(const endpoint& at, time_point now, effects_type& out) {
-  ARTILLERY_INVARIANT(phase_ == phase::idle && !at.is_none());
-  facts_ = std::make_shared<const facts>(facts{.name = config_.name.empty() ? to_short_string(self_.id) : config_.name,
-                                               .at = at,
-                                               .tags = config_.tags,
-                                               .version_newest = messages_version});
-  phase_ = phase::running;
-  events_agreed_at_ = now;
-  ++revision_;
-  for (seed& s : seeds_) s.next_try = now;
-  finish_input(now, out);
-  expire_seeds(now, out);
 }
 
 // ---- inputs ----
 
+void core::start(const endpoint& at, time_point now, effects_type& out) {
+  const step_context step = make_step(now, out);
+  self_.start(config_, at);
+  event_repair_.start(now);
+  seeds_.retry_all(step);
+  finish_input(step);
+  try_seeds(step);
+}
+
 void core::receive(const connection& from, bytes_view message, time_point now, effects_type& out) {
-  asked_ = from;
-  handle_message(from, message, now, out);
-  asked_ = {};
+  datagrams_.reply_to(from);
+  on_message(from, message, make_step(now, out));
+  datagrams_.reply_to({});
 }
 
-void core::handle_message(const connection& from, bytes_view message, time_point now, effects_type& out) {
-  if (phase_ == phase::left && from.is_stream) return out.close(from.number);
-  if (phase_ == phase::left) return answer_as_gone(from, message, out);
-  if (!active()) return;
-  note_pause(now, out);
-  budget_.refill(now);
-  if (from.is_stream) {
-    receive_frame(from, message, now, out);
+void core::link(const connection& which, link_state state, time_point now, effects_type& out) {
+  // A node that has left closes new connections at once, so that the peer does not wait.
+  if (has_left() && state == link_state::up) return out.close(which.number);
+  if (!self_.is_active() || !which.is_stream) return;
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  stream* known = streams_.find(which.number);
+  if (state == link_state::down) {
+    if (known == nullptr) return;
+    if (known->purpose == stream_purpose::ping && !known->up) detector_.on_refusal(known->peer, now);
+    on_stream_failed(*known, step);
+  } else if (state == link_state::up) {
+    publish_address(addresses_.on_contact(which, step), step);
+    if (known != nullptr) {
+      known->certified = which.certified.node;
+      on_opened(*known, step);
+    } else if (!streams_.accept(which, step)) {
+      return;
+    }
+  }
+  finish_input(step);
+}
+
+void core::not_opened(const connection& which, time_point now, effects_type& out) {
+  if (mutant(mutation::shortage_is_refusal)) return link(which, link_state::down, now, out);
+  if (!self_.is_active()) return;
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  const stream* known = streams_.find(which.number);
+  if (known == nullptr) return;
+  on_stream_lost(*known, step);
+  finish_input(step);
+}
+
+void core::transfer(const connection& which, time_point now, effects_type& out) {
+  if (!self_.is_active()) return;
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  streams_.on_progress(which.number, step);
+  finish_input(step);
+}
+
+void core::expire(time_point now, effects_type& out) {
+  if (!has_expired(next_deadline(), now)) return;
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  datagrams_.refill(now);
+  if (leave_.has_timed_out(now)) return finish_leave();
+  expire_probe(step);
+  detector_.expire_relays(datagrams_, step);
+  while (member_row* row = roster_.expired_suspect(now)) declare_failed(*row, step);
+  expire_events(step);
+  try_seeds(step);
+  for (const stream& late : streams_.overdue(now)) {
+    streams_.close(late.number, step);
+    on_stream_failed(late, step);
+  }
+  exchange_.expire(streams_, step);
+  if (const auto attempt = reconnector_.expire(step); attempt.target != nullptr) {
+    if (present() == 0) detector_.cancel_checks();  // without members to probe, nothing else clears them
+    check_member(*attempt.target, step);
+    if (attempt.exchanges) streams_.open(stream_purpose::exchange, attempt.target->at(), step);
+  }
+  reap(step);
+  if (gossip_.is_tick_due(now)) measure_paths(gossip_.send_round(news(), datagrams_, step), step);
+  if (gossip_.is_push_due(now)) measure_paths(gossip_.push(news(), datagrams_, step), step);
+  if (const member_row* row = gossip_.expire_follow_up(step)) check_member(*row, step);
+  send_farewells(step);
+  carry_out(self_.expire(config_, now), step);
+  finish_input(step);
+}
+
+std::optional<time_point> core::next_deadline() const {
+  if (!self_.is_active()) return std::nullopt;
+  earliest_deadline first;
+  const auto add = [&](const auto&... part) { (part.add_deadlines(first), ...); };
+  add(streams_, fetches_, messages_, queries_, self_, roster_, detector_, exchange_, seeds_, reconnector_, leave_);
+  gossip_.add_deadlines(first, config_);
+  first.add(events_.next_deadline());
+  return first.value();
+}
+
+/// Detects a pause: a timer that fires far too late means that this process was stopped or starved. What it missed
+/// meanwhile says nothing about other members, so all deadlines are postponed by that time.
+void core::detect_pause(const step_context& step) {
+  const duration late = step.now - should_have_run(step.now);
+  ran_at_ = step.now;
+  if (late <= config_.probe_timeout / 2 || mutant(mutation::trusts_after_pause)) return;
+  ++counters_.pauses_noticed;
+  const auto postpone = [&](auto&... part) { (part.postpone(late), ...); };
+  postpone(streams_, events_, fetches_, messages_, queries_);
+  postpone(self_, roster_, gossip_, exchange_, seeds_, reconnector_, leave_);
+  detector_.on_pause(late);
+  if (late < config_.probe_interval) return;
+  step.out.deliver(paused{late});
+  if (late < suspicion_timeout_min(config_.suspicion_mult, present() + 1, config_.probe_interval)) return;
+  // After a pause as long as a suspicion, other members may have declared this node failed, and it may have missed
+  // failures. So views are compared at once.
+  exchange_.hasten(step.now);
+  seeds_.retry_all(step);
+}
+
+/// The latest time at which this process should have run. A deadline that an input set in the past (a confirmation that
+/// shortens a suspicion) was not missed, since the process ran at that input.
+time_point core::should_have_run(time_point now) const {
+  const auto due = next_deadline();
+  return due ? std::max(*due, ran_at_) : now;
+}
+
+/// Ends every input: sends news at once, and sets the timers that the new state needs.
+void core::finish_input(const step_context& step) {
+  if (!self_.is_active()) return;
+  ran_at_ = step.now;
+  datagrams_.refill(step.now);
+  gossip_.expire_recent(step);
+  messages_.poll(streams_, step);
+  queries_.poll(datagrams_, step);
+  fetches_.poll(events_, paths_.is_cut_off_from_streams(), streams_, step);
+  gossip_.send_to_group(news(), datagrams_, step);
+  if (gossip_.wants_push()) measure_paths(gossip_.push(news(), datagrams_, step), step);
+  datagrams_.flush_wrapped(streams_, step);
+  detector_.schedule(step);
+  exchange_.schedule(step);
+  gossip_.schedule(step);
+  reconnector_.schedule(step);
+  roster_.schedule(step);
+  if (!self_.is_leaving()) return;
+  if (present() == 0 || (leave_.is_acknowledged() && !gossip_.has_own_news(self_.id()))) finish_leave();
+}
+
+void core::finish_leave() {
+  self_.finish_leave();
+  messages_.give_up_all(errc::has_left);
+  queries_.end_all();
+}
+
+// ---- the user's calls ----
+
+std::error_code core::add_seed(const endpoint& at, time_point now, effects_type& out, seed_kind kind) {
+  if (at.is_none()) return errc::invalid_argument;
+  if (self_.is_leaving() || has_left()) return errc::has_left;
+  // A given seed may be an address that moves from machine to machine.
+  if (kind == seed_kind::advisory && addresses_.is_own(at, self_)) return {};
+  const step_context step = make_step(now, out);
+  const auto added = seeds_.add(at, kind, step);
+  if (added.is_new) try_seeds(step);
+  return added.error;
+}
+
+std::error_code core::leave(time_point now, effects_type& out, std::string reason) {
+  if (const auto error = self_.require_running()) return error;
+  if (reason.size() > leave_reason_size_max) return errc::too_large;
+  const step_context step = make_step(now, out);
+  self_.begin_leave(std::move(reason));
+  leave_.begin(step);
+  detector_.on_leave();
+  seeds_.clear();
+  gossip_.add_claim(self_.id());
+  gossip_.add_group_claim(self_.id(), config_);
+  send_farewells(step);
+  finish_input(step);
+  return {};
+}
+
+std::error_code core::move_to(const endpoint& at, time_point now, effects_type& out) {
+  if (at.is_none()) return errc::invalid_argument;
+  if (const auto error = self_.require_running()) return error;
+  const step_context step = make_step(now, out);
+  addresses_.pin();
+  if (publish_address(at, step)) finish_input(step);
+  return {};
+}
+
+std::error_code core::choose_address(std::vector<endpoint> machine, time_point now, effects_type& out) {
+  if (const auto error = self_.require_running()) return error;
+  const step_context step = make_step(now, out);
+  if (!publish_address(addresses_.set_machine(std::move(machine), self_), step)) return {};
+  seeds_.retry_all(step);  // perhaps they can be reached only now
+  finish_input(step);
+  return {};
+}
+
+std::error_code core::set_tags(tag_map tags, time_point now, effects_type& out) {
+  if (self_.is_leaving() || has_left()) return errc::has_left;
+  if (size_of(tags) > tags_size_max) return errc::too_large;
+  if (self_.is_idle()) {
+    config_.tags = std::move(tags);
+    return {};
+  }
+  const step_context step = make_step(now, out);
+  carry_out(self_.set_tags(std::move(tags)), step);
+  finish_input(step);
+  return {};
+}
+
+/// The claim that spreads is that of a member that left, with a reserved reason. If the member is alive, it answers the
+/// claim with a higher incarnation, and so joins again.
+std::error_code core::forget(const node_id& id, time_point now, effects_type& out) {
+  if (const auto error = self_.require_running()) return error;
+  member_row* row = roster_.table().find(id);
+  if (row == nullptr || !row->is_listed()) return errc::unknown_member;
+  if (row->present()) return errc::invalid_argument;
+  claim removal = accusation_of(*row, member_state::left, self_);
+  removal.reason = forgotten_reason;
+  // Other members accept a second claim that a member left only at a higher incarnation.
+  if (row->standing.state == member_state::left) ++removal.incarnation;
+  const step_context step = make_step(now, out);
+  update_member(*row, {removal.boot, removal.incarnation, removal.state}, removal, step);
+  finish_input(step);
+  return {};
+}
+
+std::error_code core::broadcast(std::string topic, bytes payload, time_point now, effects_type& out) {
+  const step_context step = make_step(now, out);
+  gossip_.expire_recent(step);
+  if (const auto error = may_publish(topic)) return error;
+  if (payload.size() > broadcast_size_max(config_, topic)) return errc::too_large;
+  if (!has_room(payload.size())) return errc::would_overflow;
+  publish_event(std::move(topic), std::move(payload), nullptr, step);
+  return {};
+}
+
+std::error_code core::send(std::uint64_t call, const node_id& to, std::string topic, bytes payload,
+                           const send_options& how, time_point now, effects_type& out) {
+  if (const auto error = self_.require_running()) return error;
+  const step_context step = make_step(now, out);
+  auto submitted = messages_.submit(call, to, std::move(topic), std::move(payload), how, datagrams_, step);
+  if (submitted.error) return submitted.error;
+  if (submitted.datagram) {
+    send_with_news(datagrams_.way_to(submitted.to), datagrams_.begin(std::move(*submitted.datagram)), {}, step);
+    measure_paths({.targets = {submitted.to}, .size = submitted.size}, step);
+  }
+  finish_input(step);
+  return {};
+}
+
+std::error_code core::query(std::uint64_t call, std::string topic, bytes payload, const query_options& options,
+                            time_point now, effects_type& out) {
+  if (const auto error = may_publish(topic)) return error;
+  if (const auto error = queries_.validate(topic, payload, options, config_)) return error;
+  const step_context step = make_step(now, out);
+  auto [open, asks] = queries::prepare(call, options, events_, step);
+  if (asks == nullptr) {
+    queries_.ask_directly(std::move(open), std::move(topic), std::move(payload), events_.next_time(), now);
+    finish_input(step);
   } else {
-    ++counters_.datagrams_received;
-    auto read = read_datagram(message, cluster_);
-    if (read.error) return drop(read.error, from);
-    handle(from, read.value, now, out);
+    publish_event(std::move(topic), std::move(payload), std::move(asks), step);
+    queries_.ask(std::move(open));
   }
-  finish_input(now, out);
+  return {};
 }
 
-void core::handle(const connection& from, packet& m, time_point now, effects_type& out) {
-  const bool exchanged = std::holds_alternative<view_summary>(m.body);
-  const endpoint& peer = from.peer;
-  hear_items(m.items, exchanged ? path::exchange : path::gossip, peer, now, out);
-  if (const auto* p = std::get_if<ping>(&m.body)) return on_ping(peer, *p, now, out);
-  if (const auto* a = std::get_if<ack>(&m.body)) {
-    choose_way(peer, *a, out);
-    note_passage(peer, *a, now);
-    measure_round_trip(peer, *a, now, out);
-    return on_ack(peer, *a, now, out);
-  }
-  if (const auto* r = std::get_if<ping_request>(&m.body)) return on_ping_request(peer, *r, now, out);
-  if (const auto* n = std::get_if<nack>(&m.body)) return on_nack(peer, *n);
-  if (const auto* s = std::get_if<stranger>(&m.body)) return on_stranger(peer, *s, now, out);
-  if (std::holds_alternative<announce>(m.body)) return on_announce(peer, m.items, out);
-  if (const auto* v = std::get_if<view_summary>(&m.body)) return on_view_summary(peer, *v, now, out);
-  if (const auto* b = std::get_if<view_buckets>(&m.body)) return on_view_buckets(peer, *b, out);
-  if (const auto* e = std::get_if<event_summary>(&m.body)) return on_event_summary(peer, *e, now, out);
-  if (const auto* d = std::get_if<direct>(&m.body)) return on_direct(peer, *d, out);
-  if (const auto* r = std::get_if<receipt>(&m.body)) return on_receipt(peer, *r);
-  if (const auto* q = std::get_if<direct_query>(&m.body)) return on_direct_query(*q, now, out);
-  if (const auto* r = std::get_if<reply>(&m.body)) return on_reply(peer, *r, out);
-  if (const auto* r = std::get_if<reply_receipt>(&m.body)) return on_reply_receipt(peer, *r);
+std::error_code core::answer(const node_id& asker, std::uint64_t number, bytes payload, time_point now,
+                             effects_type& out) {
+  if (const auto error = self_.require_running()) return error;
+  const step_context step = make_step(now, out);
+  if (const auto error = queries_.respond(asker, number, std::move(payload), messages_, datagrams_, step)) return error;
+  finish_input(step);
+  return {};
 }
 
-void core::hear_items(items& what, path how, const endpoint& from, time_point now, effects_type& out) {
-  for (const claim& c : what.claims) {
-    apply(c, how, now, out);
-    hear_twin(c, from, out);
+// ---- datagrams and streams ----
+
+void core::on_message(const connection& from, bytes_view message, const step_context& step) {
+  if (self_.is_idle()) return;
+  if (self_.is_active()) {
+    detect_pause(step);
+    datagrams_.refill(step.now);
   }
-  for (event_record& e : what.events) hear_event(e, from, now, out);
+  if (from.is_stream) {
+    if (has_left()) return step.out.close(from.number);
+    on_frame(from, message, step);
+    return finish_input(step);
+  }
+  ++counters_.datagrams_received;
+  auto read = datagrams_.read(message);
+  if (read.error) return drop(read.error, from);
+  if (self_.is_active()) {
+    on_datagram(from.peer, read.value, step);
+    finish_input(step);
+  } else if (const auto* asked = std::get_if<ping>(&read.value.body)) {
+    // A node that has left answers pings with its `left` claim, as long as its process runs.
+    datagrams_.send_with_own_claim(from.peer, plain_answer(*asked, step), step);
+  }
+}
+
+void core::on_datagram(const endpoint& from, packet& m, const step_context& step) {
+  const message_body& body = m.body;
+  const message_kind kind = kind_of(body);
+  for (const claim& heard : m.items.claims) {
+    apply(heard, kind == message_kind::view_summary ? claim_source::exchange : claim_source::gossip, step);
+    if (!self_.is_running() || heard.facts == nullptr || heard.facts->at != from) continue;
+    if (heard.state < member_state::failed) {
+      check_twin(twin_of_sender(heard, step), step);
+    } else {
+      // A process that has left still answers pings. That is no conflict.
+      detector_.cancel_twin_checks(heard.about, heard.boot);
+    }
+  }
+  for (event_record& record : m.items.events) on_event(record, from, step);
+  switch (kind) {
+    case message_kind::ping: return on_ping(from, std::get<ping>(body), step);
+    case message_kind::ack: return on_datagram_ack(from, std::get<ack>(body), step);
+    case message_kind::ping_request: return on_ping_request(from, std::get<ping_request>(body), step);
+    case message_kind::nack: return detector_.on_nack(from, std::get<nack>(body));
+    case message_kind::stranger: return on_stranger(from, std::get<stranger>(body), step);
+    case message_kind::announce: return answer_announce(from, m.items, roster_, datagrams_, step);
+    case message_kind::view_buckets:
+      return view_repair::on_buckets(from, std::get<view_buckets>(body), datagrams_, step);
+    case message_kind::view_summary:
+      return view_repair_.on_summary(from, std::get<view_summary>(body), roster_, datagrams_, step);
+    case message_kind::event_summary:
+      return event_repair_.on_summary(from, std::get<event_summary>(body), events_, datagrams_, step);
+    case message_kind::direct: {
+      const auto& d = std::get<direct>(body);
+      const member_row* answerer = messages_.on_direct(from, d, datagrams_, step);
+      if (answerer != nullptr) queries_.take(d.question, answerer->key, &d.payload, counters_);
+      return;
+    }
+    case message_kind::receipt: return messages_.on_receipt(from, std::get<receipt>(body), step);
+    case message_kind::direct_query:
+      return queries_.on_direct_query(std::get<direct_query>(body), messages_, events_, step);
+    case message_kind::reply: return queries_.on_reply(from, std::get<reply>(body), datagrams_, step);
+    case message_kind::reply_receipt: return queries_.on_reply_receipt(from, std::get<reply_receipt>(body), step);
+    default: return;  // gossip has only items, and the other kinds belong on streams
+  }
+}
+
+void core::on_frame(const connection& from, bytes_view frame, const step_context& step) {
+  stream* by = streams_.find(from.number);
+  if (by == nullptr) return;  // already closed here
+  const bool is_served = by->purpose == stream_purpose::serve;
+  auto read = streams_.read(*by, frame, counters_);
+  if (read.error) {
+    drop(read.error, from);
+    if (read.error != errc::wrong_cluster) return streams_.close(from.number, step);
+    // The side that accepted the stream answers first, so that both sides can report the difference. Otherwise the
+    // other side would only see that its connections end.
+    if (is_served) streams_.send(*by, stranger{}, step);
+    const endpoint peer = by->peer;
+    abort_stream(*by, step);
+    return seeds_.on_foreign(peer);
+  }
+  if (const auto* part = std::get_if<push_pull>(&read.value.body)) return on_push_pull(*by, *part, step);
+  if (is_served) return on_request(*by, read.value.body, step);
+  on_response(*by, read.value, step);
+}
+
+/// Handles a frame on a stream that the peer has opened.
+void core::on_request(stream& by, const message_body& body, const step_context& step) {
+  if (const auto* p = std::get_if<ping>(&body)) return streams_.send(by, plain_answer(*p, step), step);
+  if (const auto* w = std::get_if<wrapped>(&body)) return on_wrapped(by, *w, step);
+  if (const auto* r = std::get_if<event_request>(&body)) return fetches::on_request(by, *r, events_, streams_, step);
+  if (const auto* b = std::get_if<view_buckets>(&body)) {
+    return state_exchange::on_buckets(by, *b, roster_, events_, streams_, step);
+  }
+  if (const auto* d = std::get_if<direct>(&body)) {
+    const member_row* answerer = messages_.on_direct(by, *d, streams_, step);
+    if (answerer != nullptr) queries_.take(d->question, answerer->key, &d->payload, counters_);
+    return;
+  }
+  streams_.close(by.number, step);  // an unexpected frame
+}
+
+/// Handles a frame on a stream that this node has opened.
+void core::on_response(stream& by, packet& m, const step_context& step) {
+  if (const auto* r = std::get_if<receipt>(&m.body); r != nullptr && by.purpose == stream_purpose::messages) {
+    return messages_.on_receipt(by, *r, streams_, step);
+  }
+  if (const auto* b = std::get_if<view_buckets>(&m.body); b != nullptr && by.purpose == stream_purpose::compare) {
+    return state_exchange::on_buckets(by, *b, roster_, events_, streams_, step);
+  }
+  const auto* acked = std::get_if<ack>(&m.body);
+  const auto* other = std::get_if<stranger>(&m.body);
+  // If another process answers there, its view is compared as well.
+  const bool compares = by.purpose == stream_purpose::compare && (acked != nullptr || other != nullptr);
+  const digests theirs = acked == nullptr ? digests{} : acked->digests;
+  if (compares && theirs.view != view_digest(step)) {
+    return state_exchange::on_difference(by, roster_, events_, streams_, step);
+  }
+  // Any other frame is the last one of its stream, or unexpected, or late.
+  const stream ended = by;
+  streams_.close(ended.number, step);
+  if (compares) {
+    compare(theirs, ended.peer, step);
+  } else if (ended.purpose == stream_purpose::fetch && std::holds_alternative<event_reply>(m.body)) {
+    if (event_record* record = fetches_.on_reply(ended.number, m.items, step)) on_event(*record, ended.peer, step);
+  } else if (ended.purpose == stream_purpose::ping && detector_.current() && detector_.current()->at == ended.peer) {
+    if (acked != nullptr) on_ack(ended.peer, *acked, step);
+    if (other != nullptr) on_stranger(ended.peer, *other, step);
+  }
+}
+
+void core::on_wrapped(stream& by, const wrapped& m, const step_context& step) {
+  by.deadline = step.now + config_.stream_timeout;
+  member_row* sender = roster_.table().find(m.sender);
+  if (sender == nullptr) {
+    ++counters_.dropped_unknown_origin;
+    return;
+  }
+  auto read = datagrams_.read(m.datagram.view());
+  if (!read.error && is_of_probe(kind_of(read.value.body))) read.error = errc::malformed;
+  if (read.error) return drop(read.error, connection::datagram(sender->at()));
+  const bool is_small = datagrams_.is_small(m.datagram.size());  // a large one says nothing about the others
+  if (is_small && !sender->path.is_blocked()) {
+    sender->path.fails_there();
+    check_member(*sender, step);  // the ack shows whether datagrams pass again
+  }
+  const endpoint from = sender->at();
+  on_datagram(from, read.value, step);
 }
 
 void core::drop(std::error_code why, const connection& from) {
@@ -116,397 +475,504 @@ void core::drop(std::error_code why, const connection& from) {
   }
 }
 
-/// Ends every input: sends news at once, and sets the timers that the new state needs.
-void core::finish_input(time_point now, effects_type& out) {
-  if (!active()) return;
-  ran_at_ = now;
-  budget_.refill(now);
-  forget_old_sayings(now);
-  tend_messages(now, out);
-  tend_queries(now, out);
-  tend_fetches(now, out);
-  if (group_news_.waits()) say_to_group(out);
-  if (push_wanted_) push_news(now, out);
-  tend_wrapped(now, out);
-  const bool company = members_.present() > 0;
-  const auto keep = [&](std::optional<time_point>& timer, bool wanted, duration first) {
-    if (!wanted) {
-      timer.reset();
-    } else if (!timer) {
-      timer = now + first;
+/// Sends the first frame on a stream that this node has opened.
+void core::on_opened(stream& by, const step_context& step) {
+  if (!streams_.verify_peer(by, by.who)) return abort_stream(by, step);
+  by.up = true;
+  member_row* partner = roster_.table().present_at(by.peer);
+  if (partner != nullptr) paths_.on_opened(*partner);
+  if (sends_later(by.purpose)) {
+    by.deadline = step.now + config_.stream_timeout;
+  } else if (by.purpose == stream_purpose::ping) {
+    const auto& current = detector_.current();
+    if (!current || current->answered || current->at != by.peer) return streams_.close(by.number, step);
+    streams_.send(by, make_ping(current->sequence, current->addressee, step), step);
+  } else if (by.purpose == stream_purpose::compare && partner != nullptr) {
+    streams_.send(by, make_ping(detector_.next_sequence(), partner->tag(), step), step);
+  } else {
+    state_exchange::send_view(by, false, roster_, events_, streams_, step);
+  }
+}
+
+/// Handles a stream that broke, was refused or timed out. That may say something about the path to its peer.
+void core::on_stream_failed(stream lost, const step_context& step) {
+  const member_row* row = lost.up ? nullptr : path_monitor::on_unopened(lost, roster_.table());
+  if (row != nullptr) check_member(*row, step);
+  on_stream_lost(lost, step);
+}
+
+void core::on_stream_lost(stream lost, const step_context& step) {
+  streams_.remove(lost.number);
+  if (lost.purpose == stream_purpose::datagrams) datagrams_.drop_wrapped(lost.who);
+  if (lost.purpose == stream_purpose::join && !lost.greeted) seeds_.on_missed(lost.peer, datagrams_, step);
+}
+
+void core::abort_stream(const stream& which, const step_context& step) {
+  step.out.close(which.number);
+  on_stream_lost(which, step);
+}
+
+// ---- failure detection ----
+
+void core::expire_probe(const step_context& step) {
+  const auto& current = detector_.current();
+  if (const auto request = detector_.ask_helpers(step)) {
+    for (const endpoint& helper : current->helpers) {
+      send_with_news(datagrams_.way_to(helper), datagrams_.begin(*request), {}, step);
     }
+    stream* over_tcp = streams_.open(stream_purpose::ping, current->at, step);
+    if (over_tcp != nullptr) over_tcp->deadline = *detector_.interval_end();
+  }
+  if (const member_row* row = detector_.expire_refused(roster_.table(), step.now)) suspect(*row, step);
+  if (!has_expired(detector_.interval_end(), step.now)) return;
+  if (const member_row* row = detector_.end_probe(roster_.table(), step)) suspect(*row, step);
+  const member_row* target = detector_.start_probe(roster_.table(), step);
+  if (target == nullptr) return;
+  send_ping(datagrams_.way_to(current->at), current->sequence, current->addressee, target, step);
+  if (!current->elsewhere.is_none()) {
+    send_ping(datagrams_.way_to(current->elsewhere), current->sequence, current->addressee, target, step);
+  }
+  paths_.test_streams(*target, streams_, step);
+}
+
+void core::on_ping(const endpoint& from, const ping& m, const step_context& step) {
+  if (m.addressee != self_.tag() && !mutant(mutation::answers_for_anybody)) {
+    return datagrams_.send_with_own_claim(from, stranger{m.sequence}, step);
+  }
+  member_row* sender = roster_.table().find(m.sender);
+  const bool as_said = sender == nullptr || sender->facts->at == from;
+  if (sender != nullptr) sender->other.hear_ping(as_said ? endpoint{} : from);
+  datagram_writer writer = datagrams_.begin(
+      ack{.sequence = m.sequence, .digests = own_digests(step), .seen_at = as_said ? endpoint{} : from});
+  const node_id included = add_accusation(writer, sender);
+  send_with_news(datagrams_.way_to(from), writer, included, step);
+  if (sender != nullptr) compare(m.digests, from, step);
+}
+
+void core::on_ping_request(const endpoint& from, const ping_request& m, const step_context& step) {
+  const member_row* target = table().find(m.target);
+  const auto sequence = detector_.add_relay(datagrams_.way_to(from), m, target, step);
+  if (!sequence) return datagrams_.send(from, nack{m.sequence}, step);
+  send_ping(datagrams_.way_to(target->at()), *sequence, m.addressee, target, step);
+}
+
+/// An ack that arrives as a datagram also measures the path to its sender.
+void core::on_datagram_ack(const endpoint& from, const ack& m, const step_context& step) {
+  member_table& rows = roster_.table();
+  if (member_row* row = detector_.acking_target(from, m, rows)) paths_.choose_way(*row, from, rows, step);
+  paths_.on_ack(from, m, rows, step.now);
+  if (const member_row* row = detector_.measure_round_trip(from, m, rows, step.now)) {
+    publish_address(addresses_.on_observed(*row, m.seen_at, step), step);
+  }
+  on_ack(from, m, step);
+}
+
+void core::on_ack(const endpoint& from, const ack& m, const step_context& step) {
+  const auto answered = detector_.on_ack(from, m, roster_.table());
+  if (const auto* relayed = std::get_if<relay>(&answered)) {
+    send_with_news(relayed->asker, datagrams_.begin(ack{relayed->asker_sequence, own_digests(step)}), {}, step);
+  } else if (const auto* checked = std::get_if<check>(&answered)) {
+    if (checked->twin != 0) {
+      if (checked->target == self_.id()) self_.on_twin_ack(checked->twin, step.now);
+      return check_twin(confirm_twin(*checked, roster_.table(), step), step);
+    }
+    if (const member_row* row = table().find(checked->target)) {
+      if (checked->farewell) leave_.on_ack(*row);
+      publish_address(addresses_.on_observed(*row, m.seen_at, step), step);
+    }
+    compare(m.digests, from, step);
+  } else if (const auto* probed = std::get_if<failure_detector::probe_success>(&answered)) {
+    member_row* row = probed->is_detour ? roster_.table().find(probed->target) : nullptr;
+    if (row != nullptr && row->present()) {
+      paths_.on_detour(*row);
+      check_member(*row, step);  // perhaps only one datagram was lost
+    }
+    compare(m.digests, from, step);
+  }
+}
+
+/// Another process answers at the address of the member that was pinged, so that member is gone. But if the two publish
+/// one address, the answer says nothing about the member. Then it can refute, as any suspicion.
+void core::on_stranger(const endpoint& from, const stranger& m, const step_context& step) {
+  member_row* row = detector_.on_stranger(from, m, roster_.table());
+  if (row == nullptr) return;
+  if (row->shares_address) return suspect(*row, step);
+  declare_failed(*row, step);
+}
+
+ping core::make_ping(std::uint32_t sequence, std::uint32_t addressee, const step_context& step) const {
+  return {.sequence = sequence, .addressee = addressee, .sender = self_.name(), .digests = own_digests(step)};
+}
+
+message_body core::plain_answer(const ping& m, const step_context& step) const {
+  if (m.addressee != self_.tag()) return stranger{m.sequence};
+  return ack{m.sequence, own_digests(step)};
+}
+
+void core::send_ping(const connection& to, std::uint32_t sequence, std::uint32_t addressee, const member_row* target,
+                     const step_context& step) {
+  datagram_writer writer = datagrams_.begin(make_ping(sequence, addressee, step));
+  const node_id included = add_accusation(writer, target);
+  // Others must learn of this process, too, if a later one uses its id.
+  if (self_.has_rival()) writer.add(self_.own_claim());
+  send_with_news(to, writer, included, step);
+}
+
+/// Lifeguard's buddy system: a ping or ack to a member that is suspected or declared failed here carries that claim, so
+/// that the member can refute it. Returns its id if the claim was added.
+node_id core::add_accusation(datagram_writer& writer, const member_row* receiver) const {
+  const bool is_accused = receiver != nullptr && receiver->standing.state != member_state::alive;
+  return is_accused && writer.add(roster_.claim_about(*receiver, self_)) ? receiver->key : node_id{};
+}
+
+/// Sends one ping now, besides the regular probe. The system chooses the source address: if members cannot reach the
+/// advertised one, their acks to this ping still arrive, and name the right one.
+void core::check_member(const member_row& row, const step_context& step) {
+  const auto sequence = detector_.add_check(member_check(row), counters_);
+  if (sequence) send_ping(connection::datagram(row.at()), *sequence, row.tag(), &row, step);
+}
+
+void core::check_twin(const std::optional<check>& what, const step_context& step) {
+  if (!what) return;
+  const auto sequence = detector_.add_check(*what, counters_);
+  if (sequence) send_ping(datagrams_.way_to(what->at), *sequence, what->addressee, nullptr, step);
+}
+
+void core::send_farewells(const step_context& step) {
+  for (const member_row* row : leave_.expire(step)) {
+    datagram_writer writer = datagrams_.begin(make_ping(detector_.add_farewell(*row, counters_), row->tag(), step));
+    const node_id included = writer.add(self_.own_claim()) ? self_.id() : node_id{};
+    send_with_news(datagrams_.way_to(row->at()), writer, included, step);
+  }
+}
+
+// ---- claims ----
+
+void core::apply(const claim& heard, claim_source how, const step_context& step) {
+  if (heard.about == self_.id()) {
+    const auto reaction = self_.on_claim(heard, config_, step.now, counters_);
+    if (reaction.is_refutation) {
+      detector_.on_own_refutation();
+      addresses_.on_own_refutation(step.now);
+    }
+    return carry_out(reaction.action, step);
+  }
+  const auto [what, row, next] = roster_.weigh(heard, how, step);
+  switch (what) {
+    case ruling::kind::ignore: return;
+    case ruling::kind::confirm: return gossip_.add_claim(row->key);
+    case ruling::kind::insert: return insert_member(heard, next, how, step);
+    case ruling::kind::restart: return restart_member(*row, heard, step);
+    case ruling::kind::update: return update_member(*row, next, heard, step);
+    case ruling::kind::expel: return declare_failed(*row, step);
+    case ruling::kind::verify:
+      update_member(*row, next, heard, step);
+      roster_.shorten_suspicion(*row, heard.accuser, step);
+      return check_member(*row, step);
+  }
+}
+
+void core::insert_member(const claim& heard, const standing& first, claim_source how, const step_context& step) {
+  const member_row* before = table().present_at(heard.facts->at);
+  const node_id replaced = before == nullptr ? node_id{} : before->key;
+  const bool due = counts_from_facts(1);
+  member_row& row = roster_.insert(heard, first, step.now);
+  row.due = due;
+  events_.begin_life(row.key, heard.boot, heard.facts->events_sent);
+  if (first.state != heard.state) gossip_.add_claim(row.key);  // the roster has corrected the claim
+  if (!row.present()) return;                                  // a tombstone: not reported to the application
+  on_joined(row, step);
+  roster_.enter_state(row, {}, heard.accuser, step);
+  // A new member does not pass on its first view. In a large cluster that would take minutes, and all members know it.
+  if (how != claim_source::introduction) gossip_.add_claim(row.key);
+  // Only one process listens at an address. Ping the previous owner by its tag: if the new member answers instead, the
+  // previous owner is gone.
+  if (replaced.is_none()) return;
+  if (const member_row* old = table().find(replaced)) check_member(*old, step);
+}
+
+void core::restart_member(member_row& row, const claim& heard, const step_context& step) {
+  check_twin(twin_of_restarted(row, heard), step);
+  deliver(event_repair_.on_restart(row, events_), step);
+  row.due = counts_from_facts(2);  // one of these may be the member itself
+  roster_.restart(row, heard, step);
+  events_.begin_life(row.key, heard.boot, heard.facts == nullptr ? 0 : heard.facts->events_sent);
+  gossip_.add_claim(row.key);
+  if (!row.present()) return;
+  on_joined(row, step);
+  roster_.enter_state(row, {}, heard.accuser, step);
+}
+
+void core::update_member(member_row& row, const standing& next, const claim& heard, const step_context& step) {
+  const bool was_gone = !row.present();
+  const auto change = roster_.update(row, next, heard, step.now);
+  gossip_.add_claim(row.key);
+  if (!row.present()) {
+    event_repair_.on_member_gone(row, events_);
+    if (next.state == member_state::failed) gossip_.drop_failures_if_alone(table());
+  } else if (was_gone) {
+    event_repair_.on_member_back(row);
+    on_joined(row, step);
+    if (reconnector_.on_member_back(step)) streams_.open(stream_purpose::exchange, row.at(), step);
+  }
+  const bool is_alive = next.state == member_state::alive;
+  if (is_alive && change.before != member_state::alive) paths_.on_refutation(row);
+  roster_.enter_state(row, change, heard.accuser, step);
+  if (is_alive) addresses_.on_alive_claim(row, step);
+}
+
+void core::on_joined(member_row& row, const step_context& step) {
+  row.sent_before = events_.sent();
+  detector_.add_target(row, random_);
+  roster_.report_joined(row, step);
+}
+
+/// True if this node knows at least `known` members and is not being introduced. Then it takes the start position for a
+/// new member's events from the member's own facts.
+bool core::counts_from_facts(std::size_t known) const {
+  return present() >= known && !streams_.is_introducing();
+}
+
+void core::suspect(const member_row& row, const step_context& step) {
+  if (row.standing.state == member_state::alive) gossip_.add_group_claim(row.key, config_);
+  apply(accusation_of(row, member_state::suspect, self_), claim_source::gossip, step);
+}
+
+void core::declare_failed(member_row& row, const step_context& step) {
+  ARTILLERY_INVARIANT(row.present());
+  ++counters_.failures_declared;
+  gossip_.add_group_claim(row.key, config_);
+  const claim failure = accusation_of(row, member_state::failed, self_);
+  update_member(row, {failure.boot, failure.incarnation, failure.state}, failure, step);
+}
+
+/// The record of a member's events and messages is kept as long as its row: if it comes back, they must not be
+/// delivered again.
+void core::reap(const step_context& step) {
+  const auto retire = [&](const node_id& id) {
+    gossip_.remove_claim(id);
+    detector_.remove_target(*roster_.table().find(id));
   };
-  const auto some_part = [&](duration whole) {
-    return duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(whole.count())))};
-  };
-  const bool running = phase_ == phase::running;
-  // The first probe and exchange of a node start at a random time in the interval, so that nodes that are started
-  // together do not probe in step.
-  if (running && company && !probe_at_) probe_at_ = now + some_part(config_.probe_interval);
-  if (running && company && !push_pull_at_) push_pull_at_ = now + some_part(push_pull_interval());
-  keep(push_pull_at_, running && company, duration::zero());
-  keep(probe_at_, running && (company || probe_), config_.probe_interval);
-  keep(gossip_at_, company && (!claims_.empty() || !events_.empty()), slowed(config_.gossip_interval));
-  keep(reconnect_at_, running && members_.gone() > 0, config_.reconnect_interval);
-  if (members_.gone() == 0) reap_at_.reset();
-  if (members_.gone() > 0 && !reap_at_) reap_at_ = next_expiry(now);
-  finish_leaving();
-}
-
-/// Leaving is complete only when a member has acknowledged it. Otherwise all copies of the claim may have been lost.
-void core::finish_leaving() {
-  if (phase_ != phase::leaving) return;
-  const bool heard = farewell_heard_ || mutant(mutation::leaves_unheard);
-  const bool told = heard && !claims_.contains(self_.id) && own_unsaid_.count == 0;
-  if (members_.present() > 0 && !told) return;
-  finish_left();
-}
-
-void core::finish_left() {
-  phase_ = phase::left;
-  ++revision_;
-  messages_.give_up_all(errc::has_left);
-  queries_.end_all();
-}
-
-// ---- time ----
-
-template <class Visit>
-void core::for_each_timer(Visit visit) {
-  for (auto* timer : {&probe_at_, &gossip_at_, &push_at_, &compare_at_, &push_pull_at_, &reconnect_at_, &reap_at_,
-                      &leave_at_, &farewell_at_}) {
-    if (*timer) visit(**timer);
+  const auto [buried, forgotten] = roster_.reap(step);
+  for (const node_id& id : buried) retire(id);
+  for (const node_id& id : forgotten) {
+    retire(id);
+    events_.forget(id);
+    event_repair_.forget(id);
+    messages_.forget(id);
+    roster_.erase(id);
   }
-  for (relay& r : relays_) {
-    visit(r.nack_at);
-    visit(r.ends_at);
+}
+
+void core::carry_out(self_action action, const step_context& step) {
+  if (action == self_action::none) return;
+  if (action == self_action::ping_rival) return check_twin(self_.rival_check(), step);
+  if (action == self_action::publish_new_boot) {
+    events_.restamp(self_.boot());
+    messages_.give_up_spoken();
+    queries_.stop_repeating();
   }
-  for (seed& s : seeds_) visit(s.next_try);
-  for (stream& s : streams_) visit(s.deadline);
-  messages_.for_each_timer(visit);
-  queries_.for_each_timer(visit);
-  fetches_.for_each_timer(visit);
-  if (probe_) visit(probe_->timeout_at);
-  if (rival_) visit(rival_->next_at);
+  self_.renew_facts(events_.sent());
+  gossip_.add_claim(self_.id());
+  gossip_.add_group_claim(self_.id(), config_);
 }
 
-/// Detects a pause: a timer that fires far too late means that this process was stopped or starved. What it missed
-/// meanwhile says nothing about other members, so all deadlines are postponed by that time.
-void core::note_pause(time_point now, effects_type& out) {
-  const duration late = now - should_have_run(now);
-  ran_at_ = now;
-  if (late <= config_.probe_timeout / 2 || mutant(mutation::trusts_after_pause)) return;
-  ++counters_.pauses_noticed;
-  awareness_.worse();
-  for_each_timer([&](time_point& timer) { timer += late; });
-  suspicions_.postpone(late);
-  user_events_.postpone(late);
-  probe_.reset();
-  come_back(late, now, out);
+/// Returns false if this node already publishes that address.
+bool core::publish_address(const endpoint& address, const step_context& step) {
+  if (address == self_.address()) return false;
+  const endpoint before = self_.address();
+  carry_out(self_.move_to(address), step);
+  addresses_.report_move(before, step);
+  return true;
 }
 
-/// The latest time at which this process should have run. A deadline that an input set in the past (a confirmation that
-/// shortens a suspicion) was not missed, since the process ran at that input.
-time_point core::should_have_run(time_point now) const {
-  const auto due = next_deadline();
-  return due ? std::max(*due, ran_at_) : now;
+// ---- dissemination and anti-entropy ----
+
+/// Fills a datagram with news and sends it. The claim about `included` is already in it.
+void core::send_with_news(const connection& to, datagram_writer writer, const node_id& included,
+                          const step_context& step) {
+  gossip_.piggyback(writer, 1, included, news(), datagrams_.budget(), step);
+  datagrams_.send(to, writer, step);
 }
 
-void core::expire(time_point now, effects_type& out) {
-  if (!active()) return;
-  const auto due = next_deadline();
-  if (!due || *due > now) return;
-  note_pause(now, out);
-  budget_.refill(now);
-  if (leave_at_ && *leave_at_ <= now) return finish_left();
-  expire_probes(now, out);
-  expire_relays(now, out);
-  while (const suspicion* s = mutant(mutation::endless_suspicion) ? nullptr : suspicions_.expired(now)) {
-    declare_failed(node_id{s->about}, now, out);
+/// After a large datagram, sends a ping of the largest size to each receiver whose path is not known.
+void core::measure_paths(const disseminator::round& sent, const step_context& step) {
+  if (datagrams_.is_small(sent.size)) return;
+  for (const endpoint& to : sent.targets) {
+    member_row* row = roster_.table().present_at(to);
+    if (row == nullptr || !row->path.needs_measuring(step.now)) continue;
+    const std::uint32_t sequence = detector_.next_sequence();
+    row->path.measure(sequence, step.now);
+    datagram_writer writer = datagrams_.begin(make_ping(sequence, row->tag(), step), config_.datagram_max);
+    writer.fill(row->name());
+    datagrams_.send(to, writer, step);
   }
-  hold_fetched(now);
-  std::vector<event> events;
+}
+
+digests core::own_digests(const step_context& step) const {
+  return {.view = view_digest(step), .events = events_.digest(self_.name(), self_.boot(), table())};
+}
+
+/// Compares the digests of another member with the own ones. If they differ although no news is in transit, one of the
+/// two members has missed something.
+void core::compare(const digests& theirs, const endpoint& from, const step_context& step) {
+  if (mutant(mutation::no_digest_repair)) return;
+  if (!self_.is_running()) return;
+  const digests ours = own_digests(step);
+  const member_row* row = table().present_at(from);
+  if (row != nullptr && !row->takes_datagrams()) {
+    // One exchange over TCP shows what differs. Missing events are then fetched.
+    if (theirs != ours && view_repair_.try_begin(step)) streams_.open(stream_purpose::exchange, from, step);
+    return;
+  }
+  if (theirs.view != ours.view && !gossip_.has_claims()) view_repair_.on_difference(from, datagrams_, step);
+  if (row != nullptr) event_repair_.ask_about_ended(*row, events_, datagrams_, step);
+  if (theirs.events == ours.events) return event_repair_.on_agreement(step.now);
+  event_repair_.on_difference(from, gossip_.has_events(), events_, datagrams_, step);
+}
+
+void core::on_push_pull(stream& by, const push_pull& m, const step_context& step) {
+  // Applying a claim may open streams, so this one must be looked up again afterwards.
+  const std::uint64_t number = by.number;
+  const auto how = state_exchange::on_part(by, m, streams_);
+  if (!how) return streams_.close(number, step);
+  // The first entry of the first part is the sender's own claim.
+  if (!by.introduced && !m.entries.empty()) {
+    by.introduces |= present() == 0;
+    const claim& sender = m.entries.front().claim;
+    if (!streams_.verify_peer(by, sender.about)) return abort_stream(by, step);
+    apply(sender, *how, step);
+    if (!roster_.admits(sender, config_)) return streams_.close(number, step);
+    streams_.find(number)->introduced = true;
+    streams_.find(number)->who = sender.about;
+  }
+  const bool introduces = streams_.is_introducing();
+  const node_id partner = streams_.find(number)->who;
+  for (const push_pull_entry& entry : m.entries) {
+    apply(entry.claim, *how, step);
+    const std::uint64_t base = entry.claim.about == partner ? m.before_you : entry.events_base;
+    state_exchange::learn_base(entry, base, introduces, roster_.table(), events_, step);
+  }
+  stream* current = streams_.find(number);
+  if (!m.last || current == nullptr) return;
+  if (m.answer || !self_.is_running()) return streams_.close(number, step);
+  state_exchange::send_view(*current, true, roster_, events_, streams_, step);
+}
+
+void core::try_seeds(const step_context& step) {
+  for (const endpoint& address : seeds_.expire(addresses_, step)) {
+    const auto is_trying = [&](const stream& s) { return s.purpose == stream_purpose::join && s.peer == address; };
+    if (streams_.find_if(is_trying) == nullptr) streams_.open(stream_purpose::join, address, step);
+  }
+}
+
+// ---- user events ----
+
+std::error_code core::may_publish(const std::string& topic) const {
+  if (const auto error = self_.require_running()) return error;
+  if (topic.empty() || topic.size() > topic_size_max) return errc::invalid_argument;
+  if (!has_room(0)) return errc::would_overflow;
+  return {};
+}
+
+void core::publish_event(std::string topic, bytes payload, std::shared_ptr<const question> asks,
+                         const step_context& step) {
+  ++counters_.events_broadcast;
+  const auto place = events_.compose(self_.name(), self_.boot(), std::move(topic), std::move(payload), std::move(asks));
+  gossip_.add_own_event(place, events_, step);
+  // Members that know only this node's facts must know roughly how many events it has sent.
+  if (events_.sent() - self_.published().events_sent >= sequence_jump_max / facts_per_jump) {
+    carry_out(self_.next_incarnation(), step);
+  }
+  finish_input(step);
+}
+
+void core::on_event(event_record& record, const endpoint& from, const step_context& step) {
+  if (record.origin == self_.name()) {
+    if (record.boot == self_.boot()) events_.raise_sent(record.sequence);
+    return;
+  }
+  const member_row* origin = known_sender(record.origin, record.boot, step);
+  if (origin == nullptr) return;
+  if (record.fetch_size > 0) return fetches_.on_notice(*origin, record, from, events_, step);
+  std::vector<event> ready;
+  std::uint64_t place = 0;
+  const bool wanted = record.question == nullptr || is_asked(*record.question, self_.name(), self_.published().tags);
+  switch (events_.receive(*origin, std::move(record), wanted, step.now, ready, place)) {
+    case user_events::reception::duplicate: ++counters_.events_duplicate; break;
+    case user_events::reception::refused: ++counters_.refused_forged; break;
+    case user_events::reception::fresh:
+      ++counters_.events_received;
+      gossip_.relay_event(place, step);
+      break;
+  }
+  deliver(std::move(ready), step);
+}
+
+void core::expire_events(const step_context& step) {
+  fetches_.delay_gaps(events_, step.now);
+  std::vector<event> ready;
   std::vector<node_id> missed;
-  user_events_.expire(now, config_.gap_wait, config_.gossip_interval, events,
-                      [&](const node_id& origin) { missed.push_back(origin); });
-  hand_on(events, now, out);
-  for (const node_id& origin : missed) ask_for_events(origin, now, out);
-  expire_seeds(now, out);
-  expire_streams(now, out);
-  if (push_pull_at_ && *push_pull_at_ <= now) exchange_periodically(now, out);
-  if (reconnect_at_ && *reconnect_at_ <= now) reconnect(now, out);
-  if (reap_at_ && *reap_at_ <= now) reap(now);
-  if (gossip_at_ && *gossip_at_ <= now) gossip_round(now, out);
-  if (push_at_ && *push_at_ <= now) push_news(now, out);
-  if (compare_at_ && *compare_at_ <= now) compare_with_somebody(out);
-  if (farewell_at_ && *farewell_at_ <= now) say_farewell(now, out);
-  if (rival_ && rival_->next_at <= now) ask_rival(now, out);
-  finish_input(now, out);
+  events_.expire(step.now, config_.gap_wait, config_.gossip_interval, ready,
+                 [&](const node_id& origin) { missed.push_back(origin); });
+  deliver(std::move(ready), step);
+  for (const node_id& origin : missed) event_repair_.request(origin, events_, fetches_, datagrams_, step);
 }
 
-std::optional<time_point> core::next_deadline() const {
-  if (!active()) return std::nullopt;
-  std::optional<time_point> first;
-  const auto consider = [&](const std::optional<time_point>& when) {
-    if (when && (!first || *when < *first)) first = when;
-  };
-  for (const auto* timer : {&probe_at_, &gossip_at_, &push_at_, &compare_at_, &push_pull_at_, &reconnect_at_, &reap_at_,
-                            &leave_at_, &farewell_at_}) {
-    consider(*timer);
+void core::deliver(std::vector<event> ready, const step_context& step) {
+  for (event& e : ready) {
+    if (const gap* skipped = std::get_if<gap>(&e)) counters_.events_skipped += skipped->count;
+    const auto* asked = std::get_if<membership::query>(&e);
+    if (asked == nullptr || queries_.admit(*asked, step)) step.out.deliver(std::move(e));
   }
-  if (probe_ && !probe_->asked && !probe_->answered) consider(probe_->timeout_at);
-  if (probe_ && !probe_->answered) consider(probe_->given_up_at);
-  if (rival_) consider(rival_->next_at);
-  for (const relay& r : relays_) consider(r.nacked ? r.ends_at : r.nack_at);
-  for (const seed& s : seeds_) consider(s.next_try);
-  for (const stream& s : streams_) consider(s.deadline);
-  consider(suspicions_.next_deadline());
-  consider(user_events_.next_deadline());
-  consider(messages_.next_deadline());
-  consider(queries_.next_deadline());
-  consider(fetches_.next_deadline());
-  // A broadcast may wait for room.
-  if (own_recent_.size() >= own_events_at_a_time) {
-    consider(own_recent_.front() + config_.gossip_interval * asks_before_more);
-  }
-  return first;
 }
 
-// ---- the user's calls ----
-
-std::error_code core::leave(time_point now, effects_type& out, std::string reason) {
-  if (phase_ == phase::left || phase_ == phase::leaving) return errc::has_left;
-  if (phase_ == phase::idle) return errc::not_running;
-  if (reason.size() > leave_reason_size_max) return errc::too_large;
-  if (!reason.empty()) {
-    auto last = std::make_shared<facts>(*facts_);
-    last->reason = std::move(reason);
-    facts_ = std::move(last);
-  }
-  phase_ = phase::leaving;
-  ++revision_;
-  leave_at_ = now + config_.leave_timeout;
-  probe_.reset();
-  checks_.clear();
-  seeds_.clear();
-  tell(self_.id);
-  tell_group_of(self_.id);
-  say_farewell(now, out);
-  finish_input(now, out);
-  return {};
-}
-
-std::error_code core::set_tags(tag_map tags, time_point now, effects_type& out) {
-  if (phase_ == phase::leaving || phase_ == phase::left) return errc::has_left;
-  if (size_of(tags) > tags_size_max) return errc::too_large;
-  if (phase_ == phase::idle) {
-    config_.tags = std::move(tags);
-    return {};
-  }
-  auto next = std::make_shared<facts>(*facts_);
-  next->tags = std::move(tags);
-  facts_ = std::move(next);
-  overrule(incarnation_);
-  finish_input(now, out);
-  return {};
-}
-
-/// The claim that spreads is that of a member that left, with a reserved reason. If the member is alive, it answers the
-/// claim with a higher incarnation, and so joins again.
-std::error_code core::forget(const node_id& id, time_point now, effects_type& out) {
-  if (phase_ == phase::idle) return errc::not_running;
-  if (phase_ != phase::running) return errc::has_left;
-  member_row* row = members_.find(id);
-  if (row == nullptr || !row->is_listed()) return errc::unknown_member;
-  if (row->present()) return errc::invalid_argument;
-  // Other members accept a second claim that a member left only at a higher incarnation.
-  const std::uint64_t next = row->standing.incarnation + (row->standing.state == member_state::left ? 1 : 0);
-  const claim verdict{.about = id,
-                      .boot = row->standing.boot,
-                      .incarnation = next,
-                      .state = member_state::left,
-                      .accuser = shorten(self_.id),
-                      .facts = nullptr,
-                      .reason = std::string{forgotten_reason}};
-  change(*row, {verdict.boot, verdict.incarnation, verdict.state}, verdict, now, out);
-  finish_input(now, out);
-  return {};
-}
-
-std::error_code core::broadcast(std::string topic, bytes payload, time_point now, effects_type& out) {
-  forget_old_sayings(now);
-  if (const auto error = may_say(topic)) return error;
-  if (payload.size() > event_size_max(topic)) return errc::too_large;
-  if (!has_room(payload.size())) return errc::would_overflow;
-  say_own(std::move(topic), std::move(payload), nullptr, now, out);
-  return {};
-}
-
-// ---- looking ----
-
-standing core::own_standing() const noexcept {
-  const bool going = phase_ == phase::leaving || phase_ == phase::left;
-  return {self_.boot, incarnation_, going ? member_state::left : member_state::alive};
-}
+// ---- inspection ----
 
 member core::self() const {
-  member me{.id = self_.id,
-            .name = config_.name,
-            .at = {},
-            .boot = self_.boot,
-            .incarnation = incarnation_,
-            .state = own_standing().state,
-            .tags = config_.tags};
-  if (facts_ == nullptr) return me;
-  me.name = facts_->name;
-  me.at = facts_->at;
-  me.tags = facts_->tags;
+  member me = self_.snapshot();
+  if (self_.is_idle()) {
+    me.name = config_.name;
+    me.tags = config_.tags;
+  }
   return me;
 }
 
 std::vector<member> core::members() const {
   std::vector<member> all;
-  all.reserve(members_.size() + 1);
+  all.reserve(table().size() + 1);
   all.push_back(self());
-  for (const member_row& row : members_) {
+  for (const member_row& row : table()) {
     if (row.is_listed()) all.push_back(to_member(row));
   }
   return all;
 }
 
+std::vector<endpoint> core::contacts(std::size_t max) const {
+  return seeds_.contacts(max, table());
+}
+
 std::size_t core::held() const noexcept {
-  return claims_.size() + events_.size() + streams_.size() + relays_.size() + checks_.size() +
-         user_events_.kept_count() + seeds_.size() + messages_.waiting() + queries_.open() + queries_.heard_count() +
-         fetches_.size() + wrapped_.size();
+  return datagrams_.held() + streams_.size() + events_.kept_count() + fetches_.size() + messages_.waiting() +
+         queries_.held() + detector_.held() + gossip_.held() + seeds_.size();
 }
 
 void core::check_invariants() const {
-  std::size_t present = 0;
-  std::uint32_t digest = 0;
-  for (const member_row& row : members_) {
-    ARTILLERY_INVARIANT(row.key != self_.id && row.facts != nullptr);
-    const bool suspected = suspicions_.find(row.key) != nullptr;
-    ARTILLERY_INVARIANT(suspected == (row.standing.state == member_state::suspect));
-    ARTILLERY_INVARIANT(row.announced == row.present());
-    if (!row.present()) continue;
-    ++present;
-    ARTILLERY_INVARIANT(row.in_ring && members_.present_at(row.at()) != nullptr);
-    digest ^= digest_of(row.name(), row.standing.boot, row.standing.incarnation);
-  }
-  ARTILLERY_INVARIANT(present == members_.present() && digest == members_.digest());
-  ARTILLERY_INVARIANT(members_.size() <= config_.members_max);
-  ARTILLERY_INVARIANT(relays_.size() <= relays_max && checks_.size() <= checks_max);
+  roster_.check_invariants(self_.id(), config_);
+  detector_.check_invariants();
   ARTILLERY_INVARIANT(seeds_.size() <= config_.seeds_max);
   ARTILLERY_INVARIANT(messages_.waiting() <= config_.messages_max);
-  ARTILLERY_INVARIANT(user_events_.kept_count() <= config_.events_kept_max + config_.broadcasts_max);
+  ARTILLERY_INVARIANT(events_.kept_count() <= config_.events_kept_max + config_.broadcasts_max);
 }
 
 std::uint64_t core::hash(time_point now) const {
-  detail::state_hash h;
-  h.add(phase_).add(self_.boot).add(incarnation_).add(farewell_heard_).add(awareness_.score());
-  members_.hash(h, now);
-  suspicions_.hash(h, now);
-  claims_.hash(h);
-  events_.hash(h);
-  user_events_.hash(h, now);
-  ended_.hash(h, now);
-  messages_.hash(h, now);
-  queries_.hash(h, now);
-  fetches_.hash(h, now);
-  budget_.hash(h, now);
-  observed_.hash(h);
-  own_address_.hash(h, now);
-  h.add(own_recent_.size());
-  ring_.hash(h);
-  h.add(last_sequence_)
-      .add(own_unsaid_.count)
-      .add(push_wanted_)
-      .add(slow_steps_)
-      .add(events_first_)
-      .add(next_stream_)
-      .add(introducer_)
-      .add(reconnect_round_);
-  if (facts_ != nullptr) h.add(std::string_view{facts_->name}).add(facts_->at).add(facts_->events_sent);
-  h.add(probe_.has_value());
-  if (probe_) probe_->hash(h, now);
-  h.add(rival_.has_value())
-      .add(detours_)
-      .add(is_cut_off_)
-      .add(streams_missed_)
-      .add(is_cut_off_from_streams_)
-      .add(direct_queries_)
-      .add(wrapped_.size());
-  if (rival_) rival_->hash(h, now);
-  h.add(checks_.size()).add(relays_.size()).add(streams_.size()).add(seeds_.size());
-  for (const check& c : checks_) {
-    h.add(c.sequence).add(c.target).add(c.addressee).add(c.at).add(c.farewell).add(c.twin).add(c.is_old).add(c.twin_at);
-  }
-  for (const relay& r : relays_) {
-    h.add(r.sequence).add(r.target).add(r.asker.peer).add(r.asker_sequence).add(r.nack_at, now).add(r.ends_at, now);
-    h.add(r.nacked);
-  }
-  for (const stream& s : streams_) {
-    h.add(s.number).add(s.purpose).add(s.peer).add(s.deadline, now).add(s.up).add(s.greeted).add(s.spoken);
-    h.add(s.joining).add(s.introduces).add(s.introduced).add(s.who).add(s.buckets);
-  }
-  for (const seed& s : seeds_) {
-    h.add(s.at).add(s.next_try, now).add(s.wait);
-    if (s.forgotten_at) h.add(*s.forgotten_at, now);
-  }
-  for (const time_point allowed :
-       {push_allowed_at_, view_repair_allowed_at_, event_repair_allowed_at_, heal_allowed_at_, conflict_allowed_at_}) {
-    h.add(std::max(allowed, now) - now);
-  }
-  h.add(std::min(now - events_agreed_at_, config_.gap_wait)).add(should_have_run(now) - now);
-  for (const auto* timer : {&probe_at_, &gossip_at_, &push_at_, &compare_at_, &push_pull_at_, &reconnect_at_, &reap_at_,
-                            &leave_at_, &farewell_at_}) {
-    h.add(timer->has_value());
-    if (*timer) h.add(**timer - now);
-  }
-  return h.value();
-}
-
-// ---- sending ----
-
-/// Most datagrams have a size that reaches every member. Larger events are left to those with another limit.
-datagram_writer core::begin_datagram(const message_body& body) {
-  datagram_writer writer{buffer_, cluster_, safe_size(), config_.datagram_max};
-  writer.begin(body);
-  return writer;
-}
-
-datagram_writer core::begin_datagram(const message_body& body, std::size_t limit) {
-  datagram_writer writer{buffer_, cluster_, limit};
-  writer.begin(body);
-  return writer;
-}
-
-/// Answers leave from the address that was asked, since the other node ignores answers from any other. With keys, only
-/// the process that asked receives them.
-connection core::way_to(const endpoint& to) const {
-  connection way = connection::datagram(to);
-  const bool is_from_there = !asked_.is_stream && asked_.peer == to;
-  if (is_from_there) way.certified = asked_.certified;
-  const bool is_answer = is_from_there && !asked_.local.is_any();
-  // For a group, the system would choose the interface by the source address.
-  const bool is_to_group = to == config_.group;
-  way.local = is_answer ? asked_.local : is_to_group ? endpoint{} : source_;
-  return way;
-}
-
-void core::send_datagram(const endpoint& to, datagram_writer& writer, effects_type& out) {
-  send_datagram(way_to(to), writer, out);
-}
-
-void core::send_datagram(const connection& to, datagram_writer& writer, effects_type& out) {
-  const bytes_view datagram = writer.seal();
-  const member_row* row = writer.is_of_probe() ? nullptr : members_.present_at(to.peer);
-  // As a datagram, too: the path may be blocked in the other direction only.
-  if (row != nullptr && row->path.is_blocked() && takes_datagrams(*row)) wrap(*row, datagram);
-  ++counters_.datagrams_sent;
-  counters_.datagram_bytes_sent += datagram.size();
-  budget_.spend(datagram.size());
-  out.network_effects::send(to, datagram);
+  detail::state_hash into;
+  const auto add = [&](const auto&... part) { (part.hash(into, now), ...); };
+  add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_);
+  add(self_, roster_, detector_, gossip_, view_repair_, exchange_, seeds_, reconnector_, leave_);
+  paths_.hash(into);
+  event_repair_.hash(into, now, config_);
+  return into.add(should_have_run(now) - now).value();
 }
 
 }  // namespace artillery::membership

@@ -1,14 +1,12 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
-#include "artillery/clock.hpp"
-#include "artillery/endpoint.hpp"
-#include "artillery/node_id.hpp"
-#include "base/state_hash.hpp"
+#include "membership/messaging/user_events.hpp"
+#include "membership/transport/stream_table.hpp"
 
 namespace artillery::membership {
 
@@ -40,72 +38,40 @@ struct fetch {
   [[nodiscard]] bool given_up() const noexcept { return stream == 0 && attempts >= fetch_attempts_max; }
 };
 
-/// The events to fetch, oldest first.
+/// Returns the size of the largest payload of an event, whether it is gossiped or fetched.
+[[nodiscard]] std::size_t broadcast_size_max(const config& settings, std::string_view topic) noexcept;
+
+/// Events that are too large for a datagram: a notice announces them, and its receivers fetch them over a stream.
 class fetches {
 public:
-  [[nodiscard]] fetch* find(const node_id& origin, std::uint64_t boot, std::uint64_t number) noexcept {
-    return find_if([&](const fetch& f) { return f.origin == origin && f.boot == boot && f.number == number; });
-  }
-  [[nodiscard]] fetch* on_stream(std::uint64_t stream) noexcept {
-    return find_if([&](const fetch& f) { return f.stream == stream; });
-  }
   /// Adds an event that only its origin is known to have had. Returns null if `fetches_max` events are already wanted.
-  fetch* want(const node_id& origin, std::uint64_t boot, std::uint64_t number) {
-    if (fetch* known = find(origin, boot, number)) return known;
-    if (all_.size() >= fetches_max) return nullptr;
-    all_.push_back({.origin = origin, .boot = boot, .number = number, .sources = {}, .next_at = {}});
-    return &all_.back();
-  }
-  /// Adds an event that `from` has, or this source of it. Returns false if `fetches_max` events are already wanted.
-  bool want(const node_id& origin, std::uint64_t boot, std::uint64_t number, const endpoint& from) {
-    fetch* known = want(origin, boot, number);
-    if (known == nullptr) return false;
-    known->announced = true;
-    const bool listed = std::find(known->sources.begin(), known->sources.end(), from) != known->sources.end();
-    if (!listed && known->sources.size() < fetch_sources_max) known->sources.push_back(from);
-    return true;
-  }
-  [[nodiscard]] std::vector<fetch>& all() noexcept { return all_; }
-  [[nodiscard]] const std::vector<fetch>& all() const noexcept { return all_; }
-  [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
-  [[nodiscard]] std::size_t under_way() const noexcept {
-    return static_cast<std::size_t>(
-        std::count_if(all_.begin(), all_.end(), [](const fetch& f) { return f.stream != 0; }));
-  }
+  fetch* want(const node_id& origin, std::uint64_t boot, std::uint64_t number);
+  /// Handles a notice: `from` has the event, and its payload must be fetched.
+  void on_notice(const member_row& origin, const event_record& notice, const endpoint& from, user_events& events,
+                 const step_context& step);
+  /// Runs after every input. Stops the fetches of events that arrived or are no longer missing. If a stream did not
+  /// bring an event, it is fetched from the next source. The origin is one of the sources. `is_cut_off`: no streams
+  /// open from this node to any member.
+  void poll(const user_events& events, bool is_cut_off, stream_table& streams, const step_context& step);
+  /// While an announced event is being fetched, the later events wait for it and no `gap` is reported.
+  void delay_gaps(user_events& events, time_point now) const;
+  static void on_request(stream& by, const event_request& m, const user_events& events, stream_table& streams,
+                         const step_context& step);
+  /// Returns the event among the items that was requested on the stream `number`, or null.
+  [[nodiscard]] event_record* on_reply(std::uint64_t number, items& what, const step_context& step) const;
 
-  template <class Visit>
-  void for_each_timer(Visit visit) {
-    for (fetch& f : all_) {
-      if (f.next_at) visit(*f.next_at);
-    }
+  void add_deadlines(earliest_deadline& first) const noexcept;
+  void postpone(duration by) noexcept {
+    for (fetch& f : all_) postpone_timer(f.next_at, by);
   }
-  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    std::optional<time_point> first;
-    if (under_way() >= fetches_at_once) return first;  // the next one starts when one of these ends
-    for (const fetch& f : all_) {
-      if (f.next_at && f.stream == 0 && !f.given_up() && (!first || *f.next_at < *first)) first = f.next_at;
-    }
-    return first;
-  }
-  void hash(detail::state_hash& into, time_point now) const {
-    into.add(all_.size());
-    for (const fetch& f : all_) {
-      into.add(f.origin).add(f.boot).add(f.number).add(f.attempts).add(f.stream).add(f.asked).add(f.announced);
-      into.add(f.sources.size());
-      for (const endpoint& from : f.sources) into.add(from);
-      into.add(f.next_at.has_value());
-      if (f.next_at) into.add(*f.next_at, now);
-    }
-  }
+  [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
+  void hash(detail::state_hash& into, time_point now) const;
 
 private:
-  template <class Is>
-  [[nodiscard]] fetch* find_if(Is is) noexcept {
-    const auto found = std::find_if(all_.begin(), all_.end(), is);
-    return found == all_.end() ? nullptr : &*found;
-  }
+  void begin(fetch& f, bool is_cut_off, stream_table& streams, const step_context& step);
+  [[nodiscard]] std::size_t under_way() const noexcept;
 
-  std::vector<fetch> all_;
+  std::vector<fetch> all_;  ///< oldest first
 };
 
 }  // namespace artillery::membership

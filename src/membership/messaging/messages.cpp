@@ -3,8 +3,196 @@
 #include <algorithm>
 
 #include "membership/mutant.hpp"
+#include "membership/transport/datagram_room.hpp"
 
 namespace artillery::membership {
+namespace {
+
+direct direct_to(const member_row& to, std::uint64_t number, std::uint64_t question, std::string topic, bytes payload,
+                 const step_context& step) {
+  return {.sender = step.self.name(),
+          .boot = step.self.boot(),
+          .addressee = to.tag(),
+          .number = number,
+          .question = question,
+          .topic = std::move(topic),
+          .payload = std::move(payload)};
+}
+
+/// Opens a stream to the member, or sends the waiting messages on it.
+void send_waiting(peer_messages& with, const member_row& to, stream_table& streams, const step_context& step) {
+  if (with.stream == 0) {
+    if (with.retry_at && step.now < *with.retry_at) return;
+    stream* const opened = streams.open(stream_purpose::messages, to.at(), step);
+    with.retry_at.reset();
+    if (opened == nullptr) with.retry_at = step.now + step.settings.gossip_interval;
+    if (opened == nullptr) return;
+    opened->who = to.key;
+    with.stream = opened->number;
+    return;
+  }
+  stream* by = streams.find(with.stream);
+  if (!by->up) return;
+  std::size_t unheard_bytes = 0;
+  for (std::size_t i = 0; i < with.unheard; ++i) unheard_bytes += with.waiting[i].payload.size();
+  while (with.unheard < with.waiting.size()) {
+    waiting_message& next = with.waiting[with.unheard];
+    unheard_bytes += next.payload.size();
+    if (with.unheard > 0 && unheard_bytes > message_bytes_unheard_max) return;
+    ++next.said;
+    ++with.unheard;
+    by->deadline = step.now + step.settings.stream_timeout;
+    streams.send_direct(*by, direct_to(to, next.number, next.question, next.topic, next.payload, step), step);
+  }
+}
+
+}  // namespace
+
+std::size_t datagram_message_size_max(const config& config, std::string_view topic) noexcept {
+  const std::size_t taken = detail::datagram_header_size + direct_overhead_max + topic.size();
+  const std::size_t room = datagram_room(config);
+  return room > taken ? room - taken : 0;
+}
+
+// ---- sending ----
+
+messages::submission messages::submit(std::uint64_t call, const node_id& to, std::string topic, bytes payload,
+                                      const send_options& how, datagram_channel& datagrams, const step_context& step) {
+  if (topic.size() > topic_size_max || to == step.self.id()) return {errc::invalid_argument};
+  const bool reliable = how.delivery == delivery::reliable;
+  if (payload.size() > (reliable ? step.settings.message_size_max : datagram_message_size_max(step.settings, topic))) {
+    return {errc::too_large};
+  }
+  const member_row* row = step.members.find(to);
+  if (row == nullptr || !row->present()) return {errc::unknown_member};
+  const std::size_t size = detail::datagram_header_size + direct_overhead_max + topic.size() + payload.size();
+  const bool arrives = row->takes_datagrams() && size <= datagrams.room_to({row->at()}, step);
+  submission result{.to = row->at(), .size = size};
+  if (reliable || !arrives) {
+    const auto error = post(*row,
+                            {.call = reliable ? call : 0,
+                             .number = 0,
+                             .question = 0,
+                             .topic = std::move(topic),
+                             .payload = std::move(payload),
+                             .deadline = step.now + std::max(how.timeout, duration::zero()),
+                             .said = 0},
+                            step.settings);
+    if (error) return {error};
+  } else {
+    datagrams.refill(step.now);
+    if (!datagrams.budget().allows_events(step.settings.datagram_max)) return {errc::would_overflow};
+    const std::uint64_t number = ++peer(to, row->standing.boot).datagrams_sent;
+    result.datagram = direct_to(*row, number, 0, std::move(topic), std::move(payload), step);
+  }
+  if (!reliable) finished_.push_back({call, {}});
+  ++step.counted.messages_sent;
+  return result;
+}
+
+std::error_code messages::post(const member_row& row, waiting_message what, const config& settings) {
+  peer_messages& with = peer(row.key, row.standing.boot);
+  const bool window_full =
+      !with.waiting.empty() && with.frames_sent + 1 - with.waiting.front().number >= message_window;
+  if (window_full || waiting_ >= settings.messages_max ||
+      waiting_bytes_ + what.payload.size() > settings.messages_bytes_max) {
+    return errc::would_overflow;
+  }
+  ++waiting_;
+  may_be_busy_ = true;
+  waiting_bytes_ += what.payload.size();
+  what.number = ++with.frames_sent;
+  with.waiting.push_back(std::move(what));
+  return {};
+}
+
+void messages::poll(stream_table& streams, const step_context& step) {
+  expire(step.now);
+  for (const node_id& id : busy()) {
+    peer_messages& with = *rows_.find(id);
+    const member_row* row = step.members.find(id);
+    if (row == nullptr || !row->present() || row->standing.boot != with.boot) {
+      give_up(with, errc::unknown_member);
+    }
+    if (with.stream != 0 && streams.find(with.stream) == nullptr) {
+      with.stream = 0;
+      with.unheard = 0;
+      with.retry_at =
+          step.now + (mutant(mutation::no_message_retry) ? query_timeout_max : step.settings.gossip_interval);
+    }
+    if (!with.waiting.empty()) send_waiting(with, *row, streams, step);
+  }
+}
+
+void messages::on_receipt(const endpoint& from, const receipt& m, const step_context& step) {
+  const member_row* row = step.members.present_at(from);
+  peer_messages* with = row == nullptr ? nullptr : rows_.find(row->key);
+  if (with != nullptr && with->boot == row->standing.boot && m.verdict == verdict::renumber) {
+    with->datagrams_sent = m.highest;
+  }
+}
+
+void messages::on_receipt(stream& by, const receipt& m, stream_table& streams, const step_context& step) {
+  by.deadline = step.now + step.settings.stream_timeout;
+  const std::uint64_t number = by.number;
+  peer_messages* with = on_stream(number);
+  if (with == nullptr) return streams.close(number, step);
+  switch (m.verdict) {
+    case verdict::taken:
+      finish(*with, m.number, {});
+      // Close an idle stream soon, since the receiver accepts a limited number.
+      if (with->waiting.empty()) by.deadline = step.now + step.settings.gossip_interval;
+      return;
+    case verdict::not_addressee: deny(*with, m.number); break;
+    case verdict::renumber: renumber(*with, m.highest); break;
+    case verdict::unknown_sender: break;
+  }
+  streams.close(number, step);
+}
+
+// ---- receiving ----
+
+messages::reception messages::receive(const direct& m, bool by_stream, const step_context& step) {
+  if (!step.self.is_running() || m.addressee != step.self.tag()) return {verdict::not_addressee};
+  const member_row* sender = known_sender(m.sender, m.boot, step);
+  if (sender == nullptr) return {mutant(mutation::receipts_unseen) ? verdict::taken : verdict::unknown_sender};
+  peer_messages& with = peer(sender->key, m.boot);
+  seen_numbers& seen = by_stream ? with.frames_seen : with.datagrams_seen;
+  const seen_numbers::sight sight = seen.see(m.number);
+  if (sight == seen_numbers::sight::out_of_range) {
+    ++step.counted.refused_forged;
+    return {verdict::renumber, seen.highest()};
+  }
+  if (sight == seen_numbers::sight::seen) {
+    ++step.counted.messages_duplicate;
+    return {verdict::taken, seen.highest()};
+  }
+  if (m.question != 0) return {verdict::taken, seen.highest(), sender};
+  ++step.counted.messages_received;
+  step.out.deliver(message{sender->key, m.topic, m.payload});
+  return {verdict::taken, seen.highest()};
+}
+
+const member_row* messages::on_direct(const endpoint& from, const direct& m, datagram_channel& datagrams,
+                                      const step_context& step) {
+  const auto [what, highest, answered_by] = receive(m, false, step);
+  if (what == verdict::renumber) datagrams.send(from, receipt{m.number, what, highest}, step);
+  return answered_by;
+}
+
+const member_row* messages::on_direct(stream& by, const direct& m, stream_table& streams, const step_context& step) {
+  const auto [what, highest, answered_by] = receive(m, true, step);
+  by.deadline = step.now + step.settings.stream_timeout;
+  streams.send(by, receipt{m.number, what, highest}, step);
+  // Later messages on this stream would overtake the one that was not taken.
+  if (what != verdict::taken) streams.close(by.number, step);
+  return answered_by;
+}
+
+bool messages::accept_query(const member_row& sender, std::uint64_t number) {
+  seen_numbers& seen = peer(sender.key, sender.standing.boot).queries_seen;
+  return seen.see(number - direct_queries_from) == seen_numbers::sight::fresh;
+}
 
 // ---- at most once ----
 
@@ -32,7 +220,7 @@ void seen_numbers::hash(detail::state_hash& into) const {
 
 // ---- messages per member ----
 
-peer_messages& messages::with(const node_id& id, std::uint64_t boot) {
+peer_messages& messages::peer(const node_id& id, std::uint64_t boot) {
   peer_messages* row = rows_.find(id);
   if (row == nullptr) {
     peer_messages fresh;
@@ -58,14 +246,6 @@ peer_messages* messages::on_stream(std::uint64_t stream) noexcept {
 void messages::forget(const node_id& id) {
   if (peer_messages* row = rows_.find(id)) give_up(*row, errc::unknown_member);
   rows_.erase(id);
-}
-
-void messages::post(peer_messages& to, waiting_message what) {
-  ++waiting_;
-  may_be_busy_ = true;
-  waiting_bytes_ += what.payload.size();
-  what.number = ++to.frames_sent;
-  to.waiting.push_back(std::move(what));
 }
 
 void messages::drop(peer_messages& from, std::size_t position, std::error_code error) {
@@ -133,17 +313,20 @@ std::vector<node_id> messages::busy() {
   return all;
 }
 
-std::optional<time_point> messages::next_deadline() const noexcept {
-  std::optional<time_point> first;
-  if (waiting_ == 0) return first;
-  const auto consider = [&](time_point when) {
-    if (!first || when < *first) first = when;
-  };
+void messages::add_deadlines(earliest_deadline& first) const noexcept {
+  if (waiting_ == 0) return;
   for (const peer_messages& c : rows_) {
-    for (const waiting_message& m : c.waiting) consider(m.deadline);
-    if (c.retry_at && !c.waiting.empty()) consider(*c.retry_at);
+    for (const waiting_message& m : c.waiting) first.add(m.deadline);
+    if (c.retry_at && !c.waiting.empty()) first.add(*c.retry_at);
   }
-  return first;
+}
+
+void messages::postpone(duration by) noexcept {
+  if (waiting_ == 0) return;
+  for (peer_messages& c : rows_) {
+    for (waiting_message& m : c.waiting) m.deadline += by;
+    if (c.retry_at && !c.waiting.empty()) *c.retry_at += by;
+  }
 }
 
 void messages::hash(detail::state_hash& into, time_point now) const {

@@ -6,13 +6,12 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
-#include "artillery/bytes.hpp"
-#include "artillery/clock.hpp"
-#include "artillery/membership/types.hpp"
 #include "base/indexed.hpp"
-#include "base/state_hash.hpp"
+#include "membership/transport/datagram_channel.hpp"
+#include "membership/transport/stream_table.hpp"
 
 namespace artillery::membership {
 
@@ -59,7 +58,7 @@ struct peer_messages {
   std::uint64_t datagrams_sent = 0;
   std::uint64_t frames_sent = 0;
   std::deque<waiting_message> waiting;
-  std::size_t unheard = 0;   ///< the first so many of them were sent on the present stream
+  std::size_t unheard = 0;   ///< number of leading messages already sent on this stream
   std::uint64_t stream = 0;  ///< 0: none
   std::optional<time_point> retry_at;
   // incoming
@@ -74,52 +73,71 @@ struct finished_call {
   std::error_code error;
 };
 
-/// Direct messages between this node and all other members. The core chooses the streams.
+/// Messages to one member: best effort by a datagram, reliable by frames with receipts. Each is delivered at most once.
 class messages {
 public:
   explicit messages(std::uint64_t hash_key) : rows_{hash_key} {}
 
-  /// The messages to and from a member's present process. Messages for an earlier process fail.
-  peer_messages& with(const node_id& id, std::uint64_t boot);
-  [[nodiscard]] peer_messages* find(const node_id& id) noexcept { return rows_.find(id); }
-  [[nodiscard]] peer_messages* on_stream(std::uint64_t stream) noexcept;
-  void forget(const node_id& id);
+  // --- sending ---
+  struct submission {
+    std::error_code error = {};
+    std::optional<direct> datagram = {};  ///< the caller must send it; none: the message waits for a stream
+    endpoint to = {};
+    std::size_t size = 0;  ///< of the datagram, at most
+  };
+  /// See `core::send`.
+  [[nodiscard]] submission submit(std::uint64_t call, const node_id& to, std::string topic, bytes payload,
+                                  const send_options& how, datagram_channel& datagrams, const step_context& step);
+  /// Queues a message that is sent over a stream.
+  [[nodiscard]] std::error_code post(const member_row& row, waiting_message what, const config& settings);
+  /// Runs after every input: ends the messages that can no longer arrive, and sends those that can be sent.
+  void poll(stream_table& streams, const step_context& step);
+  /// Handles a receipt for a datagram: its number was out of range, so the next ones continue above `highest`.
+  void on_receipt(const endpoint& from, const receipt& m, const step_context& step);
+  void on_receipt(stream& by, const receipt& m, stream_table& streams, const step_context& step);
+  void give_up_all(std::error_code error);
+  /// Ends all messages that may have arrived. Under a later boot of this node, receivers could not recognise
+  /// duplicates.
+  void give_up_spoken();
+  [[nodiscard]] std::vector<finished_call> take_finished() { return std::exchange(finished_, {}); }
 
-  void post(peer_messages& to, waiting_message what);
+  // --- receiving ---
+  /// Delivers a message. If it is a new answer to a query, returns its sender instead; otherwise null.
+  [[nodiscard]] const member_row* on_direct(const endpoint& from, const direct& m, datagram_channel& datagrams,
+                                            const step_context& step);
+  [[nodiscard]] const member_row* on_direct(stream& by, const direct& m, stream_table& streams,
+                                            const step_context& step);
+  /// Records the number of a direct query. Returns false if it has arrived before, or is out of range.
+  [[nodiscard]] bool accept_query(const member_row& sender, std::uint64_t number);
+
+  void forget(const node_id& id);
+  [[nodiscard]] std::size_t waiting() const noexcept { return waiting_; }
+  void add_deadlines(earliest_deadline& first) const noexcept;
+  void postpone(duration by) noexcept;
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  struct reception {
+    verdict what = verdict::taken;
+    std::uint64_t highest = 0;
+    const member_row* answered_by = nullptr;
+  };
+  [[nodiscard]] reception receive(const direct& m, bool by_stream, const step_context& step);
+  /// The messages to and from a member's present process. Messages for an earlier process fail.
+  peer_messages& peer(const node_id& id, std::uint64_t boot);
+  [[nodiscard]] peer_messages* on_stream(std::uint64_t stream) noexcept;
   /// Ends the message of this number, if it waits.
   void finish(peer_messages& with, std::uint64_t number, std::error_code error);
   /// Ends the message of this number: the receiver says that it is not the addressee.
   void deny(peer_messages& with, std::uint64_t number);
   /// Ends all messages that wait for the member: with `outcome_unknown` if they may have arrived, else with `error`.
   void give_up(peer_messages& with, std::error_code error);
-  void give_up_all(std::error_code error);
-  /// Ends all messages that may have arrived. Under a later boot of this node, receivers could not recognise
-  /// duplicates.
-  void give_up_spoken();
   /// Ends the messages whose deadlines have passed.
   void expire(time_point now);
   /// All waiting messages must be sent again, with numbers above `highest`.
   static void renumber(peer_messages& with, std::uint64_t highest);
-
   /// Members with waiting messages or an open stream.
   [[nodiscard]] std::vector<node_id> busy();
-  [[nodiscard]] std::size_t waiting() const noexcept { return waiting_; }
-  [[nodiscard]] std::size_t waiting_bytes() const noexcept { return waiting_bytes_; }
-  [[nodiscard]] std::vector<finished_call> take_finished() { return std::exchange(finished_, {}); }
-  void end(std::uint64_t call, std::error_code error) { finished_.push_back({call, error}); }
-
-  template <class Visit>
-  void for_each_timer(Visit visit) {
-    if (waiting_ == 0) return;
-    for (peer_messages& c : rows_) {
-      for (waiting_message& m : c.waiting) visit(m.deadline);
-      if (c.retry_at && !c.waiting.empty()) visit(*c.retry_at);
-    }
-  }
-  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
-  void hash(detail::state_hash& into, time_point now) const;
-
-private:
   void drop(peer_messages& from, std::size_t position, std::error_code error);
 
   detail::indexed<peer_messages, detail::node_id_hash> rows_;

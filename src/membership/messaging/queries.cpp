@@ -7,6 +7,20 @@
 namespace artillery::membership {
 namespace {
 
+/// A direct query is repeated after a `gossip_interval`. The pause doubles each time, this often.
+constexpr std::uint32_t pauses_doubled_max = 4;
+
+std::size_t filter_size(const query_options& options) {
+  return query_filter_size(options.tags, options.members.size());
+}
+
+bool has_all(const tag_map& tags, const tag_map& wanted) {
+  return std::all_of(wanted.begin(), wanted.end(), [&](const auto& one) {
+    const auto found = tags.find(one.first);
+    return found != tags.end() && found->second == one.second;
+  });
+}
+
 /// Adds a member to a list. Returns false if it was already there.
 bool note(std::vector<node_id>& among, const node_id& who) {
   if (std::find(among.begin(), among.end(), who) != among.end()) return mutant(mutation::answers_counted_twice);
@@ -14,16 +28,111 @@ bool note(std::vector<node_id>& among, const node_id& who) {
   return true;
 }
 
+/// Sends a direct query to the receivers that have not confirmed it.
+void repeat_direct_query(open_query& what, datagram_channel& datagrams, const step_context& step) {
+  what.say_at = step.now + step.settings.gossip_interval * (1 << std::min(what.said++, pauses_doubled_max));
+  bool is_confirmed = true;
+  for (const node_id& id : what.receivers) {
+    const member_row* row = step.members.find(id);
+    const bool heard = std::find(what.heard.begin(), what.heard.end(), id) != what.heard.end();
+    if (heard || row == nullptr) continue;
+    is_confirmed = false;
+    if (!row->present() || !datagrams.budget().allows_events(step.settings.datagram_max)) continue;
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(what.deadline - step.now);
+    datagram_writer writer = datagrams.begin(direct_query{.sender = step.self.name(),
+                                                          .boot = step.self.boot(),
+                                                          .addressee = row->tag(),
+                                                          .number = what.number,
+                                                          .lamport = what.lamport,
+                                                          .timeout_ms = static_cast<std::uint32_t>(left.count()),
+                                                          .topic = what.topic,
+                                                          .payload = what.payload});
+    if (writer.size() > datagrams.safe_size()) {
+      datagrams.wrap(*row, writer.seal(), step.counted);
+    } else {
+      datagrams.send(row->at(), writer, step);
+    }
+  }
+  if (is_confirmed) what.say_at.reset();
+}
+
 }  // namespace
 
+bool is_asked(const question& by, short_name name, const tag_map& tags) {
+  if (mutant(mutation::asks_everybody)) return true;
+  const bool named = by.members.empty() || std::find(by.members.begin(), by.members.end(), name) != by.members.end();
+  return named && has_all(tags, by.tags);
+}
+
+std::size_t query_size_max(const config& config, std::string_view topic, const query_options& options) noexcept {
+  const std::size_t most = payload_size_max(config, topic);
+  const std::size_t taken = question_overhead_max + filter_size(options);
+  return most > taken ? most - taken : 0;
+}
+
 // ---- own ----
+
+std::error_code queries::validate(const std::string& topic, const bytes& payload, const query_options& options,
+                                  const config& settings) const {
+  if (options.timeout < std::chrono::milliseconds{1} || options.timeout > query_timeout_max) {
+    return errc::invalid_argument;
+  }
+  if (filter_size(options) > query_filter_size_max) return errc::too_large;
+  if (payload.size() > query_size_max(settings, topic, options)) return errc::too_large;
+  if (open_.size() >= settings.queries_max) return errc::would_overflow;
+  return {};
+}
+
+queries::draft queries::prepare(std::uint64_t call, const query_options& options, const user_events& events,
+                                const step_context& step) {
+  auto asks = std::make_shared<question>();
+  asks->timeout_ms =
+      static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(options.timeout).count());
+  asks->tags = options.tags;
+  for (const node_id& id : options.members) asks->members.push_back(shorten(id));
+  open_query open{.call = call,
+                  .number = events.sent() + 1,
+                  .deadline = step.now + options.timeout,
+                  .asked = 0,
+                  .heard = {},
+                  .answered = {}};
+  bool is_direct = !options.members.empty();
+  for (const member_row& row : step.members) {
+    if (!row.present() || !is_asked(*asks, row.name(), row.facts->tags)) continue;
+    ++open.asked;
+    open.receivers.push_back(row.key);
+    is_direct = is_direct && row.facts->version_newest >= messages_version;
+  }
+  ++step.counted.queries_asked;
+  if (is_direct) return {std::move(open), nullptr};
+  open.receivers.clear();
+  return {std::move(open), std::move(asks)};
+}
 
 void queries::ask(open_query what) {
   open_.push_back(std::move(what));
   if (open_.back().asked == 0) end(open_.size() - 1);
 }
 
-void queries::take(std::uint64_t number, const node_id& from, const bytes* payload) {
+void queries::ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport, time_point now) {
+  what.number = direct_queries_from + ++direct_queries_;
+  what.topic = std::move(topic);
+  what.payload = std::move(payload);
+  what.lamport = lamport;
+  what.say_at = now;
+  ask(std::move(what));
+}
+
+void queries::on_reply(const endpoint& from, const reply& m, datagram_channel& datagrams, const step_context& step) {
+  if (m.addressee != step.self.tag()) return;
+  const member_row* sender = known_sender(m.sender, m.boot, step);
+  if (sender == nullptr) return;  // the reply will be repeated
+  take(m.question, sender->key, m.answers ? &m.payload : nullptr, step.counted);
+  datagrams.send(from, reply_receipt{.question = m.question, .answers = m.answers}, step);
+}
+
+void queries::take(std::uint64_t number, const node_id& from, const bytes* payload, counters& counted) {
+  if (payload != nullptr) ++counted.answers_received;
   const auto found = std::find_if(open_.begin(), open_.end(), [&](const open_query& q) { return q.number == number; });
   if (found == open_.end()) return;
   static_cast<void>(note(found->heard, from));
@@ -43,6 +152,84 @@ void queries::end_all() {
 }
 
 // ---- others' ----
+
+bool queries::admit(const query& asked, const step_context& step) {
+  const member_row* asker = step.members.find(asked.origin);
+  if (!step.self.is_running() || asker == nullptr) return false;
+  const bool taken = add({.asker = asked.origin,
+                          .boot = asker->standing.boot,
+                          .number = asked.number,
+                          .deadline = step.now + asked.timeout,
+                          .answer = std::nullopt,
+                          .say_at = step.now});
+  ++(taken ? step.counted.queries_heard : step.counted.dropped_over_limit);
+  return taken;
+}
+
+void queries::on_direct_query(const direct_query& m, messages& direct_messages, user_events& events,
+                              const step_context& step) {
+  if (!step.self.is_running() || m.addressee != step.self.tag()) return;
+  const member_row* sender = known_sender(m.sender, m.boot, step);
+  if (sender == nullptr) return;  // the query will be repeated
+  if (heard_.size() >= queries_heard_max) {
+    ++step.counted.dropped_over_limit;
+    return;
+  }
+  if (!direct_messages.accept_query(*sender, m.number)) {
+    ++step.counted.messages_duplicate;
+    return;
+  }
+  events.hear_time(m.lamport);
+  query asked{.origin = sender->key,
+              .topic = m.topic,
+              .payload = m.payload,
+              .lamport = m.lamport,
+              .number = m.number,
+              .timeout = std::chrono::milliseconds{m.timeout_ms}};
+  if (admit(asked, step)) step.out.deliver(std::move(asked));
+}
+
+std::error_code queries::respond(const node_id& asker_id, std::uint64_t number, bytes payload,
+                                 messages& direct_messages, const datagram_channel& datagrams,
+                                 const step_context& step) {
+  if (payload.size() > step.settings.message_size_max) return errc::too_large;
+  heard_query* heard = find(asker_id, number);
+  if (heard == nullptr) return errc::timed_out;
+  if (heard->answer) return errc::invalid_argument;
+  const member_row* asker = step.members.find(asker_id);
+  if (asker == nullptr || asker->standing.boot != heard->boot || asker->standing.state == member_state::left) {
+    return errc::unknown_member;
+  }
+  // Over a stream, if no datagram with the answer is sure to arrive.
+  const std::size_t size = detail::datagram_header_size + reply_overhead_max + payload.size();
+  if (size > datagrams.safe_size() || (asker->present() && !asker->takes_datagrams())) {
+    if (!asker->present()) return errc::unknown_member;
+    const auto error = direct_messages.post(*asker,
+                                            {.call = 0,
+                                             .number = 0,
+                                             .question = number,
+                                             .topic = {},
+                                             .payload = std::move(payload),
+                                             .deadline = heard->deadline,
+                                             .said = 0},
+                                            step.settings);
+    if (error) return error;
+    forget(asker_id, number);
+  } else {
+    heard->answer = std::move(payload);
+    heard->say_at = step.now;
+  }
+  ++step.counted.answers_sent;
+  return {};
+}
+
+void queries::on_reply_receipt(const endpoint& from, const reply_receipt& m, const step_context& step) {
+  const member_row* asker = step.members.present_at(from);
+  heard_query* heard = asker == nullptr ? nullptr : find(asker->key, m.question);
+  if (heard == nullptr || heard->answer.has_value() != m.answers) return;
+  if (m.answers) return forget(asker->key, m.question);
+  heard->say_at.reset();
+}
 
 bool queries::add(heard_query what) {
   // A later process of the same member numbers its queries anew.
@@ -64,6 +251,32 @@ void queries::forget(const node_id& asker, std::uint64_t number) {
 
 // ---- time ----
 
+void queries::poll(datagram_channel& datagrams, const step_context& step) {
+  expire(step.now);
+  for (open_query& q : open_) {
+    if (q.say_at && *q.say_at <= step.now) repeat_direct_query(q, datagrams, step);
+  }
+  for (heard_query& q : heard_) {
+    if (!q.say_at || *q.say_at > step.now) continue;
+    q.say_at = step.now + step.settings.gossip_interval;
+    if (!datagrams.budget().allows_events(step.settings.datagram_max)) continue;
+    const member_row* asker = step.members.find(q.asker);
+    if (asker == nullptr || asker->standing.boot != q.boot || asker->standing.state == member_state::left) {
+      q.say_at.reset();
+      continue;
+    }
+    if (!asker->present()) continue;  // perhaps only unreachable: replies when it is back, if the query still runs
+    datagrams.send(asker->at(),
+                   reply{.sender = step.self.name(),
+                         .boot = step.self.boot(),
+                         .addressee = asker->tag(),
+                         .question = q.number,
+                         .answers = q.answer.has_value(),
+                         .payload = q.answer.value_or(bytes{})},
+                   step);
+  }
+}
+
 void queries::expire(time_point now) {
   for (std::size_t i = open_.size(); i-- > 0;) {
     if (open_[i].deadline <= now) end(i);
@@ -71,24 +284,30 @@ void queries::expire(time_point now) {
   std::erase_if(heard_, [&](const heard_query& q) { return q.deadline <= now; });
 }
 
-std::optional<time_point> queries::next_deadline() const noexcept {
-  std::optional<time_point> first;
-  const auto consider = [&](time_point when) {
-    if (!first || when < *first) first = when;
-  };
+void queries::add_deadlines(earliest_deadline& first) const noexcept {
   for (const open_query& q : open_) {
-    consider(q.deadline);
-    if (q.say_at) consider(*q.say_at);
+    first.add(q.deadline);
+    first.add(q.say_at);
   }
   for (const heard_query& q : heard_) {
-    consider(q.deadline);
-    if (q.say_at) consider(*q.say_at);
+    first.add(q.deadline);
+    first.add(q.say_at);
   }
-  return first;
+}
+
+void queries::postpone(duration by) noexcept {
+  for (open_query& q : open_) {
+    q.deadline += by;
+    postpone_timer(q.say_at, by);
+  }
+  for (heard_query& q : heard_) {
+    q.deadline += by;
+    postpone_timer(q.say_at, by);
+  }
 }
 
 void queries::hash(detail::state_hash& into, time_point now) const {
-  into.add(open_.size()).add(heard_.size()).add(news_.size());
+  into.add(open_.size()).add(heard_.size()).add(news_.size()).add(direct_queries_);
   for (const open_query& q : open_) {
     into.add(q.number).add(q.deadline, now).add(q.asked).add(q.heard.size()).add(q.answered.size());
     for (const node_id& id : q.heard) into.add(id);

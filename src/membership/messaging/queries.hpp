@@ -1,17 +1,15 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
-#include "artillery/bytes.hpp"
-#include "artillery/clock.hpp"
-#include "artillery/membership/types.hpp"
-#include "base/state_hash.hpp"
-#include "membership/wire/message.hpp"
+#include "membership/messaging/messages.hpp"
+#include "membership/messaging/user_events.hpp"
 
 namespace artillery::membership {
 
@@ -53,16 +51,33 @@ struct query_news {
   query_progress what;
 };
 
+/// Returns true if the filter of a query selects the member with this name and these tags.
+[[nodiscard]] bool is_asked(const question& by, short_name name, const tag_map& tags);
+
 /// Queries: this node's own, and those of other members that wait for the application's answer.
+/// A query spreads as a user event. One that names its receivers is *direct*: it is sent only to them.
 class queries {
 public:
   // --- own ---
+  [[nodiscard]] std::error_code validate(const std::string& topic, const bytes& payload, const query_options& options,
+                                         const config& settings) const;
+  struct draft {
+    open_query open;
+    std::shared_ptr<const question> asks;  ///< for the event that spreads it; null: the query is direct
+  };
+  /// Finds the members that a valid query asks. Pass the result to `ask` or `ask_directly`.
+  [[nodiscard]] static draft prepare(std::uint64_t call, const query_options& options, const user_events& events,
+                                     const step_context& step);
   void ask(open_query what);
-  [[nodiscard]] std::size_t open() const noexcept { return open_.size(); }
-  [[nodiscard]] std::vector<open_query>& open_ones() noexcept { return open_; }
+  void ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport, time_point now);
+  void on_reply(const endpoint& from, const reply& m, datagram_channel& datagrams, const step_context& step);
   /// Counts a member that has received the query (`payload` is null) or answers it. The query ends when all members
   /// that were asked have answered.
-  void take(std::uint64_t number, const node_id& from, const bytes* payload);
+  void take(std::uint64_t number, const node_id& from, const bytes* payload, counters& counted);
+  /// Stops repeating direct queries. Under a later boot of this node, receivers could not recognise a repeated one.
+  void stop_repeating() noexcept {
+    for (open_query& q : open_) q.say_at.reset();
+  }
   /// Drops a query whose caller needs no more answers.
   void drop(std::uint64_t call) {
     std::erase_if(open_, [call](const open_query& q) { return q.call == call; });
@@ -71,35 +86,35 @@ public:
   [[nodiscard]] std::vector<query_news> take_news() { return std::exchange(news_, {}); }
 
   // --- others' ---
-  /// Adds a query. Returns false if too many wait.
-  bool add(heard_query what);
-  [[nodiscard]] heard_query* find(const node_id& asker, std::uint64_t number) noexcept;
-  void forget(const node_id& asker, std::uint64_t number);
-  [[nodiscard]] std::vector<heard_query>& heard() noexcept { return heard_; }
-  [[nodiscard]] std::size_t heard_count() const noexcept { return heard_.size(); }
+  /// Returns false if the query is not delivered to the application, because too many already wait for an answer.
+  [[nodiscard]] bool admit(const query& asked, const step_context& step);
+  void on_direct_query(const direct_query& m, messages& direct_messages, user_events& events, const step_context& step);
+  /// See `core::answer`.
+  [[nodiscard]] std::error_code respond(const node_id& asker_id, std::uint64_t number, bytes payload,
+                                        messages& direct_messages, const datagram_channel& datagrams,
+                                        const step_context& step);
+  void on_reply_receipt(const endpoint& from, const reply_receipt& m, const step_context& step);
 
-  /// Ends own queries whose time is over, and drops those of others.
-  void expire(time_point now);
-  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
-  template <class Visit>
-  void for_each_timer(Visit visit) {
-    for (open_query& q : open_) {
-      visit(q.deadline);
-      if (q.say_at) visit(*q.say_at);
-    }
-    for (heard_query& q : heard_) {
-      visit(q.deadline);
-      if (q.say_at) visit(*q.say_at);
-    }
-  }
+  /// Runs after every input: sends the replies that are due, and repeats those without a receipt.
+  void poll(datagram_channel& datagrams, const step_context& step);
+  void add_deadlines(earliest_deadline& first) const noexcept;
+  void postpone(duration by) noexcept;
+  [[nodiscard]] std::size_t held() const noexcept { return open_.size() + heard_.size(); }
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
   void end(std::size_t position);
+  /// Adds a query. Returns false if too many wait.
+  bool add(heard_query what);
+  [[nodiscard]] heard_query* find(const node_id& asker, std::uint64_t number) noexcept;
+  void forget(const node_id& asker, std::uint64_t number);
+  /// Ends own queries whose time is over, and drops those of others.
+  void expire(time_point now);
 
   std::vector<open_query> open_;
   std::vector<heard_query> heard_;
   std::vector<query_news> news_;
+  std::uint64_t direct_queries_ = 0;  ///< number of own queries that were sent to their receivers only
 };
 
 }  // namespace artillery::membership

@@ -5,6 +5,7 @@
 #include "base/assert.hpp"
 #include "membership/messaging/event_size.hpp"
 #include "membership/mutant.hpp"
+#include "membership/transport/datagram_room.hpp"
 
 namespace artillery::membership {
 namespace {
@@ -30,6 +31,12 @@ event event_of(const node_id& origin, const event_record& record) {
 }
 
 }  // namespace
+
+std::size_t payload_size_max(const config& config, std::string_view topic) noexcept {
+  const std::size_t taken = detail::datagram_header_size + event_overhead_max + topic.size();
+  const std::size_t room = datagram_room(config);
+  return room > taken ? room - taken : 0;
+}
 
 user_events::user_events(std::uint64_t hash_key, const config& limits)
     : origins_{hash_key},

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/indexed.hpp"
@@ -64,6 +65,10 @@ struct member_row {
   [[nodiscard]] bool is_listed() const noexcept {
     return !buried && (standing.state != member_state::left || facts->reason != forgotten_reason);
   }
+  /// True if the member receives datagrams, as such or over a stream.
+  [[nodiscard]] bool takes_datagrams() const noexcept {
+    return !path.is_blocked() || facts->version_newest >= messages_version;
+  }
   /// The address to which this node sends.
   [[nodiscard]] const endpoint& at() const noexcept { return reached_at.is_none() ? facts->at : reached_at; }
   [[nodiscard]] short_name name() const noexcept { return shorten(key); }
@@ -81,6 +86,9 @@ public:
   [[nodiscard]] const member_row* find(short_name name) const noexcept { return rows_.find(name); }
   /// The present member that this node reaches at the address `at`.
   [[nodiscard]] const member_row* present_at(const endpoint& at) const noexcept;
+  [[nodiscard]] member_row* present_at(const endpoint& at) noexcept {
+    return const_cast<member_row*>(std::as_const(*this).present_at(at));
+  }
 
   /// Another present member with the same name.
   [[nodiscard]] const member_row* namesake_of(const member_row& row) const noexcept;

@@ -80,19 +80,15 @@ struct check {
   endpoint twin_at = {};   ///< the twin has answered there, and the ping is to the known process
 };
 
-/// A process that was started later with this node's id, at another address.
-struct rival {
-  std::uint64_t boot = 0;
-  std::uint64_t incarnation = 0;
-  endpoint at;
-  time_point next_at;            ///< time of the next ping to it
-  std::uint32_t unanswered = 0;  ///< pings since its last answer
-  bool runs = false;             ///< it has answered
+/// A ping to the known process of a member.
+[[nodiscard]] inline check member_check(const member_row& row) noexcept {
+  return {.target = row.key, .addressee = row.tag(), .at = row.at()};
+}
 
-  void hash(detail::state_hash& into, time_point now) const {
-    into.add(boot).add(incarnation).add(at).add(next_at, now).add(unanswered).add(runs);
-  }
-};
+/// A ping that shows whether another process of the member `id` than the known one still runs at `address`.
+[[nodiscard]] inline check twin_check(const node_id& id, std::uint64_t boot, const endpoint& address) noexcept {
+  return {.target = id, .addressee = address_tag(id, boot), .at = address, .twin = boot};
+}
 
 /// A ping run for another member.
 struct relay {

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "membership/swim/roster.hpp"
+#include "membership/transport/address_monitor.hpp"
+#include "membership/transport/datagram_channel.hpp"
+
+namespace artillery::membership {
+
+/// Whether a seed is used for good.
+enum class seed_kind : std::uint8_t {
+  given,    ///< the user gave this address
+  advisory  ///< found by a look-up, by discovery or in a former run: the member there may have left or moved
+};
+
+/// A seed that missed another attempt, after several others.
+struct silent_seed {
+  endpoint at;
+  seed_kind kind = seed_kind::given;
+};
+
+/// The addresses where this node may find its cluster, and when to try each. An attempt is a push-pull. If that gets no
+/// answer, an `announce` datagram follows.
+class seed_list {
+public:
+  struct addition {
+    std::error_code error = {};
+    bool is_new = false;
+  };
+  [[nodiscard]] addition add(const endpoint& address, seed_kind kind, const step_context& step);
+  /// Returns the seeds to try now. The pause between the attempts doubles.
+  [[nodiscard]] std::vector<endpoint> expire(const address_monitor& own, const step_context& step);
+  /// Makes all seeds due now, and resets their pauses.
+  void retry_all(const step_context& step) noexcept;
+  void clear() noexcept { seeds_.clear(); }
+
+  /// Handles a seed that did not answer over TCP. Announces this node by a datagram, in case only streams are blocked.
+  void on_missed(const endpoint& address, datagram_channel& datagrams, const step_context& step);
+  /// Handles a seed of another cluster. It is reported as foreign instead of silent.
+  void on_foreign(const endpoint& address);
+  [[nodiscard]] std::vector<silent_seed> take_silent() { return std::exchange(silent_, {}); }
+  /// See `core::contacts`.
+  [[nodiscard]] std::vector<endpoint> contacts(std::size_t max, const member_table& members) const;
+
+  void add_deadlines(earliest_deadline& first) const noexcept {
+    for (const seed& s : seeds_) first.add(s.next_try);
+  }
+  void postpone(duration by) noexcept {
+    for (seed& s : seeds_) s.next_try += by;
+  }
+  [[nodiscard]] std::size_t size() const noexcept { return seeds_.size(); }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  struct seed {
+    endpoint at;
+    time_point next_try;
+    duration wait{};
+    std::optional<time_point> forgotten_at = {};  ///< set for advisory seeds only
+    bool tried = false;
+  };
+
+  [[nodiscard]] duration advisory_delay(duration retry) const;
+  void drop_outdated(const step_context& step);
+
+  std::vector<seed> seeds_;
+  std::vector<silent_seed> silent_;  ///< influences no decision, and is not hashed
+};
+
+/// Answers an `announce` with the own claim and as many others as fit. When many members announce themselves at once,
+/// the byte limit leaves room only for the own claim. The new members then get the others by repair.
+void answer_announce(const endpoint& from, const items& with, const roster& known, datagram_channel& datagrams,
+                     const step_context& step);
+
+}  // namespace artillery::membership

@@ -1,0 +1,139 @@
+#include "membership/swim/state_exchange.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "membership/mutant.hpp"
+#include "membership/swim/view_repair.hpp"
+
+namespace artillery::membership {
+namespace {
+
+/// Number of members above which anti-entropy becomes rarer, so that its cost per node grows only with the logarithm.
+constexpr std::size_t push_pull_full_rate_members = 32;
+
+/// Generous estimate of an entry's size in bytes, without the text of its facts.
+constexpr std::size_t push_pull_entry_size = 80;
+
+std::size_t size_estimate(const facts& f) {
+  std::size_t size = push_pull_entry_size + f.name.size();
+  for (const auto& [key, value] : f.tags) size += key.size() + value.size() + 4;
+  return size;
+}
+
+duration exchange_interval(const step_context& step) noexcept {
+  duration interval = step.settings.push_pull_interval;
+  for (std::size_t n = push_pull_full_rate_members; n < step.members.present(); n *= 2)
+    interval += step.settings.push_pull_interval;
+  return interval;
+}
+
+/// Number of events that this node had sent when it met the peer of this stream. The peer must receive all later ones.
+std::uint64_t sent_before(const stream& to, const user_events& events, const step_context& step) {
+  const member_row* partner = to.who.is_none() ? step.members.present_at(to.peer) : step.members.find(to.who);
+  const bool known = partner != nullptr && partner->present() && !mutant(mutation::answers_as_of_now);
+  return known ? partner->sent_before : events.sent();
+}
+
+}  // namespace
+
+void state_exchange::schedule(const step_context& step) {
+  if (!step.self.is_running() || step.members.present() == 0) return exchange_at_.reset();
+  if (!exchange_at_) exchange_at_ = step.now + random_offset(exchange_interval(step), step.random);
+}
+
+void state_exchange::expire(stream_table& streams, const step_context& step) {
+  if (!has_expired(exchange_at_, step.now)) return;
+  exchange_at_ = step.now + exchange_interval(step);
+  const auto partner = step.members.draw_alive(1, step.self.id(), step.random);
+  if (!partner.empty()) streams.open(stream_purpose::compare, partner.front()->at(), step);
+}
+
+void state_exchange::on_difference(stream& by, const roster& known, const user_events& events, stream_table& streams,
+                                   const step_context& step) {
+  if (step.members.size() > exchange_whole_max) return streams.send(by, own_buckets(step), step);
+  by.purpose = stream_purpose::exchange;
+  send_view(by, false, known, events, streams, step);
+}
+
+void state_exchange::on_buckets(stream& by, const view_buckets& m, const roster& known, const user_events& events,
+                                stream_table& streams, const step_context& step) {
+  if (by.purpose == stream_purpose::serve) return streams.send(by, own_buckets(step), step);
+  by.buckets = differing_buckets(m.sums, step);
+  if (by.buckets == 0) return streams.close(by.number, step);  // the difference has disappeared meanwhile
+  by.purpose = stream_purpose::exchange;
+  send_view(by, false, known, events, streams, step);
+}
+
+void state_exchange::send_view(stream& to, bool answer, const roster& known, const user_events& events,
+                               stream_table& streams, const step_context& step) {
+  if (!answer) ++step.counted.push_pulls;
+  push_pull part{.joining = to.joining && !answer,
+                 .answer = answer,
+                 .last = false,
+                 .before_you = 0,
+                 .buckets = to.buckets,
+                 .entries = {}};
+  // Replay for a new member: the answer has a position before the last events, so the member requests them.
+  const bool replays = answer && to.joining && step.settings.events_replayed > 0 && !mutant(mutation::no_replay);
+  const auto replayed =
+      replays ? events.bases_before_last(step.settings.events_replayed) : std::map<std::uint64_t, std::uint64_t>{};
+  const auto base_for = [&](short_name origin, std::uint64_t base) {
+    const auto found = replayed.find(origin.value);
+    return found == replayed.end() ? base : std::min(base, found->second);
+  };
+  part.before_you = base_for(step.self.name(), sent_before(to, events, step));
+  part.entries.push_back({step.self.own_claim(), events.sent(), true});
+  const bool settled = !streams.is_introducing();
+  std::size_t size = size_estimate(step.self.published());
+  for (const member_row& row : step.members) {
+    if ((to.buckets >> bucket_of(row.name()) & 1U) == 0) continue;
+    if (size >= push_pull_frame_size) {
+      streams.send(to, part, step);
+      part.entries.clear();
+      size = 0;
+    }
+    push_pull_entry entry{known.claim_about(row, step.self), base_for(row.name(), events.base_of(row.key)),
+                          row.due || settled};
+    entry.claim.facts = row.facts;
+    size += size_estimate(*row.facts);
+    part.entries.push_back(std::move(entry));
+  }
+  part.last = true;
+  streams.send(to, part, step);
+}
+
+std::optional<claim_source> state_exchange::on_part(stream& by, const push_pull& m, stream_table& streams) {
+  const bool serving = by.purpose == stream_purpose::serve;
+  if (serving) {
+    by.joining = m.joining;
+    by.buckets = m.buckets;
+  }
+  const bool is_first_view = streams.elect_introducer(by);
+  if (m.answer == serving || by.purpose == stream_purpose::ping || sends_later(by.purpose)) return {};
+  return is_first_view ? claim_source::introduction : claim_source::exchange;
+}
+
+void state_exchange::learn_base(const push_pull_entry& entry, std::uint64_t base, bool introduces,
+                                member_table& members, user_events& events, const step_context& step) {
+  const claim& c = entry.claim;
+  if (c.about == step.self.id() && c.boot == step.self.boot()) events.raise_sent(entry.events_base);
+  member_row* row = members.find(c.about);
+  if (row == nullptr || row->standing.boot != c.boot) return;
+  if (!events.may_have_sent(*row, base)) {
+    ++step.counted.refused_forged;
+    return;
+  }
+  const bool firm = entry.firm || mutant(mutation::believes_any_beginning);
+  const bool lower = row->introduced && (firm || step.settings.events_replayed > 0);
+  const bool moves = !row->due || mutant(mutation::moves_the_beginning) || (lower && base < events.base_of(c.about));
+  if (!row->introduced || (introduces && moves)) {
+    events.adopt_base(c.about, c.boot, base, lower, step.now);
+    row->due |= firm;
+  }
+  if (!row->introduced || mutant(mutation::no_digest_repair)) return;
+  events.hear_of(*row, {.origin = shorten(c.about), .boot = c.boot, .base = entry.events_base}, step.now);
+}
+
+}  // namespace artillery::membership
