@@ -23,6 +23,7 @@ if(TARGET artillery_sim_membership)
       paper_lifeguard_test.cpp
       paper_swim_test.cpp
       partitions_test.cpp
+      parts_test.cpp
       paths_test.cpp
       querying_test.cpp
       replay_test.cpp
