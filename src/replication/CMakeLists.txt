@@ -1,16 +1,16 @@
 artillery_library(replication
   SOURCES
-    core.cpp core_backup.cpp core_beginning.cpp core_chain.cpp core_changes.cpp core_durable.cpp core_forwarding.cpp
-    core_health.cpp core_learners.cpp core_plans.cpp core_queries.cpp core_reads.cpp core_settings.cpp core_store.cpp
-    core_time.cpp core_tokens.cpp core_transfers.cpp core_views.cpp core_watches.cpp core_writes.cpp metrics.cpp
-    chain/branch_history.cpp chain/forwarded_writes.cpp chain/links.cpp chain/log.cpp chain/sessions.cpp
-    chain/versions.cpp
+    core.cpp metrics.cpp
+    chain/branch_history.cpp chain/forwarded_writes.cpp chain/ledger.cpp chain/link_table.cpp chain/links.cpp
+    chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
+    chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
     client/client_core.cpp client/client_queries.cpp client/client_relay.cpp client/client_requests.cpp
     client/client_routing.cpp client/client_settings.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
     model/evaluation.cpp model/key_range.cpp model/lifetimes.cpp model/lock_holder.cpp model/lock_waiter.cpp
     model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp model/reserved.cpp
     model/session_keeper.cpp model/short_deadlines.cpp model/waiting_watches.cpp
+    reads/backup_stream.cpp reads/read_path.cpp reads/read_step.cpp reads/tokens.cpp reads/watch_service.cpp
     reads/watermark_queries.cpp
     register/acceptor.cpp register/electorate.cpp register/epoch_polls.cpp register/force_procedure.cpp
     register/forced_view.cpp register/next_voters.cpp register/proposer.cpp register/proposer_ballots.cpp
@@ -21,9 +21,10 @@ artillery_library(replication
     storage/segment.cpp
     store/check_readers.cpp store/check_store.cpp store/engine_buffer.cpp store/engine_queue.cpp store/engine_store.cpp
     store/guarded_store.cpp store/memory_store.cpp store/sorted_records.cpp
-    views/authority_calls.cpp views/backlog.cpp views/checkpoint.cpp views/epoch_layout.cpp views/lease.cpp
-    views/next_view.cpp views/opening.cpp views/reading_replica.cpp views/repair.cpp views/restart_election.cpp
-    views/static_authority.cpp
+    views/authority_calls.cpp views/authority_client.cpp views/backlog.cpp views/catch_up.cpp views/chain_restart.cpp
+    views/checkpoint.cpp views/epoch_layout.cpp views/health_monitor.cpp views/join_requests.cpp views/joiner.cpp
+    views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
+    views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_binding.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp

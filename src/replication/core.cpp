@@ -1,17 +1,19 @@
 #include "replication/core.hpp"
 
 #include <algorithm>
-#include <string>
-#include <utility>
-#include <vector>
+#include <span>
+#include <variant>
 
 #include "base/assert.hpp"
 #include "base/codec/wire.hpp"
+#include "replication/deadline.hpp"
 #include "replication/mutant.hpp"
+#include "replication/store/store_failure.hpp"
 #include "replication/views/epoch_layout.hpp"
 #include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
+
 namespace {
 
 constexpr std::size_t cluster_name_max = 255;
@@ -21,6 +23,11 @@ std::string engine_alarm(const version& committed) {
          std::to_string(committed.seq) +
          " that the chain does not have. Nothing was erased, and the replica does not join. Stop the node, back up or "
          "move the engine's directory and the node's directory, then start it with empty ones";
+}
+
+replica_config with_allowed_silence(replica_config config) {
+  config.silence_max = silence_allowed(config.silence_max, config.value_size_max);
+  return config;
 }
 
 }  // namespace
@@ -40,125 +47,62 @@ std::error_code core::check(const replica_config& config) noexcept {
 }
 
 core::core(const replica_config& config, detail::random random, storage where)
-    : config_{config},
+    : config_{with_allowed_silence(config)},
       cluster_{detail::cluster_tag(config.cluster)},
       random_{random},
-      sessions_{random_.next(), config.sessions_max, config.results_per_session_max},
-      dirty_{random_.next()},
-      queries_{config.waiting_reads_max},
-      lifetimes_{detail::random{random_}.next()},
-      propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}},
-      repair_{config.replicas_wanted, config.readmit_min, config.readmit_max},
-      disk_{where},
-      accepted_{random_.next()} {
-  config_.silence_max = silence_allowed(config_.silence_max, config_.value_size_max);
-  spread_ = {takes(), disks_from_here(), effects_taken()};
+      place_{config.self},
+      ledger_{config_, random_},
+      persistence_{where},
+      links_{config_, random_.next()},
+      settings_{config_, where},
+      reads_{config.waiting_reads_max},
+      authority_{config_},
+      reconfiguration_{config_} {}
+
+replica_step core::step(const step_context& given) noexcept {
+  return {given, config_, place_, counters_, random_, scratch_, cluster_};
 }
 
-// --- positions ---
-
-bool core::same_replica(const replica_id& a, const replica_id& b) const noexcept {
-  if (mutant(mutation::no_fence)) return a.node == b.node;
-  return a == b;
+read_step core::for_reads(const replica_step& at) noexcept {
+  return {at, ledger_, opening(), links_, authority_};
 }
 
-role core::role() const noexcept {
-  if (position_ == nowhere) return is_learner() ? role::learner : role::none;
-  if (view_.replicas.size() == 1) return role::single;
-  if (is_head()) return role::head;
-  return is_tail() ? role::tail : role::middle;
-}
-
-serving_state core::serving() const noexcept {
-  return {.epoch = may_answer() ? view_.epoch : 0,
-          .commit = commit_,
-          .lease_until = lease_.until(),
-          .drift_ppm = view_.drift_ppm,
-          .strong_here = view_.reads == read_mode::apportioned || is_tail()};
-}
-
-tail_state core::tail() const noexcept {
-  if (!is_tail()) return tail_state::none;
-  if (opening_.is_frozen()) return tail_state::frozen;
-  return opening_.is_open() ? tail_state::open : tail_state::waiting_for_leases;
-}
-
-replica_status core::status() const {
-  replica_status now = {.chain = config_.chain,
-                        .self = config_.self,
-                        .epoch = epoch(),
-                        .role = role(),
-                        .last = log_.last_seq(),
-                        .commit = commit_,
-                        .dirty_objects = dirty_.size(),
-                        .window_bytes = log_.weight(),
-                        .sessions = sessions_.size(),
-                        .stopped = stopped_,
-                        .short_of_replicas = is_short_of_replicas(),
-                        .successor_up = is_tail() || (has_successor() && successor_.open()),
-                        .lease_until = lease_.until(),
-                        .view = view_,
-                        .tail = tail(),
-                        .opens_at = opening_.opens_at(),
-                        .learners = {},
-                        .candidates = {},
-                        .value_size_max = static_cast<std::size_t>(takes().size),
-                        .value_size_set_by = takes().set_by,
-                        .readmissions = repair_.readmissions(),
-                        .restored = view_.epoch == 0 && is_epoch_of_restored(kept_epoch_) ? kept_epoch_ + 1 : 0};
-  for (const learner_feed& feed : feeds_) {
-    const std::uint64_t lag = feed.is_fed() ? log_.last_seq() - feed.position : 0;
-    const bool is_reached = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) == 0;
-    now.learners.push_back({feed.id, feed.stream != 0, feed.is_fed(), lag, feed.copied(), is_reached});
-  }
-  for (const candidate& each : candidates_) now.candidates.push_back(each.who);
-  if (!is_whole_) now.objects_received = objects_received_;
-  now.without_storage = without_storage_;
-  now.watches = watches_.size();
-  now.history_bytes = history_.weight();
-  now.expiring_objects = lifetimes_.objects();
-  now.client_sessions = lifetimes_.sessions();
-  now.stored_epoch = kept_epoch_;
-  now.last_epoch = log_.last().epoch;
-  now.is_passive = passive_;
-  now.authority_went_back = authority_went_back_;
-  now.has_copy = is_whole_ && log_.last_seq() != 0 && read_back_ <= log_.last_seq();
-  if (withholds_) now.alarms.push_back(engine_alarm(known_committed()));
-  return now;
+write_step core::for_writes(const replica_step& at) noexcept {
+  return {at, ledger_, links_, persistence_, settings_.limits(feeds_, place_)};
 }
 
 // --- frames ---
 
-void core::receive(const connection& from, const bytes& frame, const step_context& at) {
+void core::receive(const connection& from, const bytes& frame, const step_context& given) {
+  const replica_step at = step(given);
   if (from.outgoing()) {
     outgoing_link* link = opened(from.number);
     if (link == nullptr) return;  // closed by this side: ignore frames that were still in flight
     link->heard(at.now);
     if (!link->open()) return welcomed(*link, from.certified, frame, at);
-  } else if (accepted_link* peer = accepted_.find(from.number)) {
-    peer->heard = true;
-  } else {
+  } else if (links_.heard(from.number, at.now) == nullptr) {
     return greet(from, frame, at);
   }
-  if (from.number == predecessor_) predecessor_heard_ = at.now;
   const auto header = decode_header(frame);
   if (!header) return malformed(from, at);
   dispatch_in_order(*header, from, frame, at);
 }
 
-void core::dispatch(const frame_header& header, const connection& from, const bytes& frame, const step_context& at) {
+void core::dispatch(const frame_header& header, const connection& from, const bytes& frame, const replica_step& at) {
   switch (header.kind) {
     case frame_kind::read:
     case frame_kind::query: return handle_read(from, header, frame, at);
     case frame_kind::write: return handle_write(from, header, frame, at);
-    case frame_kind::view_request: encode_view(scratch_, view_.epoch, view_); return send(from.number, at);
-    case frame_kind::ping: encode_bare(scratch_, frame_kind::pong, epoch()); return send(from.number, at);
-    case frame_kind::pong: return note_pong(from, at);
+    case frame_kind::view_request:
+      encode_view(scratch_, place_.view().epoch, place_.view());
+      return at.send_encoded(from.number);
+    case frame_kind::ping: return at.send_bare(from.number, frame_kind::pong);
+    case frame_kind::pong: return health_.note_pong(from, links_, at);
     case frame_kind::settings: return handle_settings(from, frame, at);
     default: break;
   }
   // R3. A link lives in one epoch only. So this peer breaks the protocol, or the frame is damaged.
-  if (header.epoch != epoch() && !mutant(mutation::takes_other_epochs)) {
+  if (header.epoch != place_.epoch() && !mutant(mutation::takes_other_epochs)) {
     ++counters_.refused_epoch;
     return drop(from, at);
   }
@@ -177,83 +121,753 @@ void core::dispatch(const frame_header& header, const connection& from, const by
   }
 }
 
-/// An answer to a probe proves that the link works in both directions.
-void core::note_pong(const connection& from, const step_context& at) {
-  if (const accepted_link* const accepted = accepted_.find(from.number)) {
-    if (accepted->role != link_role::client) note_answer_of(accepted->from.node, at.now);
-  } else if (has_successor()) {
-    const member& which = from.number == successor_.number() ? view_.replicas[position_ + 1] : view_.replicas.back();
-    note_answer_of(which.id.node, at.now);
+/// Whether this stream brings the log: that of the predecessor, or that from the tail to a learner.
+bool core::is_upstream(const connection& from) const noexcept {
+  return from.number == links_.predecessor() || (place_.wants_feed() && from.number == links_.to_tail().number());
+}
+
+/// Queues a frame that the store cannot take yet, and all later ones of the same stream. The sender stops when enough
+/// is in flight. Only the predecessor or the tail sends such frames. Those of other peers are malformed, and must not
+/// replace what waits here.
+void core::dispatch_in_order(const frame_header& header, const connection& from, const bytes& frame,
+                             const replica_step& at) {
+  const bool is_in_order = header.kind == frame_kind::append || header.kind == frame_kind::checkpoint ||
+                           header.kind == frame_kind::committed;
+  const bool is_expected = is_upstream(from) || mutant(mutation::no_seq_check);
+  if (!is_in_order || !is_expected) return dispatch(header, from, frame, at);
+  if (untaken_.stream != from.number) untaken_ = {from.number, {}, {}};
+  if (!untaken_.frames.empty()) return untaken_.frames.push_back(frame.compact());
+  if (!offer_to_store(header, from, frame, at)) untaken_.frames.push_back(frame.compact());
+}
+
+/// Dispatches a frame. Returns false if the store could not take it.
+bool core::offer_to_store(const frame_header& header, const connection& from, const bytes& frame,
+                          const replica_step& at) try {
+  dispatch(header, from, frame, at);
+  return true;
+} catch (const store_failure& why) {
+  if (header.kind == frame_kind::checkpoint) catch_up_.repeat_part();
+  if (why.why() != store_failure::kind::copying) ledger_.trouble().blocks(at.now);
+  untaken_.again_at = at.now + store_retry_pause;
+  return false;
+}
+
+void core::store_ready(const step_context& given) {
+  const replica_step at = step(given);
+  is_again_ = true;
+  while (!untaken_.frames.empty()) {
+    const connection from = connection::stream(untaken_.stream);
+    if (!is_upstream(from)) {
+      untaken_.frames.clear();
+      break;
+    }
+    const bytes frame = untaken_.frames.front();
+    if (!offer_to_store(decode_header(frame).value(), from, frame, at)) break;
+    untaken_.frames.pop_front();
   }
-  if (seeks_live_peer_since_ && position_ != nowhere && has_live_peer(at)) {
-    seeks_live_peer_since_.reset();
-    at.out.deliver({event::kind::replaced, view_.epoch, {}});
+  is_again_ = false;
+}
+
+void core::malformed(const connection& from, const replica_step& at) {
+  ++counters_.malformed;
+  drop(from, at);
+}
+
+void core::damaged(const connection& from, const replica_step& at) {
+  ++counters_.checksum_mismatches;
+  drop(from, at);
+}
+
+// --- writes: records down the chain, watermarks up ---
+
+void core::handle_write(const connection& from, const frame_header& header, const bytes& frame,
+                        const replica_step& at) {
+  auto request = decode_write_request(frame);
+  if (!request || (links_.find(from.number) == nullptr && !links_.is_successor(from.number, place_)))
+    return malformed(from, at);
+  const asker who{from.number, request->request};
+  if (from.certified.role == certified_role::observer)
+    return at.send(who.stream, write_reply{.request = who.request, .status = reply_status::invalid, .result = {}});
+  authority_.heard_of(header.epoch, at);
+  const write_step writing = for_writes(at);
+  switch (writes_.receive(who, header.epoch, *request, writing)) {
+    case write_verdict::handled: return;
+    case write_verdict::damaged: return damaged(from, at);
+    case write_verdict::fresh: return write(who, *request, writing);
+    case write_verdict::session:
+      if (auto next = write_path::evaluate_session(who, *request, writing)) append(std::move(*next), {who}, at);
   }
 }
 
-/// Handles a process that knows this view, is not in it, and asks for a copy.
-void core::meet_newcomer(const hello& peer, const step_context& at) {
-  if (!managed_) return;
-  const bool is_earlier = peer.former != 0 && former_ == 0;
-  if (peer.from.node == config_.self.node && peer.from.incarnation > config_.self.incarnation && !is_earlier) {
-    // Another process has this node's id. The later one stays, unless the data would be lost with the earlier one.
-    if (position_ == nowhere || has_live_peer(at) || mutant(mutation::last_copy_gives_way)) {
-      at.out.deliver({event::kind::replaced, view_.epoch, {}});
-    } else if (!std::exchange(told_contested_, true)) {
-      at.out.deliver({event::kind::node_id_contested, view_.epoch, peer.from});
+void core::write(const asker& who, write_request& request, const write_step& at) {
+  const bytes key = request.key;
+  try {
+    record next;
+    if (!write_path::evaluate(who, request, next, at)) return;
+    if (request.is_acked_by_head) {
+      const record answer{.result = next.result, .effects = {}, .outcome = next.outcome};
+      append(std::move(next), {}, at);
+      write_path::answer(who, answer, at);
+    } else {
+      append(std::move(next), {who}, at);
     }
+    ++counters_.writes;
+  } catch (const store_failure& why) {
+    write_path::store_failed(who, key, why, at);
+  }
+}
+
+void core::tend_expiry(const replica_step& at) {
+  const auto due = writes_.expiry_due_at(ledger_, place_);
+  if (!due || at.now < *due) return;
+  try {
+    auto next = writes_.next_expiry(for_writes(at));
+    if (!next) return;
+    const auto expired = std::count_if(next->effects.begin(), next->effects.end(),
+                                       [](const object_effect& each) { return each.cause() == change::kind::expire; });
+    append(std::move(*next), {}, at);
+    counters_.expired_objects += static_cast<std::uint64_t>(expired);
+    writes_.expiry_appended(at.now);
+  } catch (const store_failure&) {  // NOLINT(bugprone-empty-catch): the driver logs it, and the record is tried again
+  }
+}
+
+void core::handle_append(const connection& from, const bytes& frame, const replica_step& at) {
+  const bool feeds_me = place_.is_learner() && ledger_.is_whole() && from.number == links_.to_tail().number();
+  if (from.number != links_.predecessor() && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, at);
+  auto records = decode_append(frame, value_size_in_log_max(config_), std::move(arrived_), at.direct != nullptr);
+  if (!records) return malformed(from, at);
+  if (feeds_me) catch_up_.follow_tail(persistence_, at);
+  std::size_t prefetched = 0;
+  for (std::size_t i = 0; i < records->size(); ++i) {
+    if (i == prefetched && at.direct != nullptr) prefetched += at.direct->prefetch(std::span{*records}.subspan(i));
+    record& next = (*records)[i];
+    if (is_again_ && next.seq <= log().last_seq()) continue;  // taken before the store failed
+    if (!ledger_.admit(next, at)) return damaged(from, at);
+    // R4: take only the very next record, from the predecessor, in this epoch. Missing records are sent again over a
+    // new link.
+    if (!mutant(mutation::no_seq_check) && next.seq != log().last_seq() + 1) return malformed(from, at);
+    if (mutant(mutation::no_seq_check)) next.seq = log().last_seq() + 1;
+    ++counters_.appended_records;
+    append(std::move(next), {}, at);
+  }
+  records->clear();
+  arrived_ = *std::move(records);
+}
+
+/// Takes the next record, at any replica or learner. `flush` sends it on.
+void core::append(record&& next, detail::short_list<asker> waiting, const replica_step& at) {
+  const std::uint64_t seq = next.seq;
+  const bool commits = tail_.commits_on_arrival(place_);
+  const bool passes = ledger_.apply(next, commits, at);
+  if (persistence_.disk().on_disk()) persistence_.persist(next, ledger_.commit(), at);
+  if (passes) {
+    ledger_.pass(next);
+    note_committed(next, at);
+    for (const asker& who : waiting) write_path::answer(who, next, at);
     return;
   }
-  if (position_ == nowhere) return;
-  note_newcomer(peer, at.now);
-  if (peer.epoch != view_.epoch) return;
-  if (is_tail()) return note_candidate(peer, at.now);
-  // The view lists the node of the peer under the name of an earlier process, which has ended.
-  const auto is_former = [&](const member& m) {
-    return m.id.node == peer.from.node && m.id.incarnation < peer.from.incarnation && peer.former == 0;
-  };
-  const bool is_listed = std::any_of(view_.replicas.begin(), view_.replicas.end(), is_former);
-  if (is_listed && follows_views()) note_failed(peer.from.node);
+  if (mutant(mutation::commit_before_tail) && place_.is_head()) {
+    for (const asker& who : waiting) write_path::answer(who, next, at);
+    waiting.clear();
+  }
+  ledger_.append({.record = std::move(next), .arrived = at.now, .waiting = std::move(waiting)});
+  if (commits) return commit_to(seq, at);
+  if (!persistence_.disk().on_disk()) commit_durable(at);  // no report of a disk follows
+}
+
+void core::commit_to(std::uint64_t watermark, const replica_step& at) {
+  if (watermark <= ledger_.commit()) return;
+  ARTILLERY_INVARIANT(watermark <= log().last_seq());
+  pipeline_.note_progress(at.now);
+  std::uint64_t prefetched = ledger_.commit();
+  while (ledger_.commit() < watermark) {
+    if (ledger_.commit() == prefetched && at.direct != nullptr)
+      prefetched = ledger_.prefetch_commits(watermark, *at.direct);
+    pipeline_.release(log().front().record);
+    const auto [next, arrived, waiting] = ledger_.commit_next(watermark, at);
+    for (const asker& who : waiting) write_path::answer(who, next, at);
+    note_committed(next, at);
+  }
+}
+
+void core::note_committed(const record& next, const replica_step& at) {
+  if (backup_.is_under_way()) backup_.add(next, at);
+  watches_.note_committed(next, at);
+}
+
+void core::commit_durable(const replica_step& at) {
+  if (!place_.waits_for_disks() || !place_.is_tail()) return;
+  if (tail_.is_due(at)) return open(at);
+  if (opening().commits()) commit_to(persistence_.committable(ledger_, place_), at);
+}
+
+void core::handle_ack(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto ack = decode_ack(frame);
+  if (!ack || !place_.has_successor() || from.number != links_.successor().number() ||
+      ack->watermark > pipeline_.sent()) {
+    return malformed(from, at);
+  }
+  if (ack->tail_opened) place_.note_tail_opened();
+  commit_to(ack->watermark, at);
+}
+
+void core::handle_committed(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto watermark = decode_committed(frame);
+  const bool may_be_told = place_.is_learner() || (place_.is_head() && has_tail_link());
+  if (!watermark || !may_be_told || from.number != links_.to_tail().number() || *watermark > log().last_seq()) {
+    return malformed(from, at);
+  }
+  if (place_.is_head()) return write_path::answer_early(*watermark, ledger_, at);
+  catch_up_.follow_tail(persistence_, at);
+  commit_to(*watermark, at);
+}
+
+void core::handle_durable(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto seq = decode_durable(frame);
+  if (!seq || from.number != links_.predecessor()) return malformed(from, at);
+  persistence_.told_from_above(*seq);
+  commit_durable(at);
+}
+
+void core::handle_forwarded_reply(const connection& from, const bytes& frame, const replica_step& at) {
+  auto reply = decode_write_reply(frame);
+  if (!reply || from.number != links_.predecessor()) return malformed(from, at);
+  writes_.pass_back(*reply, for_writes(at));
+}
+
+// --- reads ---
+
+void core::read(request_id request, const bytes& key, const consistency& level, const session_token& after,
+                std::optional<time_point> deadline, const step_context& given) {
+  if (key.empty() || key.size() > key_size_max) return given.out.answer(request, errc::invalid_argument, {});
+  reads_.serve({.who = {0, request}, .key = key, .deadline = deadline}, level, after, for_reads(step(given)));
+}
+
+void core::query(request_id request, std::shared_ptr<const replication::query> asked, const consistency& level,
+                 const session_token& after, std::optional<time_point> deadline, const step_context& given) {
+  serve_query({.who = {0, request}, .key = {}, .deadline = deadline, .asked = std::move(asked)}, level, after,
+              for_reads(step(given)));
+}
+
+void core::cancel(request_id request) {
+  if (mutant(mutation::cancel_ignored)) return;
+  reads_.cancel({0, request});
+  watches_.cancel({0, request});
+}
+
+void core::handle_read(const connection& from, const frame_header& header, const bytes& frame, const replica_step& at) {
+  const auto request = decode_read_request(frame);
+  if (!request || links_.find(from.number) == nullptr) return malformed(from, at);
+  const asker who{from.number, request->request};
+  const read_step reading = for_reads(at);
+  if (!read_path::admit(who, header.epoch, reading)) return;
+  if (request->is_query) {
+    auto asked = decode_query(request->key);
+    if (!asked) return malformed(from, at);
+    return serve_query(
+        {.who = who, .key = {}, .deadline = {}, .asked = std::make_shared<replication::query>(*std::move(asked))},
+        request->level, request->after, reading);
+  }
+  const auto key_at = static_cast<std::size_t>(request->key.data() - frame.data());
+  reads_.serve({.who = who, .key = frame.slice(key_at, request->key.size()), .deadline = {}}, request->level,
+               request->after, reading);
+}
+
+void core::serve_query(waiting_read&& read, const consistency& level, const session_token& after, const read_step& at) {
+  if (read.asked->what == replication::query::kind::changes) return watches_.begin(std::move(read), branches(), at);
+  reads_.serve(std::move(read), level, after, at);
+}
+
+void core::handle_watermark_query(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto query = decode_watermark_query(frame);
+  const accepted_link* asking = links_.find(from.number);
+  if (!query || asking == nullptr || asking->role != link_role::reader || !place_.is_tail()) return malformed(from, at);
+  read_path::tell_watermark(from.number, *query, for_reads(at));
+}
+
+void core::handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto reply = decode_watermark_reply(frame);
+  if (!reply || !place_.has_successor() || from.number != links_.to_tail().number() ||
+      reply->watermark > log().last_seq()) {
+    return malformed(from, at);
+  }
+  reads_.on_watermark(*reply, for_reads(at));
+}
+
+// --- batches and time ---
+
+void core::flush(const step_context& given, bool keeps_writes) {
+  const replica_step at = step(given);
+  const read_step reading = for_reads(at);
+  if (place_.is_managed()) {
+    tend_promotion(at);
+    tend_repair(at);
+  }
+  tend_expiry(at);
+  if (reads_.has_held_back()) reads_.serve_held_back(reading);
+  watches_.flush(branches(), reading);
+  links_.note_flush();
+  reads_.ask_still(authority_, at);
+  if (place_.is_learner()) catch_up_.report_position(links_.to_tail(), ledger_, persistence_.disk(), at);
+  if (persistence_.is_copying()) persistence_.continue_copy(ledger_, next_copy_, at);
+  if (backup_.is_under_way()) backup_.flush(ledger_, reads_.unconfirmed(), next_copy_, at);
+  if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_)) expel(*slowest, at);
+  if (!place_.is_replica()) return;
+
+  settings_.spread(links_, feeds_, at);
+  for (learner_feed& feed : feeds_) {
+    if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, at)) expel(feed, at);
+  }
+  if (!feeds_.empty()) feeds_.tell_refusals(at);
+  if (place_.has_successor()) {
+    if (!keeps_writes) pipeline_.send_records(ledger_, links_, at);
+    if (place_.waits_for_disks()) pipeline_.tell_durable(persistence_.durable(ledger_, place_), links_, at);
+    reads_.query_tail(links_.to_tail(), at);
+  }
+  pipeline_.acknowledge(ledger_.commit(), links_, at);
+  pipeline_.report_progress(ledger_, links_, at);
+}
+
+void core::expire(const step_context& given) {
+  const replica_step at = step(given);
+  if (!untaken_.frames.empty() && untaken_.again_at <= at.now) store_ready(at);
+  if (place_.is_managed()) tend_view(at);
+  if (place_.has_successor()) tend(links_.successor(), at);
+  if (has_tail_link()) tend(links_.to_tail(), at);
+  reach_learners(at);
+  links_.ask_predecessor(at);
+  while (const auto silent = links_.next_silent(at.now)) drop(connection::stream(*silent), at);
+  for (const std::uint64_t gone : links_.ask_silent_clients(at)) drop(connection::stream(gone), at);
+  tend_expiry(at);
+  watches_.flush(branches(), for_reads(at));
+  pipeline_.report_progress(ledger_, links_, at);
+  persistence_.expire(ledger_.commit(), at);
+  reads_.expire(at);
+}
+
+void core::tend_view(const replica_step& at) {
+  authority_.expire(at);
+  const read_step reading = for_reads(at);
+  if (reading.is_cut_off()) {
+    watches_.wake_all(ledger_.commit());
+    reads_.refuse_waiting(reading);
+  }
+  reads_.expire_still(backup_, reading);
+  if (tail_.is_due(at)) open(at);
+  tail_.ask_quiet(authority_, at);
+  tend_restart(at);
+  tend_promotion(at);
+  tend_repair(at);
+  const bool blocks = (persistence_.disk().hangs() && place_.waits_for_disks()) ||
+                      ledger_.trouble().lasts(config_.failed_after, at.now);
+  health_.tell_lapse(authority_.lease(), blocks, links_, at);
+  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+}
+
+std::optional<time_point> core::next_deadline() const {
+  auto next = earlier_of(reads_.next_deadline(place_, config_), watches_.next_deadline(),
+                         writes_.expiry_due_at(ledger_, place_), persistence_.next_deadline(ledger_.commit()),
+                         links_.next_deadline(place_, has_tail_link()), feeds_.next_deadline(),
+                         pipeline_.next_deadline(ledger_, links_, place_, config_));
+  if (!untaken_.frames.empty()) next = earlier_of(next, untaken_.again_at);
+  if (!place_.is_managed()) return next;
+  if (reads_.waiting() > 0 || !watches_.empty())
+    next = earlier_of(next, links_.cut_off_at(authority_.lease().until(), place_, config_));
+  return earlier_of(next, authority_.next_deadline(place_, config_),
+                    tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_, config_),
+                    reconfiguration_.next_deadline(place_), health_.lapse_told_at(authority_.lease(), place_, config_),
+                    restart_.stands_alone_at(authority_, place_),
+                    restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
+}
+
+// --- adopting a view (R2) ---
+
+void core::adopt(const view& chosen, duration lease, time_point asked_at, const step_context& given) {
+  const replica_step at = step(given);
+  ARTILLERY_INVARIANT(chosen.chain == config_.chain && !check_view(chosen));
+  ARTILLERY_INVARIANT(place_.view().epoch == 0 && !place_.is_managed());
+  if (mutant(mutation::lease_from_answer)) asked_at = at.now;
+  put_in_force({.view = chosen, .chosen_in = {}}, at);
+  if (place_.is_replica()) authority_.hold_lease(asked_at, lease);
+}
+
+void core::move_alone(const endpoint& to, const step_context& given) {
+  const replica_step at = step(given);
+  if (place_.is_managed() || !place_.is_replica() || !place_.has_one_replica() || place_.head().at == to) return;
+  view next = place_.view();
+  ++next.epoch;
+  next.replicas.front().at = to;
+  put_in_force({.view = std::move(next), .chosen_in = {}}, at);
+  authority_.hold_lease(at.now, duration::max());
+}
+
+void core::start(const endpoint& listens_at, const step_context& given) {
+  const replica_step at = step(given);
+  ARTILLERY_INVARIANT(place_.view().epoch == 0 && !place_.is_managed());
+  place_.follow_authority();
+  place_.listen_at(listens_at);
+  authority_.ask_newest(at);
+}
+
+void core::put_in_force(const chosen_view& chosen, const replica_step& at) {
+  authority_.begin_epoch();
+  close_member_links(at);
+  const own_past past{log().last(), persistence_.stored_epoch(), restart_.alone_epoch()};
+  const view_transition from = place_.adopt(chosen, past, at.now);
+  ++counters_.views;
+  if (persistence_.note_branch(from, past, at)) catch_up_.follow_tail(persistence_, at);
+
+  // The order counts: the disk gets the epoch before a link opens, and the tail opens when all other parts are ready.
+  persistence_.begin_epoch(ledger_, at);
+  ledger_.begin_epoch(at);
+  links_.begin_epoch(at);
+  settings_.begin_epoch();
+  pipeline_.begin_epoch(ledger_, at.now);
+  watches_.begin_epoch(from.was_replica, ledger_);
+  health_.begin_epoch(at.now);
+  reconfiguration_.begin_epoch(from.before, at);
+  joins_.begin_epoch(place_);
+  feeds_.begin_epoch(links_, at);
+  joiner_.begin_epoch();
+  catch_up_.begin_epoch();
+  restart_.begin_epoch();
+  if (!from.was_replica) reads_.joined(log().last_seq());
+  if (tail_.begin_epoch(from, authority_, at)) open(at);
+
+  if (place_.is_replica()) {
+    at.announce(event::kind::serving);
+    authority_.begin_lease(at);
+  } else {
+    become_outsider(from.was_listed, from.before.epoch == 0, at);
+  }
+  links_.tell_clients(at);
+  reads_.begin_epoch(backup_, for_reads(at));
+  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+}
+
+void core::become_outsider(bool was_listed, bool is_first_view, const replica_step& at) {
+  end_backup(errc::not_serving, at);
+  write_path::give_up_waiting(for_writes(at));
+  const bool is_listed = place_.is_listed_as_replica() || place_.is_listed_as_learner();
+  const member* first = nullptr;
+  if (place_.is_passive() && (is_listed || mutant(mutation::reopens_when_dropped))) {
+    restart_.begin_election(ledger_, at);
+    if (restart_.asks_to_be_dropped(place_)) first = &place_.head();
+  } else {
+    first = joiner_.begin(was_listed, is_first_view, place_, at);
+  }
+  if (first == nullptr) return;
+  links_.to_tail() = links_.link_to(*first);  // `tend` directs each attempt
+  tend(links_.to_tail(), at);
+}
+
+void core::begin_anew(std::uint64_t incarnation, const step_context& given) {
+  const replica_step at = step(given);
+  place_.begin_anew(incarnation);
+  persistence_.keep(kept_name{incarnation}, at);
+  if (mutant(mutation::forgets_when_dropped) && !persistence_.disk().on_disk())
+    catch_up_.forget_all(ledger_, persistence_, at);
+  // A stream has the same replica at its ends for all its life, so the streams of the old name end.
+  for (const std::uint64_t number : links_.streams()) drop(connection::stream(number), at);
+  links_.to_tail().close(at.now, random_, at.out);
+  tail_.resign();
+  feeds_.clear();
+  joins_.forget_candidates();
+  become_outsider(false, false, at);
+  authority_.ask_newest(at);
+}
+
+void core::forget_view(const step_context& given) {
+  const replica_step at = step(given);
+  if (!place_.is_managed() || place_.is_replica()) return;
+  close_member_links(at);
+  while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), at);
+  place_.forget_view();
+  authority_.forget_view();
+  joiner_.forget_view();
+  restart_.forget_view();
+  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+  authority_.ask_newest(at);
+}
+
+/// R8: the tail opens, and commits what it holds.
+void core::open(const replica_step& at) {
+  if (!persistence_.may_open(ledger_, place_)) return;  // `commit_durable` opens later
+  tail_.open();
+  place_.note_tail_opened();
+  if (!mutant(mutation::opens_without_committing)) commit_to(persistence_.committable(ledger_, place_), at);
+  if (!persistence_.has_lost_records(ledger_, place_) || !log().empty()) return;
+  ledger_.skip_lost_records(place_.view().epoch);
+  watches_.restart_history(ledger_.commit());
+}
+
+// --- answers of the authority ---
+
+void core::answered(const authority_answer& answer, const step_context& given) {
+  const replica_step at = step(given);
+  std::visit([&](const auto& told) { handle_answer(told, at); }, answer);
+}
+
+void core::handle_answer(const authority_view& told, const replica_step& at) {
+  if (!authority_.on_view(told, at)) return;
+  if (told.newest.view.epoch > place_.view().epoch) {
+    put_in_force(told.newest, at);
+  } else if (told.newest.view.epoch == place_.view().epoch) {
+    watches_.none_chosen(told.id);
+    if (authority_.is_unresolved_before(told.id)) settle_proposal(told, at);
+  }
+  authority_.compare_with_heard(at);
+}
+
+/// Handles a proposal with an unknown outcome when its epoch turns out to be still in force.
+void core::settle_proposal(const authority_view& told, const replica_step& at) {
+  const bool was_to_promote = tail_.promoting().has_value();
+  if (!told.fences && was_to_promote && !mutant(mutation::thaws_unfenced)) {
+    // It may still be chosen. Only a newer view rules that out, so propose one without the learner.
+    const replica_id learner = *tail_.promoting();
+    if (auto next = without(place_.view(), {&learner, 1}, place_.tail_opened())) propose(std::move(*next), at);
+    return;
+  }
+  authority_.give_up_proposal(at);
+  if (was_to_promote) thaw(at);
+}
+
+void core::handle_answer(const authority_cas_done& told, const replica_step& at) {
+  if (!authority_.on_proposed(told, at)) return;
+  if (told.what == authority_cas_done::outcome::chosen && tail_.promoting()) ++counters_.learners_promoted;
+  put_in_force(*told.now, at);
+}
+
+void core::handle_answer(const authority_renewed& told, const replica_step& at) {
+  if (place_.view().leases == lease_mode::none) reads_.still_told(told, backup_, for_reads(at));
+  authority_.on_renewed(told, at);
+}
+
+void core::handle_answer(const authority_quieted& told, const replica_step& at) {
+  if (tail_.on_quieted(told, authority_, at)) open(at);
+}
+
+void core::doubt_lease(const step_context& given) {
+  if (!authority_client::renews_lease(place_)) return;
+  health_.postpone_lapse(given.now + config_.failed_after);
+  authority_.begin_lease(step(given));
+}
+
+// --- proposing a view (R1) ---
+
+void core::propose(view next, const replica_step& at) {
+  authority_.propose(next, at);
+  if (mutant(mutation::adopts_unchosen)) put_in_force({std::move(next), {}}, at);
+}
+
+void core::tend_repair(const replica_step& at) {
+  if (!place_.follows_views() || !place_.is_replica()) return;
+  const bool looks = reconfiguration_.takes_look(at);
+  health_.judge_missed(links_, at);
+  if (authority_.is_proposing() || opening().is_frozen()) return;
+  const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, at);
+  // Not in the first epoch, which ends when every replica has adopted it.
+  const bool has_new_storage =
+      !place_.is_new_chain() && place_.tail_opened() && settings_.next_storage(place_) != place_.view().storage;
+  const bool is_asked = !joins_.candidates().empty() || health_.has_suspects() || reconfiguration_.has_requests() ||
+                        ends_first_epoch || has_new_storage || place_.has_moved();
+  if (!looks && !is_asked) return;
+  joins_.expire(at.now, config_);
+  if (at.now < authority_.propose_at()) return;
+  if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), at);
+  if (auto next = place_.step_after_move()) return propose(std::move(*next), at);
+  auto next =
+      reconfiguration_.repair_step(health_.failed_members(links_, joins_, at), joins_, feeds_, links_, settings_, at);
+  if (!next) {
+    health_.stop_suspecting(links_, at);
+    // Every replica has adopted the first epoch. There may be data from the next one on.
+    if (!ends_first_epoch && !has_new_storage) return;
+    if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), at);
+  } else if (health_.may_drop(*next, links_, joins_, at)) {
+    propose(std::move(*next), at);
+  }
+}
+
+void core::tend_promotion(const replica_step& at) {
+  if (!place_.is_tail() || authority_.is_proposing()) return;
+  if (!opening().is_frozen() && (at.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, ledger_, at)))
+    return;
+  if (auto next = tail_.promotion(feeds_, place_)) return propose(std::move(*next), at);
+  if (tail_.has_waited_in_vain(feeds_, at)) thaw(at);
+}
+
+void core::thaw(const replica_step& at) {
+  tail_.thaw(at);
+  if (opening().commits()) return commit_to(persistence_.committable(ledger_, place_), at);
+  if (opening().is_due(at.now)) open(at);
+}
+
+void core::tend_restart(const replica_step& at) {
+  if (auto next = restart_.stand_alone(authority_, at)) propose(std::move(*next), at);
+  const auto due = restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_);
+  if (!due || at.now < *due || restart_.objection(ledger_, at)) return;
+  // An incomplete copy is useless. So is one that lacks records, if there is a disk: the disk cannot record that.
+  if (!ledger_.is_whole() || (persistence_.disk().on_disk() && ledger_.lacks_records()))
+    catch_up_.forget_all(ledger_, persistence_, at);
+  if (auto next = restart_.begin_again(place_, persistence_.disk().on_disk())) return propose(std::move(*next), at);
+  authority_.postpone_proposals(at.now + config_.failed_after);
+}
+
+void core::change(request_id request, const view_change& what, std::optional<time_point> deadline,
+                  const step_context& given) {
+  const replica_step at = step(given);
+  if (!reconfiguration_.request(request, what, deadline, restart_.objection(ledger_, at), at)) return;
+  if (what.what == view_change::kind::restart) {
+    restart_.ask_all_again();
+    links_.to_tail().hurry(at.now);
+  }
+  if (what.what == view_change::kind::promote) tail_.hurry_promotion(at.now);
+  authority_.hurry_proposals(at.now);
+  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+}
+
+void core::hint(const node_id& about, peer_hint what, const step_context& given) {
+  const replica_step at = step(given);
+  reconfiguration_.hint(about, what, at.now);
+  if (what != peer_hint::doubted) ledger_.note_member(about, what != peer_hint::present);
+  if (!place_.is_replica()) return;
+  health_.hint(about, what, links_, at);
+  if (place_.has_successor() && place_.successor().id.node == about) heed(links_.successor(), what, at);
+  if (place_.has_successor() && place_.tail().id.node == about) heed(links_.to_tail(), what, at);
+  const bool asks = what != peer_hint::present && links_.predecessor() != 0;
+  if (asks && place_.predecessor().id.node == about) links_.doubt_predecessor(at);
+}
+
+void core::heed(outgoing_link& link, peer_hint what, const replica_step& at) {
+  ++counters_.hints;
+  if (what == peer_hint::present) link.hurry(at.now);
+  if (what != peer_hint::present && link.open()) link.doubt(at.now);
+  tend(link, at);
+}
+
+void core::handle_lapsed(const connection& from, const replica_step& at) {
+  const bool is_successor = place_.has_successor() && from.number == links_.successor().number();
+  if (!is_successor && from.number != links_.predecessor()) return malformed(from, at);
+  health_.on_lapsed(is_successor, authority_.lease(), persistence_.disk(), at);
+}
+
+// --- learners ---
+
+void core::handle_position(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto position = decode_position(frame);
+  if (!position || !feeds_.on_position(from.number, *position, ledger_)) malformed(from, at);
+}
+
+/// Makes the next view leave out the learner. It begins anew after a pause that grows each time.
+void core::expel(learner_feed& feed, const replica_step& at) {
+  ++counters_.learners_expelled;
+  feed.lags = true;
+  feed.position = 0;
+  if (feed.stream != 0) drop(connection::stream(feed.stream), at);
+}
+
+/// Connects to the learners that are connected to this tail and have not answered yet. As replicas they must accept
+/// connections at their addresses. Otherwise the chain would stop until it drops them again.
+void core::reach_learners(const replica_step& at) {
+  for (learner_feed& feed : feeds_) {
+    if (!feed.is_to_be_reached()) continue;
+    tend(feed.path, at);
+    feeds_.report_if_unreachable(feed, links_, at);
+  }
+}
+
+void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& at) {
+  auto part = decode_checkpoint(frame, value_size_in_log_max(config_));
+  if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, at);
+  switch (catch_up_.on_checkpoint(*part, ledger_, persistence_, at)) {
+    case checkpoint_verdict::taken: return;
+    case checkpoint_verdict::malformed: return malformed(from, at);
+    case checkpoint_verdict::damaged: return damaged(from, at);
+    case checkpoint_verdict::withheld: return withhold(at);
+  }
+}
+
+/// R15: this node stays out of the chain, since it would have to erase what the chain lacks.
+void core::withhold(const replica_step& at) {
+  drop_opened(links_.to_tail(), at);
+  place_.withhold();
+  at.announce(event::kind::not_serving);
+}
+
+// --- the hello of a peer (R3) ---
+
+void core::greet(const connection& from, const bytes& frame, const replica_step& at) {
+  std::error_code error;
+  const auto peer = decode_hello(frame, cluster_, error);
+  if (error == errc::wrong_cluster) settings_.answer_other_cluster(from, frame, at);
+  if (!peer) return malformed(from, at);
+  settings_.note_difference({"chain", config_.chain, peer->chain}, peer->from, at);
+  if (peer->role != link_role::client) settings_.note_release(peer->from, peer->speaks);
+  if (!allows(from.certified, *peer)) {
+    settings_.note_difference({"certificate", 0, static_cast<std::uint64_t>(from.certified.role)}, peer->from, at);
+    return refuse(from, reply_status::not_serving, *peer, at);
+  }
+  if (const auto objection = objection_to(*peer, at)) return refuse(from, *objection, *peer, at);
+  const bool learns = peer->role == link_role::learner;
+  const std::uint64_t older = learns ? feeds_.find(peer->from)->stream : links_.replaced_by(*peer);
+  if (older != 0) drop(connection::stream(older), at);
+  if (learns) feeds_.connected(from.number, *peer, at.now);
+  links_.accept(from.number, *peer, ledger_.commit(), at);
+  pipeline_.accepted(from.number, *peer, ledger_.commit(), place_);
+  encode(scratch_, cluster_,
+         welcome{.status = reply_status::ok,
+                 .chain = config_.chain,
+                 .epoch = place_.view().epoch,
+                 .from = place_.self(),
+                 .last = log().last(),
+                 .commit = ledger_.commit(),
+                 .branches = persistence_.branches_for(*peer, place_)});
+  at.send_encoded(from.number);
+  // The two ends of a link for queries to the tail may not be neighbours, so there is nothing to compare.
+  if (peer->role != link_role::reader) settings_.tell(from.number, peer->speaks, feeds_, at);
+  if (learns) reach_learners(at);
 }
 
 /// Returns why a peer's hello is refused, if it is.
-std::optional<reply_status> core::objection_to(const hello& peer, const step_context& at) {
-  if (peer.chain == config_.chain && peer.role == link_role::restarted && passive_ && !removed_) {
-    heard_of(peer.epoch, at);
-    election_.greeted(peer);
-    if (election_.is_urgent()) to_tail_.hurry(at.now);
+std::optional<reply_status> core::objection_to(const hello& peer, const replica_step& at) {
+  if (peer.chain == config_.chain && peer.role == link_role::restarted && place_.is_passive() && !place_.is_removed()) {
+    authority_.heard_of(peer.epoch, at);
+    restart_.election().greeted(peer);
+    if (restart_.election().is_urgent()) links_.to_tail().hurry(at.now);
     return reply_status::unsettled;
   }
   // A node that is in no view can still send clients the view in force.
-  const bool knows_a_view = position_ != nowhere || (managed_ && view_.epoch != 0);
+  const bool knows_a_view = place_.is_replica() || (place_.is_managed() && place_.view().epoch != 0);
   if (peer.chain != config_.chain || !knows_a_view) return reply_status::not_serving;
   if (peer.role == link_role::client) {
-    if (clients_ >= config_.clients_max && !mutant(mutation::no_client_limit)) return reply_status::busy;
+    if (links_.clients() >= config_.clients_max && !mutant(mutation::no_client_limit)) return reply_status::busy;
     return std::nullopt;
   }
-  if (peer.epoch > view_.epoch) heard_of(peer.epoch, at);
+  authority_.heard_of(peer.epoch, at);
   if (peer.role == link_role::restarted) {
-    const bool is_known = replication::is_replica(view_, peer.from) || replication::is_learner(view_, peer.from);
-    if (is_known && position_ != nowhere && follows_views()) note_failed(peer.from.node);
+    const bool is_known = is_replica(place_.view(), peer.from) || is_learner(place_.view(), peer.from);
+    if (is_known && place_.is_replica() && place_.follows_views()) health_.note_failed(peer.from.node);
     return reply_status::not_serving;
   }
-  note_former_name(peer, at);
-  const bool other_epoch = peer.epoch != view_.epoch && !mutant(mutation::takes_other_epochs);
+  if (tail_.note_former_name(peer, at)) open(at);
+  const bool other_epoch = peer.epoch != place_.view().epoch && !mutant(mutation::takes_other_epochs);
   // A peer that knows this view and is not in it was in none before under this name: dropped names are not reused.
-  const bool is_stranger = peer.role == link_role::learner && !replication::is_learner(view_, peer.from);
+  const bool is_stranger = peer.role == link_role::learner && !is_learner(place_.view(), peer.from);
   const bool wants_in = is_stranger && !peer.at.is_none();
-  if (peer.from.node != config_.self.node) note_answer_of(peer.from.node, at.now);
+  if (peer.from.node != place_.self().node) health_.note_answer_of(peer.from.node, at.now);
   if (wants_in) meet_newcomer(peer, at);
-  if (other_epoch) return peer.epoch < view_.epoch ? reply_status::stale_epoch : reply_status::not_serving;
+  if (other_epoch) return peer.epoch < place_.view().epoch ? reply_status::stale_epoch : reply_status::not_serving;
   const auto is_peer = [&](const replication::member& m) { return same_replica(m.id, peer.from); };
   bool expected = false;
   switch (peer.role) {
-    case link_role::predecessor: expected = has_predecessor() && is_peer(view_.replicas[position_ - 1]); break;
+    case link_role::predecessor: expected = place_.has_predecessor() && is_peer(place_.predecessor()); break;
     case link_role::reader:
-      expected = !passive_ && std::any_of(view_.replicas.begin(), view_.replicas.end(), is_peer);
+      expected =
+          !place_.is_passive() && std::any_of(place_.view().replicas.begin(), place_.view().replicas.end(), is_peer);
       break;
     case link_role::learner: {
-      const learner_feed* const feed = feed_of(peer.from);
+      const learner_feed* const feed = feeds_.find(peer.from);
       expected = feed != nullptr && !feed->lags;
       break;
     }
@@ -263,271 +877,363 @@ std::optional<reply_status> core::objection_to(const hello& peer, const step_con
   return expected ? std::nullopt : std::optional{reply_status::not_serving};
 }
 
-void core::take_as_predecessor(const connection& from, const step_context& at) {
-  // Only one stream may carry records. The older one belongs to an earlier process or link of the predecessor.
-  if (predecessor_ != 0 && !mutant(mutation::no_seq_check)) drop(connection::stream(predecessor_), at);
-  predecessor_ = from.number;
-  predecessor_heard_ = at.now;
-  predecessor_since_ = at.now;
-  predecessor_gone_since_.reset();
-  acked_ = commit_;
-  told_opened_ = false;
+/// Handles a process that knows this view, is not in it, and asks for a copy.
+void core::meet_newcomer(const hello& peer, const replica_step& at) {
+  if (!place_.is_managed() || joiner_.meets_rival(peer, health_, links_, at) || !place_.is_replica()) return;
+  joins_.note_newcomer(peer, at.now, config_);
+  if (peer.epoch != place_.view().epoch) return;
+  if (place_.is_tail()) return joins_.note_candidate(peer, at.now);
+  // The view lists the node of the peer under the name of an earlier process, which has ended.
+  const auto is_former = [&](const member& m) {
+    return m.id.node == peer.from.node && m.id.incarnation < peer.from.incarnation && peer.former == 0;
+  };
+  const bool is_listed = std::any_of(place_.view().replicas.begin(), place_.view().replicas.end(), is_former);
+  if (is_listed && place_.follows_views()) health_.note_failed(peer.from.node);
 }
 
-/// Keeps one link for queries per member. An older link has ended, even if this replica did not notice that.
-void core::replace_reader(const replica_id& from, const step_context& at) {
-  const auto older = std::find_if(accepted_.begin(), accepted_.end(), [&](const accepted_link& link) {
-    return link.role == link_role::reader && link.from == from;
-  });
-  if (older != accepted_.end() && !mutant(mutation::keeps_older_reader)) drop(connection::stream(older->key), at);
-}
-
-void core::greet(const connection& from, const bytes& frame, const step_context& at) {
-  std::error_code error;
-  const auto peer = decode_hello(frame, cluster_, error);
-  if (error == errc::wrong_cluster) answer_other_cluster(from, frame, at);
-  if (!peer) return malformed(from, at);
-  note_difference({"chain", config_.chain, peer->chain}, peer->from, at);
-  if (peer->role != link_role::client) note_release(peer->from, peer->speaks);
-  if (!allows(from.certified, *peer)) {
-    note_difference({"certificate", 0, static_cast<std::uint64_t>(from.certified.role)}, peer->from, at);
-    return refuse(from, reply_status::not_serving, *peer, at);
-  }
-  if (const auto objection = objection_to(*peer, at)) return refuse(from, *objection, *peer, at);
-  switch (peer->role) {
-    case link_role::predecessor: take_as_predecessor(from, at); break;
-    case link_role::reader:
-      replace_reader(peer->from, at);
-      if (same_replica(peer->from, view_.replicas.front().id)) head_ = from.number;
-      break;
-    case link_role::learner: {
-      learner_feed& feed = *feed_of(peer->from);
-      if (feed.stream != 0) drop(connection::stream(feed.stream), at);
-      feed.stream = from.number;
-      feed.since = at.now;
-      feed.version = peer->speaks;
-      break;
-    }
-    case link_role::restarted: break;
-    case link_role::client:
-      if (++clients_ == 1) clients_asked_at_ = at.now + config_.client_silence_max;
-      break;
-  }
-  std::erase_if(ungreeted_, [&](const ungreeted_link& l) { return l.number == from.number; });
-  accepted_.insert(
-      {.key = from.number, .role = peer->role, .from = peer->from, .version = peer->speaks, .told = commit_});
-  encode(scratch_, cluster_,
-         welcome{.status = reply_status::ok,
-                 .chain = config_.chain,
-                 .epoch = view_.epoch,
-                 .from = config_.self,
-                 .last = log_.last(),
-                 .commit = commit_,
-                 .branches = branches_for(*peer)});
-  send(from.number, at);
-  begin_settings(from.number, peer->role, peer->speaks, at);
-  if (peer->role == link_role::learner) reach_learners(at);
-}
-
-void core::refuse(const connection& from, reply_status status, const hello& peer, const step_context& at) {
+void core::refuse(const connection& from, reply_status status, const hello& peer, const replica_step& at) {
   ++counters_.refused_epoch;
   const bool is_trusted = peer.chain == config_.chain && allows(from.certified, peer);
-  auto branches = is_trusted ? branches_for(peer) : std::nullopt;
-  const bool compares = is_trusted && peer.role == link_role::restarted && (passive_ || position_ != nowhere);
+  auto branches = is_trusted ? persistence_.branches_for(peer, place_) : std::nullopt;
+  const bool compares = is_trusted && peer.role == link_role::restarted && (place_.is_passive() || place_.is_replica());
   const bool tells_log = compares || branches;
   encode(scratch_, cluster_,
          welcome{.status = status,
                  .chain = config_.chain,
-                 .epoch = view_.epoch,
-                 .from = config_.self,
-                 .last = tells_log ? log_.last() : version{},
-                 .commit = tells_log ? known_committed().seq : 0,
+                 .epoch = place_.view().epoch,
+                 .from = place_.self(),
+                 .last = tells_log ? log().last() : version{},
+                 .commit = tells_log ? ledger_.known_committed().seq : 0,
                  .branches = std::move(branches)});
-  send(from.number, at);
+  at.send_encoded(from.number);
   drop(from, at);
 }
 
-void core::send(std::uint64_t stream, const step_context& at) {
-  at.out.send(connection::stream(stream), scratch_.header, scratch_.body);
+void core::handle_settings(const connection& from, const bytes& frame, const replica_step& at) {
+  const auto told = decode_settings(frame);
+  if (!told) return malformed(from, at);
+  settings_.receive(from, *told, links_, feeds_, at);
+}
+
+void core::set_tags(std::map<std::string, std::string> tags, const step_context& given) {
+  config_.tags = std::move(tags);
+  settings_.spread_tags(links_, feeds_, step(given));
+}
+
+// --- the answer to this node's hello ---
+
+void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const replica_step& at) {
+  std::error_code error;
+  const auto peer = decode_welcome(frame, cluster_, error);
+  if (error == errc::wrong_cluster) settings_.note_difference({"cluster", cluster_, cluster_of(frame)}, {}, at);
+  if (!peer) return malformed(link.connection(), at);
+  settings_.note_difference({"chain", config_.chain, peer->chain}, peer->from, at);
+  if (!may_be(by, peer->from.node)) {
+    settings_.note_difference({"certificate", 0, static_cast<std::uint64_t>(by.role)}, peer->from, at);
+    return drop_opened(link, at);
+  }
+  const auto feed = std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return &f.path == &link; });
+  if (feed != feeds_.end()) return feeds_.note_reached(*feed, peer->from, at);
+  const replica_id& expected = &link == &links_.successor() ? place_.successor().id : place_.tail().id;
+  const bool other_epoch = peer->epoch != place_.view().epoch && !mutant(mutation::takes_other_epochs);
+  if (peer->chain == config_.chain) {
+    authority_.heard_of(peer->epoch, at);
+    restart_.note_answer(*peer, at);
+    joiner_.note_answer(peer->from, place_, at);
+    if (peer->from.node != self().node) health_.note_answer_of(peer->from.node, at.now);
+    settings_.note_release(peer->from, peer->speaks);
+    if (restart_.asks_to_be_dropped(place_)) return compare_logs(*peer, at);
+  }
+  const bool is_expected = peer->chain == config_.chain && !other_epoch && same_replica(peer->from, expected);
+  if (is_expected && place_.wants_feed() && !catch_up_.compare_with_chain(*peer, ledger_, persistence_, at))
+    return withhold(at);
+  if (peer->status != reply_status::ok || !is_expected) {
+    ++counters_.refused_epoch;
+    return drop_opened(link, at);
+  }
+  if (&link == &links_.successor()) return reconcile(*peer, at);
+  // A tail that lacks committed records has lost its copy, and knows no watermark.
+  if (!place_.wants_feed() && peer->last.seq < log().committed().seq) {
+    if (place_.follows_views()) health_.note_failed(peer->from.node);
+    return drop_opened(link, at);
+  }
+  link.welcomed();
+  if (!place_.wants_feed()) return;
+  settings_.tell(link.number(), peer->speaks, feeds_, at);
+  catch_up_.begin(*peer, ledger_, persistence_, at);
+}
+
+void core::reconcile(const welcome& peer, const replica_step& at) {
+  // The successor has lost its copy, which an earlier process of its name held. It is replaced.
+  if (place_.follows_views() && peer.last.seq < log().committed().seq) {
+    health_.note_failed(peer.from.node);
+    return drop_opened(links_.successor(), at);
+  }
+  if (!pipeline_.reconcile(peer, ledger_, at)) return drop_opened(links_.successor(), at);
+  links_.successor_welcomed(peer.speaks);
+  settings_.successor_welcomed(peer.speaks);
+  settings_.tell(links_.successor().number(), peer.speaks, feeds_, at);
+  pipeline_.resume(peer, ledger_, at);
+  if (pipeline_.is_refused() && place_.follows_views()) health_.note_failed(peer.from.node);
+  commit_to(peer.commit, at);
+}
+
+/// Another replica has answered this passive one.
+void core::compare_logs(const welcome& peer, const replica_step& at) {
+  ++counters_.refused_epoch;
+  restart_.election().answered(peer, at.now);
+  drop_opened(links_.to_tail(), at);
+  if (restart_.election().is_urgent()) links_.to_tail().hurry(at.now);
+  if (!restart_.is_proven_damaged(peer, authority_, place_)) return;
+  place_.end_passivity();
+  place_.remove();
+  at.announce(event::kind::removed);
+}
+
+/// Records that this node tried to join over this link and got no answer.
+void core::note_unanswered(const outgoing_link& link, const replica_step& at) {
+  if (restart_.asks_to_be_dropped(place_)) restart_.election().attempt_ended(at.now);
+  // A learner that has restarted stays listed for as long as no replica is there to drop it.
+  const bool is_outside =
+      place_.wants_feed() || (restart_.asks_to_be_dropped(place_) && !place_.is_listed_as_replica());
+  if (!is_outside || link.open()) return;
+  if (joiner_.gives_up_on_rival(place_, at) || !reconfiguration_.restart_asked_at()) return;
+  restart_.note_unanswered(link.to());
+  authority_.postpone_proposals(at.now + duration{1});  // this step has no further look at the restart
 }
 
 // --- links ---
 
+bool core::has_tail_link() const noexcept {
+  return place_.has_successor() || place_.wants_feed() || restart_.asks_to_be_dropped(place_) ||
+         health_.asks_predecessor(place_);
+}
+
 outgoing_link* core::opened(std::uint64_t number) noexcept {
   if (number == 0) return nullptr;
-  if (has_successor() && successor_.number() == number) return &successor_;
+  if (place_.has_successor() && links_.successor().number() == number) return &links_.successor();
   for (learner_feed& feed : feeds_) {
     if (feed.path.number() == number) return &feed.path;
   }
-  return has_tail_link() && to_tail_.number() == number ? &to_tail_ : nullptr;
+  return has_tail_link() && links_.to_tail().number() == number ? &links_.to_tail() : nullptr;
 }
 
-void core::malformed(const connection& from, const step_context& at) {
-  ++counters_.malformed;
-  drop(from, at);
-}
-
-void core::drop(const connection& which, const step_context& at) {
-  if (outgoing_link* link = opened(which.number)) return drop_opened(*link, at);
-  at.out.close(which.number);
-  forget_accepted(which.number, at);
-}
-
-void core::drop_opened(outgoing_link& link, const step_context& at) {
-  ++counters_.links_lost;
-  note_unanswered(link, at);
-  if (&link == &successor_) forget_successor_writes();
-  link.close(at.now, random_, at.out);
-  if (&link == &to_tail_) queries_.lost();
-}
-
-void core::forget_accepted(std::uint64_t number, const step_context& at) {
-  std::erase_if(ungreeted_, [number](const ungreeted_link& l) { return l.number == number; });
-  const accepted_link* known = accepted_.find(number);
-  if (known == nullptr) return;
-  if (known->role == link_role::client) --clients_;
-  if (known->role == link_role::learner) {
-    learner_feed* const feed = feed_of(known->from);
-    if (feed != nullptr && feed->stream == number) lose_learner(*feed, known->version, at.now);
-  }
-  accepted_.erase(number);
-  if (predecessor_ == number) {
-    predecessor_ = 0;
-    predecessor_gone_since_ = at.now;
-    give_up_forwarded(at);
-  }
-  queries_.forget(number);
-  held_back_.forget(number);
-  stills_.forget(number);
-  watches_.forget(number);
-  forwarded_.forget(number);
-  if (is_head()) log_.forget(number);
-}
-
-void core::link(const connection& which, link_state state, const step_context& at) {
+void core::link(const connection& which, link_state state, const step_context& given) {
+  const replica_step at = step(given);
   outgoing_link* link = which.outgoing() ? opened(which.number) : nullptr;
   if (link == nullptr) {
-    if (state == link_state::up && !which.outgoing()) ungreeted_.push_back({which.number, at.now});
+    if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, at.now);
     if (state == link_state::down) forget_accepted(which.number, at);
-    if (accepted_link* const peer = accepted_.find(which.number)) peer->is_congested = state == link_state::congested;
-    for (learner_feed& feed : feeds_) {
-      if (feed.stream != which.number || feed.stream == 0) continue;
-      if (state == link_state::congested) feed.congested = true;
-      if (state == link_state::writable) feed.congested = false;
-    }
-    return;
+    if (accepted_link* const peer = links_.find(which.number)) peer->is_congested = state == link_state::congested;
+    return feeds_.link_changed(which.number, state);
   }
   switch (state) {
-    case link_state::up:
-      link->connected(at.now);
-      encode(scratch_, cluster_,
-             hello{.role = link == &successor_ ? link_role::predecessor
-                           : passive_          ? link_role::restarted
-                           : wants_feed()      ? link_role::learner
-                                               : link_role::reader,
-                   .chain = config_.chain,
-                   .epoch = view_.epoch,
-                   .from = config_.self,
-                   .at = listens_at_,
-                   .former = former_});
-      return send(which.number, at);
-    case link_state::down:
-      ++counters_.links_lost;
-      note_unanswered(*link, at);
-      if (link == &successor_) forget_successor_writes();
-      link->lost(at.now, random_);
-      if (link == &to_tail_) queries_.lost();
-      return;
+    case link_state::up: return links_.send_hello(*link, at);
+    case link_state::down: forget_opened(*link, at); return link->lost(at.now, random_);
     case link_state::congested: return link->set_congested(true);
     case link_state::writable: return link->set_congested(false);
   }
 }
 
-void core::not_opened(const connection& which, const step_context& at) {
-  short_at_ = at.now;
-  link(which, link_state::down, at);
+void core::not_opened(const connection& which, const step_context& given) {
+  links_.note_shortage(given.now);
+  link(which, link_state::down, given);
 }
 
-void core::tend(outgoing_link& link, const step_context& at) {
+void core::transfer(const connection& which, artillery::transfer what, const step_context& given) {
+  const replica_step at = step(given);
+  if (mutant(mutation::long_frames_are_silence)) return;
+  const bool arrives = what == artillery::transfer::arriving;
+  time_point* reassured_at = nullptr;
+  if (which.outgoing()) {
+    outgoing_link* const link = opened(which.number);
+    if (link == nullptr) return;
+    link->heard(at.now);
+    // Nothing can be committed meanwhile, but the chain has not stopped.
+    if (link == &links_.successor() && !arrives) pipeline_.note_progress(at.now);
+    if (link->open()) reassured_at = &link->reassured_at();
+  } else if (accepted_link* const peer = links_.heard(which.number, at.now)) {
+    reassured_at = &peer->reassured_at;
+  }
+  if (!arrives || reassured_at == nullptr || !reassurance_due(*reassured_at, at.now)) return;
+  at.send_bare(which.number, frame_kind::pong);
+}
+
+void core::tend(outgoing_link& link, const replica_step& at) {
   switch (link.due(at.now, true)) {
     case outgoing_link::action::none: return;
     case outgoing_link::action::connect:
-      ++counters_.links_opened;
-      if (&link == &to_tail_ && wants_feed()) redirect_feed();
-      if (&link == &to_tail_ && asks_to_be_dropped()) link.redirect(election_.ask_next());
-      link.connect(next_stream_, at.now, at.out);
-      next_stream_ += 2;
-      return;
-    case outgoing_link::action::probe:
-      link.probed(at.now);
-      encode_bare(scratch_, frame_kind::ping, epoch());
-      return send(link.number(), at);
+      if (&link == &links_.to_tail() && place_.wants_feed()) {
+        const member* const for_restart = reconfiguration_.restart_asked_at() ? restart_.still_to_ask(place_) : nullptr;
+        link.redirect(joiner_.next_target(for_restart, place_));
+      }
+      if (&link == &links_.to_tail() && restart_.asks_to_be_dropped(place_))
+        link.redirect(restart_.election().ask_next());
+      return links_.connect(link, at);
+    case outgoing_link::action::probe: link.probed(at.now); return at.send_bare(link.number(), frame_kind::ping);
     case outgoing_link::action::close: return drop_opened(link, at);
   }
 }
 
-/// Chooses where a node that asks to join connects next. If it cannot reach the tail, it tries the other replicas in
-/// turn. They learn that the node can be reached, and that the tail may have failed.
-void core::redirect_feed() {
-  if (rival_at_) {
-    ++feed_attempts_;
-    return to_tail_.redirect(*rival_at_);
-  }
-  if (const member* const next = asked_restart() == nullptr ? nullptr : still_to_ask())
-    return to_tail_.redirect(next->at);
-  const std::size_t others = view_.replicas.size() - 1;
-  const std::uint32_t attempt = feed_attempts_++;
-  const bool asks_tail = others == 0 || attempt % 2 == 0;
-  to_tail_.redirect((asks_tail ? view_.replicas.back() : view_.replicas[attempt / 2 % others]).at);
+void core::drop(const connection& which, const replica_step& at) {
+  if (outgoing_link* link = opened(which.number)) return drop_opened(*link, at);
+  at.out.close(which.number);
+  forget_accepted(which.number, at);
 }
 
-/// A client may be idle for any length of time. Only a ping distinguishes it from a client whose machine has failed.
-void core::ask_silent_clients(const step_context& at) {
-  if (clients_ == 0 || at.now < clients_asked_at_) return;
-  clients_asked_at_ = at.now + config_.client_silence_max;
-  std::vector<std::uint64_t> gone;
-  for (accepted_link& link : accepted_) {
-    if (link.role != link_role::client) continue;
-    const bool silent = !std::exchange(link.heard, false);
-    if (silent && link.asked) gone.push_back(link.key);
-    if (silent && !link.asked) {
-      encode_bare(scratch_, frame_kind::ping, epoch());
-      send(link.key, at);
-    }
-    link.asked = silent;
-  }
-  for (const std::uint64_t number : gone) drop(connection::stream(number), at);
+void core::drop_opened(outgoing_link& link, const replica_step& at) {
+  forget_opened(link, at);
+  link.close(at.now, random_, at.out);
 }
 
-const replica_counters& core::counters() const noexcept {
-  return counters_;
+void core::forget_opened(const outgoing_link& link, const replica_step& at) {
+  ++counters_.links_lost;
+  if (&link == &links_.successor()) writes_.forget(link.number(), ledger_, place_);
+  if (&link != &links_.to_tail()) return;
+  note_unanswered(link, at);
+  reads_.tail_link_lost();
+}
+
+void core::forget_accepted(std::uint64_t number, const replica_step& at) {
+  const bool was_predecessor = number == links_.predecessor();
+  const auto ended = links_.remove(number, at.now);
+  if (!ended) return;
+  if (ended->role == link_role::learner) feeds_.lost(*ended, at);
+  if (was_predecessor) writes_.give_up_forwarded(for_writes(at));
+  reads_.forget(number);
+  watches_.forget(number);
+  writes_.forget(number, ledger_, place_);
+}
+
+/// Links between replicas end with their epoch. Links of clients stay, since each of their requests contains its epoch.
+void core::close_member_links(const replica_step& at) {
+  if (place_.has_successor()) {
+    writes_.forget(links_.successor().number(), ledger_, place_);
+    links_.successor().close(at.now, random_, at.out);
+  }
+  if (has_tail_link()) links_.to_tail().close(at.now, random_, at.out);
+  for (learner_feed& feed : feeds_) feed.path.close(at.now, random_, at.out);
+  reads_.tail_link_lost();
+  if (mutant(mutation::takes_other_epochs)) return;
+  for (const std::uint64_t number : links_.streams()) {
+    if (!links_.is_client(number)) drop(connection::stream(number), at);
+  }
+}
+
+// --- the disk, backups, and copies of the store ---
+
+void core::restore(restored found, const step_context& given) {
+  const replica_step at = step(given);
+  ARTILLERY_INVARIANT(persistence_.disk().on_disk() && place_.view().epoch == 0 && !place_.is_managed());
+  place_.become_passive();
+  persistence_.restore(found);
+  ledger_.restore(found, at);
+  restore_records(std::move(found.records), at);
+}
+
+void core::restore_records(std::vector<record> next, const step_context& given) {
+  ledger_.restore_records(std::move(next), step(given));
+}
+
+void core::end_restore(const step_context& given) {
+  ledger_.end_restore();
+  persistence_.end_restore(ledger_, step(given));
+}
+
+void core::synced(std::uint64_t items, const step_context& given) {
+  persistence_.synced(items);
+  commit_durable(step(given));
+}
+
+std::optional<std::uint64_t> core::engine_may_have() const noexcept {
+  return persistence_.disk().knows_nothing() ? std::optional{persistence_.disk().synced()} : std::nullopt;
+}
+
+bool core::copy_to_disk(const step_context& given) {
+  return persistence_.begin_copy(ledger_, step(given));
+}
+
+std::error_code core::begin_backup(const step_context& given) {
+  const std::error_code error = backup_.begin(for_reads(step(given)));
+  if (!error && place_.view().leases == lease_mode::none) reads_.confirm_backup();
+  return error;
+}
+
+void core::end_backup(std::error_code why, const step_context& given) {
+  reads_.cancel_backup();
+  backup_.fail(why, given);
+}
+
+void core::copied(copy_id which, copied_range result) {
+  if (persistence_.awaits(which)) return persistence_.copied(std::move(result));
+  if (backup_.awaits(which)) return backup_.copied(std::move(result));
+  feeds_.copied(which, std::move(result));
+}
+
+void core::copy_failed(copy_id which, const step_context& given) {
+  if (persistence_.awaits(which)) return persistence_.abandon_copy();
+  if (backup_.awaits(which)) return end_backup(errc::store_failed, given);
+  if (learner_feed* const feed = feeds_.awaiting(which)) expel(*feed, step(given));
+}
+
+// --- the state ---
+
+replica_status core::status() const {
+  replica_status now{};
+  now.chain = config_.chain;
+  now.self = self();
+  now.epoch = place_.epoch();
+  now.role = place_.role();
+  now.view = place_.view();
+  now.is_passive = place_.is_passive();
+  now.short_of_replicas = place_.is_short_of(config_.replicas_min);
+  now.stopped = pipeline_.is_stopped();
+  now.successor_up = place_.is_tail() || (place_.has_successor() && links_.successor().open());
+  now.lease_until = authority_.lease().until();
+  now.authority_went_back = authority_.went_back();
+  now.tail = tail_.state(place_);
+  now.opens_at = opening().opens_at();
+  const value_limit takes = settings_.limits(feeds_, place_).takes;
+  now.value_size_max = static_cast<std::size_t>(takes.size);
+  now.value_size_set_by = takes.set_by;
+  now.without_storage = settings_.without_storage();
+  now.readmissions = reconfiguration_.readmissions();
+  now.stored_epoch = persistence_.stored_epoch();
+  now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
+  ledger_.describe(now);
+  watches_.describe(now);
+  feeds_.describe(now, ledger_);
+  for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);
+  if (!ledger_.is_whole()) now.objects_received = catch_up_.objects_received();
+  if (place_.withholds()) now.alarms.push_back(engine_alarm(ledger_.known_committed()));
+  return now;
 }
 
 std::uint64_t core::hash(time_point now, detail::state_hash into) const {
-  into.add(view_.epoch).add(position_).add(commit_).add(sent_).add(predecessor_).add(acked_).add(stopped_).add(fenced_);
-  log_.hash(into, now);
-  sessions_.hash(into);
-  dirty_.hash(into, now);
-  queries_.hash(into, now);
-  held_back_.hash(into, now);
-  into.add_name(next_stream_).add(predecessor_gone_since_, now);
-  // In hashes that leave out names: distinguish the streams that this replica opened.
-  if (into.is_coarse() && has_successor()) into.add(successor_.number() < to_tail_.number());
-  lease_.hash(into, now);
-  hash_views(into, now);
-  if (predecessor_ != 0) into.add(predecessor_heard_, now);
-  forwarded_.hash(into);
-  if (!log_.empty()) into.add(progress_at_, now);
-  if (has_successor()) successor_.hash(into, now);
-  if (has_tail_link()) to_tail_.hash(into, now);
-  into.add(accepted_.size()).add(ungreeted_.size());
-  for (const accepted_link& link : accepted_) {
-    into.add(link.key).add(link.role).add(link.from.node).add(link.from.incarnation).add(link.heard).add(link.asked);
-    into.add(link.told);
-  }
-  for (const ungreeted_link& link : ungreeted_) into.add(link.number).add(link.since, now);
-  if (clients_ > 0) into.add(clients_asked_at_, now);
-  return into.value();
+  const hash_scope scope{.views = place_.is_managed(),
+                         .disks = place_.is_managed() && (persistence_.disk().on_disk() || place_.waits_for_disks())};
+  place_.hash(into, now, scope);
+  ledger_.hash(into, now, scope);
+  links_.hash(into, now, place_, has_tail_link());
+  pipeline_.hash(into, now, ledger_, scope);
+  writes_.hash(into);
+  reads_.hash(into, now, scope);
+  authority_.hash(into, now, scope);
+  tail_.hash(into, now, scope);
+  if (!scope.views) return into.value();
+  persistence_.hash(into, now, scope);
+  health_.hash(into, now);
+  reconfiguration_.hash(into, now);
+  joins_.hash(into, now);
+  feeds_.hash(into, now);
+  joiner_.hash(into, place_);
+  catch_up_.hash(into);
+  restart_.hash(into, now, scope);
+  return into.add(untaken_.frames.size()).value();
+}
+
+std::uint64_t core::hash_of(const authority_question& asked) const {
+  return authority_.hash_of(asked, reads_.unconfirmed());
 }
 
 }  // namespace artillery::replication

@@ -12,4 +12,15 @@ namespace artillery::replication {
   return now + timeout;
 }
 
+/// Returns the earliest of these moments. Those that are nothing never come.
+template <class... Moments>
+[[nodiscard]] constexpr std::optional<time_point> earlier_of(std::optional<time_point> first,
+                                                             const Moments&... others) noexcept {
+  const auto consider = [&first](const std::optional<time_point>& other) {
+    if (other && (!first || *other < *first)) first = *other;
+  };
+  (consider(others), ...);
+  return first;
+}
+
 }  // namespace artillery::replication

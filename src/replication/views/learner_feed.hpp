@@ -71,6 +71,7 @@ struct learner_feed {
     return parts == 0 ? 0 : static_cast<std::uint32_t>(next_part * 100 / parts);
   }
   [[nodiscard]] bool is_fed() const noexcept { return state == phase::records; }
+  [[nodiscard]] bool is_to_be_reached() const noexcept { return !is_reached && stream != 0; }
   [[nodiscard]] bool takes_parts() const noexcept { return !congested && parts_sent - parts_taken < parts_max; }
   /// Whether the log must keep the records after `position` for it.
   [[nodiscard]] bool has_claim() const noexcept {

@@ -78,6 +78,9 @@ struct known_difference {
 
 /// How often a replica ended its stream while it was receiving.
 struct refusal {
+  /// Number of links in a row that must end with the same record in flight before its size is taken for the reason.
+  static constexpr std::uint32_t times_max = 5;
+
   replica_id by;
   version last;             // newest record that it held when it reconnected
   std::uint32_t times = 0;  // in a row, each time with the next record in flight

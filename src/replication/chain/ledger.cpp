@@ -1,0 +1,263 @@
+#include "replication/chain/ledger.hpp"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+
+#include "base/assert.hpp"
+#include "base/codec/crc32c.hpp"
+#include "replication/model/short_deadlines.hpp"
+#include "replication/mutant.hpp"
+#include "replication/store/store_failure.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+stored version_made_by(const object_effect& effect, const record& of) {
+  stored written{.version = of.version(), .value = {}, .checksum = effect.checksum};
+  if (effect.what == object_effect::kind::put) written.value = effect.value;
+  return written;
+}
+
+}  // namespace
+
+ledger::ledger(const replica_config& config, detail::random& random)
+    : sessions_{random.next(), config.sessions_max, config.results_per_session_max},
+      dirty_{random.next()},
+      lifetimes_{detail::random{random}.next()} {}
+
+version ledger::known_committed() const noexcept {
+  return found_committed_.seq > commit_ ? found_committed_ : log_.committed();
+}
+
+bool ledger::admit(record& next, const replica_step& at) {
+  for (object_effect& effect : next.effects) {
+    if (effect.is_suffix) {
+      stored before = at.objects.fetch(effect.key.text());
+      // The store may have this very record from an earlier attempt, which failed.
+      if (before.value && before.version == next.version()) {
+        before.value = before.value->slice(0, effect.kept);
+        before.checksum = detail::crc32c(*before.value);
+      }
+      if (!make_whole(effect, before, appends_)) return false;
+    } else if (effect.what == object_effect::kind::put && detail::crc32c(effect.value) != effect.checksum) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool ledger::apply(record& next, bool commits, const replica_step& at) {
+  ARTILLERY_INVARIANT(next.seq == log_.last_seq() + 1);
+  if (needs_long_form(next, at)) next = in_long_form(std::move(next));
+  if (at.place.is_head() && at.direct != nullptr) at.direct->prefetch({&next, 1});
+  // Readers on other threads must not see one effect committed while another one is missing.
+  const bool passes = commits && log_.empty() && next.effects.size() <= 1;
+  if (at.direct == nullptr) note_former(next, at);
+  // The store comes first: a write that it does not take must change nothing.
+  write_effects(next, passes, at);
+  if (!mutant(mutation::sessions_at_head_only) || at.place.is_head()) sessions_.apply(next);
+  return passes;
+}
+
+std::uint64_t ledger::prefetch_commits(std::uint64_t watermark, const direct_store& objects) const {
+  std::array<std::string_view, direct_store::prefetched_max> keys;
+  std::size_t count = 0;
+  std::uint64_t seq = log_.committed().seq;
+  while (seq < watermark && count < keys.size() / 2) {
+    for (const object_effect& each : log_.at(++seq).record.effects) {
+      if (count < keys.size() && each.ends_a_version()) keys[count++] = each.key.text();
+    }
+  }
+  if (count > 1) objects.prefetch_commits(std::span{keys}.first(count));
+  return seq;
+}
+
+log_entry ledger::commit_next(std::uint64_t watermark, const replica_step& at) {
+  log_entry done = log_.commit_front();
+  ++commit_;
+  // If this watermark commits several records of an object, commit only the newest: that ends every older version.
+  for (const object_effect& effect : done.record.effects) {
+    if (mutant(mutation::keeps_old_versions)) continue;
+    const bool is_newest = dirty_.commit_newest(effect.key, commit_, watermark);
+    if (!is_newest && !mutant(mutation::drops_version_early)) continue;
+    commit_object(effect, done.record, at);
+    if (!is_newest) dirty_.commit(effect.key, commit_);
+  }
+  return done;
+}
+
+void ledger::begin_epoch(const replica_step& at) {
+  lifetimes_.clock.follow(at.place.is_head(), at.place.view().epoch, at.place.view().drift_ppm, at.now);
+  if (at.place.is_replica() && log_.last_seq() == 0) found_committed_ = {};
+}
+
+void ledger::restore(restored& found, const replica_step& at) {
+  log_.continue_after(std::move(found.recent));
+  commit_ = found.base.seq;
+  for (session_row& row : found.sessions) sessions_.restore(std::move(row));
+  lifetimes_.load(at.objects, at.now);
+}
+
+void ledger::restore_records(std::vector<record> next, const replica_step& at) {
+  if (mutant(mutation::cuts_at_start)) return;
+  for (record& each : next) {
+    ARTILLERY_INVARIANT(each.seq == log_.last_seq() + 1);
+    sessions_.apply(each);
+    write_effects(each, false, at);
+    log_.append({.record = std::move(each), .arrived = at.now, .waiting = {}});
+  }
+}
+
+void ledger::clear(const replica_step& at) {
+  log_.restart({});
+  sessions_.clear();
+  dirty_.clear();
+  lifetimes_.clear();
+  at.objects.clear();
+  commit_ = 0;
+  read_back_ = 0;
+  found_committed_ = {};
+  is_whole_ = true;
+}
+
+bool ledger::load(checkpoint_part& part, const replica_step& at) {
+  for (session_row& row : part.sessions) sessions_.restore(std::move(row));
+  for (const object& each : part.objects) {
+    if (detail::crc32c(*each.newest.value) != each.newest.checksum) return false;
+    if (at.direct != nullptr) {
+      at.direct->write({each.key.text(), each.newest.version, &*each.newest.value, each.newest.checksum}, true);
+    } else {
+      at.objects.apply_committed(each.key.text(), each.newest);
+    }
+    if (is_reserved(each.key.text())) lifetimes_.note(each.key, each.newest, at.now);
+    // The object may include the effect of a record after the checkpoint. So there is no version here for an earlier
+    // watermark.
+    if (!mutant(mutation::serves_before_checkpoint)) read_back_ = std::max(read_back_, each.newest.version.seq);
+  }
+  return true;
+}
+
+void ledger::end_checkpoint(const version& base) {
+  log_.restart(base);
+  commit_ = base.seq;
+  is_whole_ = true;
+}
+
+void ledger::skip_lost_records(std::uint64_t epoch) {
+  log_.restart({epoch, read_back_});
+  commit_ = read_back_;
+}
+
+void ledger::describe(replica_status& into) const {
+  into.last = log_.last_seq();
+  into.last_epoch = log_.last().epoch;
+  into.commit = commit_;
+  into.dirty_objects = dirty_.size();
+  into.window_bytes = log_.weight();
+  into.sessions = sessions_.size();
+  into.expiring_objects = lifetimes_.objects();
+  into.client_sessions = lifetimes_.sessions();
+  into.has_copy = is_whole_ && log_.last_seq() != 0 && !lacks_records();
+}
+
+void ledger::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
+  into.add(commit_).add(read_back_);
+  log_.hash(into, now);
+  sessions_.hash(into);
+  dirty_.hash(into, now);
+  if (!scope.views) return;
+  into.add(is_whole_);
+  trouble_.hash(into, now);
+}
+
+/// A deadline stays short only for a direct store, and only while the object's terms are no reserved object there. A
+/// checkpoint may bring an object and its terms as of different records, so a learner needs an effect for each.
+bool ledger::needs_long_form(const record& next, const replica_step& at) const {
+  const auto needs_it = [&](const object_effect& effect) {
+    return effect.deadline && (at.direct == nullptr || at.place.wants_feed() || lifetimes_.find(effect.key) != nullptr);
+  };
+  return std::any_of(next.effects.begin(), next.effects.end(), needs_it);
+}
+
+/// Notes the version that each effect replaces. Call this before the record is applied. If the store cannot tell, an
+/// effect gets its own version. The history restarts only when that record is committed, since it may never be.
+void ledger::note_former(record& next, const replica_step& at) const {
+  if (at.config.history_bytes_max == 0 || !at.place.is_replica()) return;
+  try {
+    for (object_effect& effect : next.effects) {
+      if (is_reserved(effect.key.text())) continue;
+      const stored before = mutant(mutation::former_is_committed) ? at.objects.fetch_at(effect.key.text(), commit_)
+                                                                  : at.objects.fetch(effect.key.text());
+      // The store may have this very record from an earlier attempt, which failed.
+      const bool is_applied = before.version.seq >= next.seq;
+      effect.former = is_applied ? next.version() : before.value ? before.version : version{};
+    }
+  } catch (const store_failure&) {
+    next.effects.front().former = next.version();
+  }
+}
+
+void ledger::write_effects(record& next, bool commits, const replica_step& at) {
+  const bool is_copy = at.place.wants_feed() || at.place.is_passive();
+  for (object_effect& effect : next.effects) {
+    // A checkpoint may have brought the object with the effect of a later record.
+    if (is_copy && at.objects.fetch(effect.key.text()).version.seq >= next.seq) {
+      if (at.place.is_passive()) found_committed_ = next.version();  // copies and engines hold only committed versions
+      continue;
+    }
+    // A new write of the head is in no log yet, so the store may refuse it, but only before any of it has happened.
+    const bool may_refuse = at.place.is_head() && at.for_new_writes != nullptr && &effect == next.effects.begin();
+    store& objects = may_refuse ? *at.for_new_writes : at.objects;
+    bool was_clean = false;  // for certain
+    if (at.direct != nullptr) {
+      was_clean = apply_directly(effect, next.version(), commits, *at.direct);
+    } else if (commits) {
+      objects.apply_committed(effect.key.text(), version_made_by(effect, next));
+    } else {
+      objects.apply(effect.key.text(), version_made_by(effect, next));
+    }
+    trouble_.is_over();
+    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, version_made_by(effect, next), at.now);
+    if (commits) continue;
+    // A learner cannot tell when a record was written. It may have been at any time before.
+    constexpr time_point long_ago = time_point{} - consistency::staleness_max / 2;
+    const time_point arrived = is_copy ? long_ago : at.now;
+    was_clean ? dirty_.add_clean(effect.key, next.seq, arrived) : dirty_.add(effect.key, next.seq, arrived);
+  }
+}
+
+/// Returns whether the object had no uncommitted version.
+bool ledger::apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to) {
+  const bytes* const value = effect.what == object_effect::kind::put ? &effect.value : nullptr;
+  const direct_store::new_version written{effect.key.text(), as, value, effect.checksum, effect.deadline};
+  const direct_store::found_version former = to.write(written, commits);
+  if (former.has_value && !is_reserved(written.key)) effect.former = former.version;
+  effect.is_first = former.version.is_none();
+  lifetimes_.note(written, former);
+  return former.version.seq <= commit_;
+}
+
+/// Commits the newest version of an object. If the store loses versions in doing so, they are written to it again.
+void ledger::commit_object(const object_effect& effect, const record& of, const replica_step& at) {
+  const std::uint64_t committed = mutant(mutation::drops_version_early) ? log_.last_seq() : of.seq;
+  if (at.direct != nullptr) {
+    if (effect.ends_a_version()) at.direct->commit_version(effect.key.text(), committed);
+    return;
+  }
+  try {
+    at.objects.commit(effect.key.text(), committed);
+  } catch (const store_failure&) {
+    at.objects.apply_committed(effect.key.text(), version_made_by(effect, of));
+    for (std::uint64_t seq = of.seq + 1; seq <= log_.last_seq(); ++seq) {
+      const record& newer = log_.at(seq).record;
+      for (const object_effect& each : newer.effects) {
+        if (each.key == effect.key) at.objects.apply(each.key.text(), version_made_by(each, newer));
+      }
+    }
+  }
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,114 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "base/random.hpp"
+#include "base/state_hash.hpp"
+#include "replication/chain/log.hpp"
+#include "replication/chain/placement.hpp"
+#include "replication/chain/sessions.hpp"
+#include "replication/chain/versions.hpp"
+#include "replication/model/appends.hpp"
+#include "replication/model/lifetimes.hpp"
+#include "replication/replica_step.hpp"
+#include "replication/store/store_trouble.hpp"
+
+namespace artillery::replication {
+
+/// What a replica holds: the log, the watermark, and the indexes that follow from the records. It is the only writer of
+/// the store. A record makes its objects dirty, and its commit makes them clean and ends their older versions (section
+/// 2.3 of the CRAQ paper, R11). Calls may throw `store_failure`; the rules are in artillery/replication/store.hpp.
+class ledger {
+public:
+  ledger(const replica_config& config, detail::random& random);
+
+  [[nodiscard]] const replication::log& log() const noexcept { return log_; }
+  [[nodiscard]] std::uint64_t commit() const noexcept { return commit_; }
+  [[nodiscard]] const replication::sessions& sessions() const noexcept { return sessions_; }
+  [[nodiscard]] dirty_objects& dirty() noexcept { return dirty_; }
+  [[nodiscard]] const replication::lifetimes& lifetimes() const noexcept { return lifetimes_; }
+  [[nodiscard]] append_buffers& appends() noexcept { return appends_; }
+  [[nodiscard]] store_trouble& trouble() noexcept { return trouble_; }
+  /// Newest record that is known to be committed. After a restart, an engine shows more than the log does.
+  [[nodiscard]] version known_committed() const noexcept;
+  /// Whether no checkpoint is partly received.
+  [[nodiscard]] bool is_whole() const noexcept { return is_whole_; }
+  /// Whether a checkpoint brought effects of records that the log does not have.
+  [[nodiscard]] bool lacks_records() const noexcept { return log_.last_seq() < read_back_; }
+  /// Whether this replica may answer reads. Everything that it read back at its start must be committed here, since it
+  /// may have exposed that before its restart. So must everything that a checkpoint brought.
+  [[nodiscard]] bool may_answer(const placement& place) const noexcept {
+    return place.is_replica() && commit_ >= read_back_ && !place.is_new_chain();
+  }
+
+  // --- the way of a record ---
+
+  /// Checks the values of the next record, and completes those of its appends.
+  [[nodiscard]] bool admit(record& next, const replica_step& at);
+  /// Writes the next record to the store. `commits`: it may be committed at once. Returns whether the store has it as
+  /// committed. If so, `pass` follows, otherwise `append`.
+  [[nodiscard]] bool apply(record& next, bool commits, const replica_step& at);
+  void pass(const record& next) {
+    log_.pass(next);
+    commit_ = next.seq;
+  }
+  void append(log_entry&& next) { log_.append(std::move(next)); }
+  /// Prefetches the objects of the next records up to `watermark`, at least of one. Returns the seq of the last.
+  [[nodiscard]] std::uint64_t prefetch_commits(std::uint64_t watermark, const direct_store& objects) const;
+  /// Commits the oldest uncommitted record, on the way to `watermark`, and returns it.
+  [[nodiscard]] log_entry commit_next(std::uint64_t watermark, const replica_step& at);
+  void trim(std::uint64_t needed_after, std::size_t bytes_max) { log_.trim(needed_after, bytes_max); }
+
+  // --- at the head: requests that wait for the commit of a record ---
+
+  [[nodiscard]] detail::short_list<asker>& waiting_for(std::uint64_t seq) { return log_.at(seq).waiting; }
+  void attach(std::uint64_t seq, const asker& who) { log_.attach(seq, who); }
+  void forget_waiting(std::uint64_t stream) { log_.forget(stream); }
+
+  // --- views ---
+
+  void begin_epoch(const replica_step& at);
+  void note_member(const node_id& who, bool is_gone) { lifetimes_.note_member(who, is_gone); }
+
+  // --- state from the disk (R14) or from a checkpoint (R9) ---
+
+  /// Takes the committed records and the sessions out of `found`.
+  void restore(restored& found, const replica_step& at);
+  void restore_records(std::vector<record> next, const replica_step& at);
+  void end_restore() noexcept { read_back_ = log_.last_seq(); }
+  void found_in_engine(const version& newest) noexcept { found_committed_ = newest; }
+  void clear(const replica_step& at);
+  void begin_checkpoint() noexcept { is_whole_ = false; }
+  /// Takes the sessions and objects of a part. Returns false if a value is damaged.
+  [[nodiscard]] bool load(checkpoint_part& part, const replica_step& at);
+  void end_checkpoint(const version& base);
+  /// After a restart with a learner's copy, some objects include the effects of later records, which no replica holds
+  /// any more. The log continues after those records.
+  void skip_lost_records(std::uint64_t epoch);
+
+  void describe(replica_status& into) const;
+  void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
+
+private:
+  [[nodiscard]] bool needs_long_form(const record& next, const replica_step& at) const;
+  void note_former(record& next, const replica_step& at) const;
+  void write_effects(record& next, bool commits, const replica_step& at);
+  [[nodiscard]] bool apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to);
+  void commit_object(const object_effect& effect, const record& of, const replica_step& at);
+
+  replication::log log_;
+  std::uint64_t commit_ = 0;
+  replication::sessions sessions_;
+  dirty_objects dirty_;
+  replication::lifetimes lifetimes_;
+  append_buffers appends_;
+  store_trouble trouble_;
+  bool is_whole_ = true;
+  std::uint64_t read_back_ = 0;  // newest record read from disk, or whose effect a checkpoint brought
+  version found_committed_;      // newest record read from disk whose effect the store had already
+};
+
+}  // namespace artillery::replication

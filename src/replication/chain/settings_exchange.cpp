@@ -1,0 +1,166 @@
+#include "replication/chain/settings_exchange.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "replication/mutant.hpp"
+#include "replication/views/learner_feed.hpp"
+#include "replication/wire/record_limits.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+/// Number of differences that are remembered, so that each is reported once.
+constexpr std::size_t differences_max = 64;
+
+}  // namespace
+
+std::size_t value_size_in_log_max(const replica_config& config) noexcept {
+  return mutant(mutation::refuses_larger_records) ? config.value_size_max : value_size_limit;
+}
+
+settings_exchange::settings_exchange(const replica_config& config, storage where)
+    : value_size_max_{config.value_size_max},
+      own_disk_{where == storage::memory ? disks_in_chain::none : disks_in_chain::some},
+      spread_{{config.value_size_max, config.self}, own_disk_, effects_max} {}
+
+void settings_exchange::begin_epoch() noexcept {
+  behind_.disks = disks_in_chain::unknown;
+  behind_.effects_max = 0;
+}
+
+rear_report settings_exchange::limits(const learner_feeds& feeds, const placement& place) const noexcept {
+  rear_report least{{value_size_max_, place.self()}, disks_from_here(place), effects_max};
+  const auto include = [&least](const value_limit& takes, std::uint64_t effects) {
+    least.takes = smaller_of(least.takes, takes);
+    least.effects_max = std::min<std::uint64_t>(least.effects_max, effects);
+  };
+  if (place.has_successor()) {
+    include(behind_.takes, behind_.effects_max);
+  } else {
+    for (const learner_feed& feed : feeds) include(feed.takes, effects_of_version(feed.version));
+  }
+  return least;
+}
+
+storage_mode settings_exchange::next_storage(const placement& place) const noexcept {
+  const disks_in_chain all = place.is_head() ? disks_from_here(place) : disks_in_chain::unknown;
+  if (all == disks_in_chain::unknown) return place.view().storage;
+  if (all == disks_in_chain::none) return storage_mode::memory;
+  const bool are_synced = place.is_new_chain() || (place.view().storage != storage_mode::memory && place.tail_opened());
+  return are_synced ? storage_mode::disk : storage_mode::syncing;
+}
+
+void settings_exchange::tell(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds,
+                             const replica_step& at) const {
+  if (speaks < stream_version_with_settings) return;
+  const rear_report least = limits(feeds, at.place);
+  std::vector<std::uint64_t> tags;
+  for (const auto& [name, value] : at.config.tags) {
+    if (tags.size() < settings_tags_max) tags.push_back(routing::tagged(name, value).tag());
+  }
+  at.send(stream, peer_settings{.value_size_max = at.config.value_size_max,
+                                .takes = least.takes,
+                                .results_per_session_max = at.config.results_per_session_max,
+                                .replicas_wanted = at.config.replicas_wanted,
+                                .replicas_min = at.config.replicas_min,
+                                .disks = least.disks,
+                                .effects_max = least.effects_max,
+                                .tags = std::move(tags)});
+}
+
+void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& at) {
+  const rear_report now = limits(feeds, at.place);
+  if (now == spread_) return;
+  const bool concerns_clients = now.takes != spread_.takes || now.disks != spread_.disks;
+  spread_ = now;
+  for (const accepted_link& link : links.accepted()) {
+    const bool has_use = link.key == links.predecessor() || (link.role == link_role::client && concerns_clients);
+    if (has_use) tell(link.key, link.version, feeds, at);
+  }
+}
+
+void settings_exchange::spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& at) const {
+  for (const accepted_link& link : links.accepted()) {
+    if (link.role == link_role::client && link.version >= stream_version_with_plans)
+      tell(link.key, link.version, feeds, at);
+  }
+}
+
+void settings_exchange::receive(const connection& from, const peer_settings& told, const link_table& links,
+                                learner_feeds& feeds, const replica_step& at) {
+  if (from.outgoing()) {
+    const bool is_successor = at.place.has_successor() && from.number == links.successor().number();
+    if (is_successor) behind_ = {told.takes, told.disks, told.effects_max};
+    return compare(told, is_successor ? at.place.successor().id : at.place.tail().id, at);
+  }
+  const accepted_link* const peer = links.find(from.number);
+  if (peer == nullptr || peer->role == link_role::client) return;
+  if (learner_feed* const feed = feeds.find(peer->from); feed != nullptr && peer->role == link_role::learner) {
+    feed->takes = told.takes;
+  }
+  compare(told, peer->from, at);
+}
+
+void settings_exchange::successor_welcomed(std::uint8_t speaks) noexcept {
+  if (speaks < stream_version_with_settings) behind_ = {.takes = {}, .effects_max = effects_of_older_max};
+}
+
+void settings_exchange::note_difference(const settings_difference& what, const replica_id& who,
+                                        const replica_step& at) {
+  const auto known = std::find_if(differences_.begin(), differences_.end(), [&](const known_difference& each) {
+    return each.who == who.node && each.what.setting == what.setting;
+  });
+  const bool is_known = known != differences_.end() && known->what == what;
+  if (is_known) return;
+  if (known != differences_.end()) differences_.erase(known);
+  if (what.own == what.others || what.others == 0) return;
+  if (differences_.size() == differences_max) differences_.erase(differences_.begin());
+  differences_.push_back({what, who.node});
+  at.out.deliver({.what = event::kind::settings_differ,
+                  .epoch = at.place.epoch(),
+                  .other = who,
+                  .setting = what.setting,
+                  .own = what.own,
+                  .others = what.others});
+}
+
+void settings_exchange::answer_other_cluster(const connection& from, const bytes& frame, const replica_step& at) {
+  note_difference({"cluster", at.cluster, cluster_of(frame)}, {}, at);
+  encode(at.scratch, at.cluster,
+         welcome{.status = reply_status::not_serving,
+                 .chain = at.config.chain,
+                 .epoch = 0,
+                 .from = at.place.self(),
+                 .last = {},
+                 .commit = 0});
+  add_cluster_name(at.scratch, at.config.cluster);
+  at.send_encoded(from.number);
+}
+
+void settings_exchange::note_release(const replica_id& who, std::uint8_t speaks) {
+  std::erase_if(without_storage_, [&](const replica_id& each) { return each.node == who.node; });
+  if (speaks >= stream_version_with_settings) return;
+  if (without_storage_.size() == view_replicas_max) without_storage_.erase(without_storage_.begin());
+  without_storage_.push_back(who);
+}
+
+bool settings_exchange::cannot_store(const node_id& who, const placement& place) const noexcept {
+  return place.waits_for_disks() && std::any_of(without_storage_.begin(), without_storage_.end(),
+                                                [&](const replica_id& each) { return each.node == who; });
+}
+
+/// Whether this replica and all replicas behind it can keep the data on disks.
+disks_in_chain settings_exchange::disks_from_here(const placement& place) const noexcept {
+  if (!place.has_successor()) return own_disk_;
+  return behind_.disks == disks_in_chain::unknown ? disks_in_chain::unknown : std::max(own_disk_, behind_.disks);
+}
+
+void settings_exchange::compare(const peer_settings& theirs, const replica_id& who, const replica_step& at) {
+  note_difference({"value_size_max", at.config.value_size_max, theirs.value_size_max}, who, at);
+  note_difference({"replicas_wanted", at.config.replicas_wanted, theirs.replicas_wanted}, who, at);
+  note_difference({"replicas_min", at.config.replicas_min, theirs.replicas_min}, who, at);
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "replication/chain/link_table.hpp"
+#include "replication/chain/placement.hpp"
+#include "replication/replica_step.hpp"
+#include "replication/views/learner_feeds.hpp"
+#include "replication/wire/peer_settings.hpp"
+
+namespace artillery::replication {
+
+/// A replica takes every record that the chain has, whatever its own limit is. Refusing one would stop all writes.
+[[nodiscard]] std::size_t value_size_in_log_max(const replica_config& config) noexcept;
+
+/// The settings of a chain's replicas: sent to neighbours and clients, compared, and applied where another replica has
+/// a smaller limit. See "Settings that differ" in docs/internals/replication.md.
+class settings_exchange {
+public:
+  settings_exchange(const replica_config& config, storage where);
+
+  void begin_epoch() noexcept;
+  /// The smallest limits of this replica and all replicas behind it. The tail includes its learners, since it may
+  /// append them. The number of effects is 0 if it is not known yet.
+  [[nodiscard]] rear_report limits(const learner_feeds& feeds, const placement& place) const noexcept;
+  /// Returns the storage mode for the next view. Only the head knows the whole chain. The mode becomes `disk` in two
+  /// steps, unless nothing was written yet: in the first one, the tail opens when all disks have what was written
+  /// before.
+  [[nodiscard]] storage_mode next_storage(const placement& place) const noexcept;
+
+  // --- sending ---
+
+  /// Sends the settings to a peer that speaks this version, if it can read them.
+  void tell(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds, const replica_step& at) const;
+  /// If what this replica reports has changed, sends it to the predecessor and the clients.
+  void spread(const link_table& links, const learner_feeds& feeds, const replica_step& at);
+  void spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& at) const;
+
+  // --- receiving ---
+
+  void receive(const connection& from, const peer_settings& told, const link_table& links, learner_feeds& feeds,
+               const replica_step& at);
+  /// A successor of an older release sends no settings.
+  void successor_welcomed(std::uint8_t speaks) noexcept;
+  /// Reports each difference only once, although links are opened again and views change.
+  void note_difference(const settings_difference& what, const replica_id& who, const replica_step& at);
+  /// A peer that opened a stream to a replica of another cluster has a wrong address or name. This answer reveals that.
+  void answer_other_cluster(const connection& from, const bytes& frame, const replica_step& at);
+  /// Releases before `settings` store nothing on disk.
+  void note_release(const replica_id& who, std::uint8_t speaks);
+  /// Whether this node cannot become a replica, since the chain waits for the disk of each.
+  [[nodiscard]] bool cannot_store(const node_id& who, const placement& place) const noexcept;
+  [[nodiscard]] const std::vector<replica_id>& without_storage() const noexcept { return without_storage_; }
+
+private:
+  [[nodiscard]] disks_in_chain disks_from_here(const placement& place) const noexcept;
+  void compare(const peer_settings& theirs, const replica_id& who, const replica_step& at);
+
+  std::size_t value_size_max_;
+  disks_in_chain own_disk_;
+  rear_report behind_;  // last report of the successor
+  rear_report spread_;  // last sent to the predecessor and the clients
+  std::vector<known_difference> differences_;
+  std::vector<replica_id> without_storage_;  // peers of a release that stores nothing
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,353 @@
+#include "replication/chain/write_path.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "base/codec/crc32c.hpp"
+#include "replication/model/draft.hpp"
+#include "replication/model/evaluation.hpp"
+#include "replication/mutant.hpp"
+#include "replication/wire/record_limits.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+/// Bytes that a forwarded write counts besides its key and value.
+constexpr std::size_t forwarding_overhead = 128;
+/// Pause between two records of expired objects, in which other requests are handled.
+constexpr duration expiry_pause = std::chrono::microseconds{60};
+/// Pause if the chain or the store takes no such record.
+constexpr duration expiry_retry_pause = std::chrono::milliseconds{10};
+
+bool holds(const condition& when, const stored& newest) noexcept {
+  switch (when.what()) {
+    case condition::kind::always: return true;
+    case condition::kind::if_absent: return !newest.value.has_value();
+    case condition::kind::if_version:
+      if (mutant(mutation::versions_by_seq)) return newest.value && newest.version.seq == when.expected().seq;
+      return newest.value.has_value() && newest.version == when.expected();
+  }
+  return false;
+}
+
+void refuse_write(const asker& who, reply_status status, const write_step& at) {
+  if (status == reply_status::full) {
+    const accepted_link* const to = at.links.find(who.stream);
+    if ((to != nullptr ? to->version : at.links.successor_speaks()) < stream_version_with_large_records)
+      status = reply_status::busy;
+  }
+  at.send(who.stream, write_reply{.request = who.request, .status = status, .result = {}, .session = 0});
+}
+
+void refuse_busy(const asker& who, const write_step& at) {
+  ++at.counters.refused_busy;
+  refuse_write(who, reply_status::busy, at);
+}
+
+/// Returns true if a peer that sends writes understands the status `unsettled`. Older releases do not, and write only
+/// to the head.
+bool knows_forwarding(std::uint64_t stream, const write_step& at) noexcept {
+  if (at.links.is_successor(stream, at.place)) return true;
+  return at.links.is_client(stream) && at.links.find(stream)->version >= stream_version_with_forwarding;
+}
+
+bool has_damaged_value(const write_request& request) {
+  const bool has_value = request.what == write_request::kind::put || request.what == write_request::kind::plan;
+  return has_value && detail::crc32c(request.value) != request.checksum;
+}
+
+bool window_takes(const record& next, const write_step& at) noexcept {
+  if (mutant(mutation::no_window)) return true;
+  // After a restart, this replica would not know an epoch that is not on disk, and could assign a place twice.
+  if (at.place.is_short_of(at.config.replicas_min) || !at.durable.disk().knows_epoch()) return false;
+  if (at.place.is_new_chain() || at.durable.has_lost_records(at.data, at.place)) return false;
+  // A record of about the window's size would otherwise wait until nobody else writes.
+  constexpr std::size_t counted_max = std::size_t{4} << 20U;
+  return at.data.log().empty() ||
+         at.data.log().weight() + std::min(next.weight(), counted_max) <= at.config.window_bytes_max;
+}
+
+head_state newest_state(const write_step& at) {
+  return {.objects = at.objects,
+          .direct = at.direct,
+          .lifetimes = at.data.lifetimes(),
+          .config = at.config,
+          .next = {at.place.epoch(), at.data.log().last_seq() + 1},
+          .now = at.now,
+          .value_size_max = static_cast<std::size_t>(at.limits.takes.size),
+          .effects_max = std::max(static_cast<std::size_t>(at.limits.effects_max), effects_of_older_max)};
+}
+
+/// Session ids are random. If a chain that begins anew counted from the start again, it would take a client of its
+/// former life for a current one.
+std::uint64_t draw_session(const write_step& at) {
+  std::uint64_t drawn = at.random.next();
+  while (drawn == 0 || at.data.sessions().contains(drawn)) drawn = at.random.next();
+  return drawn;
+}
+
+/// R10: returns whether the request is new. Otherwise it gets the result of its first attempt, now or at the commit.
+bool is_first_attempt(const asker& who, const write_request& request, const write_step& at) {
+  sessions::lookup earlier = at.data.sessions().find(request.session, request.number, request.lowest);
+  if (earlier.what == sessions::finding::known &&
+      (mutant(mutation::dedup_off) ||
+       (mutant(mutation::dedup_committed_only) && earlier.found.seq > at.data.commit()))) {
+    earlier.what = sessions::finding::fresh;
+  }
+  if (mutant(mutation::plan_applied_again) && earlier.what == sessions::finding::known &&
+      request.what == write_request::kind::plan)
+    earlier.what = sessions::finding::fresh;
+  // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.
+  const auto release = [&](const asker& each) {
+    if (at.links.is_successor(each.stream, at.place)) refuse_write(each, reply_status::unsettled, at);
+  };
+  switch (earlier.what) {
+    case sessions::finding::unknown_session: refuse_write(who, reply_status::unknown_session, at); break;
+    case sessions::finding::settled:
+      ++at.counters.duplicate_writes;
+      release(who);
+      break;
+    case sessions::finding::no_room: refuse_write(who, reply_status::busy, at); break;
+    case sessions::finding::known:
+      ++at.counters.duplicate_writes;
+      if (earlier.found.seq <= at.data.commit() || request.is_acked_by_head) {
+        write_path::answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome}, at);
+        break;
+      }
+      if (const auto& waiting = at.data.log().at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
+        release(waiting.front());  // it is replaced
+      at.data.attach(earlier.found.seq, who);
+      break;
+    case sessions::finding::fresh: return true;
+  }
+  return false;
+}
+
+/// Returns `ok`, or why the key or the value cannot be written. Check this only for a new request: an earlier attempt
+/// may have been accepted under another limit.
+reply_status check_object(const write_request& request, const write_step& at) {
+  const bool is_plan = request.what == write_request::kind::plan;
+  if (!is_plan && request.value.size() > at.limits.takes.size) return reply_status::too_large;
+  // The descriptor of a large value would be written without its pieces.
+  if (is_reserved(request.key.text()) || (!is_plan && decode_large_value(request.value))) return reply_status::invalid;
+  if (request.what != write_request::kind::put) return reply_status::ok;
+  // The answer must be the same for each attempt, since one of them may have been accepted.
+  const std::error_code objection = at.objects.admits(request.key.text(), request.value);
+  if (!objection) return reply_status::ok;
+  return objection == errc::too_large ? reply_status::too_large : reply_status::invalid;
+}
+
+/// A plain write ends the lifetime of its object.
+void end_lifetime(record& next, const write_step& at) {
+  if (next.effects.empty()) return;
+  object_effect& effect = next.effects.front();
+  if (at.data.lifetimes().short_deadline(at.direct, effect.key) != duration{0}) effect.deadline = duration{0};
+  if (at.data.lifetimes().find(effect.key) == nullptr) return;
+  const head_state state = newest_state(at);
+  draft cleanup{state};
+  cleanup.drop_terms(effect.key, effect.what == object_effect::kind::put);
+  cleanup.finish(next);
+}
+
+/// Completes the record of a put or an erase, with the request's key and value.
+reply_status record_object(write_request& request, record& next, const write_step& at) {
+  const std::string_view key = request.key.text();
+  // A put without a condition does not depend on the object, so it is not read.
+  const bool depends = request.what != write_request::kind::put || request.when.what() != condition::kind::always;
+  const stored newest = !depends                               ? stored{}
+                        : mutant(mutation::cas_on_stale_state) ? at.objects.fetch_at(key, at.data.commit())
+                                                               : at.objects.fetch(key);
+  next.result.applied = holds(request.when, newest);
+  if (!next.result.applied) {
+    next.result.version = newest.value ? newest.version : version{};
+    ++at.counters.failed_conditions;
+    return window_takes(next, at) || mutant(mutation::failed_condition_not_recorded) ? reply_status::ok
+                                                                                     : reply_status::busy;
+  }
+  next.result.version = next.version();
+  if (request.what == write_request::kind::put) {
+    next.effects.push_back(
+        {object_effect::kind::put, std::move(request.key), std::move(request.value), request.checksum});
+  } else if (newest.value) {
+    next.effects.push_back({object_effect::kind::erase, std::move(request.key), {}, 0});
+  }
+  end_lifetime(next, at);
+  return window_takes(next, at) ? reply_status::ok : reply_status::busy;
+}
+
+/// Likewise for a transaction, a command, or a step of a client's session or upload.
+reply_status record_plan(const write_request& request, record& next, const write_step& at) {
+  // The record shares a small plan. Without a copy, it would keep the stream from reusing its buffer.
+  const auto plan = decode_plan(request.value.size() <= inline_value_max ? bytes::copy(request.value) : request.value);
+  if (!plan) return reply_status::invalid;
+  // Do not run a command while no record is taken at all.
+  if (!window_takes(next, at)) return reply_status::busy;
+  const head_state state = newest_state(at);
+  evaluate_plan(*plan, state, at.data.appends(), at.random, next);
+  if (std::string text = objection_of_older(state.effects_max, state.value_size_max, next); !text.empty()) {
+    if (at.limits.effects_max == 0) return reply_status::busy;
+    refuse_plan({errc::too_large, std::move(text)}, next);
+  }
+  if (!window_takes(next, at)) return reply_status::busy;
+  if (next.outcome.view().front() != std::byte{0}) {
+    ++at.counters.refused_requests;
+  } else if (!next.result.applied) {
+    ++at.counters.failed_conditions;
+  }
+  return reply_status::ok;
+}
+
+}  // namespace
+
+write_verdict write_path::receive(const asker& who, std::uint64_t epoch, write_request& request, const write_step& at) {
+  if (!at.place.is_replica() || epoch != at.place.epoch()) {
+    const bool is_stale = at.place.is_replica() && epoch < at.place.epoch();
+    if (is_stale) ++at.counters.refused_epoch;
+    refuse_write(who, is_stale ? reply_status::stale_epoch : reply_status::not_serving, at);
+    return write_verdict::handled;
+  }
+  if (!at.place.is_head()) return forward(who, request, at);
+  if (request.what == write_request::kind::open_session || request.what == write_request::kind::close_session)
+    return write_verdict::session;
+  if (has_damaged_value(request)) return write_verdict::damaged;
+  return is_first_attempt(who, request, at) ? write_verdict::fresh : write_verdict::handled;
+}
+
+bool write_path::evaluate(const asker& who, write_request& request, record& next, const write_step& at) {
+  next.seq = at.data.log().last_seq() + 1;
+  next.epoch = at.place.epoch();
+  next.session = request.session;
+  next.number = request.number;
+  next.lowest = request.lowest;
+  const bool is_plan = request.what == write_request::kind::plan;
+  reply_status status = check_object(request, at);
+  if (status == reply_status::ok) status = is_plan ? record_plan(request, next, at) : record_object(request, next, at);
+  if (status != reply_status::ok) {
+    status == reply_status::busy ? refuse_busy(who, at) : refuse_write(who, status, at);
+    return false;
+  }
+  if (mutant(mutation::failed_condition_not_recorded) && !is_plan && !next.result.applied) {
+    answer(who, next, at);
+    return false;
+  }
+  return true;
+}
+
+std::optional<record> write_path::evaluate_session(const asker& who, const write_request& request,
+                                                   const write_step& at) {
+  const bool opens = request.what == write_request::kind::open_session;
+  if (!opens && !at.data.sessions().contains(request.session)) {
+    refuse_write(who, reply_status::unknown_session, at);
+    return std::nullopt;
+  }
+  record next{.what = opens ? record::kind::open_session : record::kind::close_session,
+              .seq = at.data.log().last_seq() + 1,
+              .epoch = at.place.epoch(),
+              .session = opens ? draw_session(at) : request.session,
+              .number = opens ? at.data.sessions().idle_longest().value_or(0) : 0,
+              .result = {},
+              .effects = {}};
+  next.result = {.applied = true, .version = next.version()};
+  if (window_takes(next, at)) return next;
+  refuse_write(who, reply_status::busy, at);
+  return std::nullopt;
+}
+
+std::optional<time_point> write_path::expiry_due_at(const ledger& data, const placement& place) const noexcept {
+  if (mutant(mutation::new_head_never_expires) && place.epoch() > 2) return std::nullopt;
+  const auto work = place.is_head() ? data.lifetimes().next_work_at() : std::nullopt;
+  return work ? std::optional{std::max(*work, expiry_pause_until_)} : std::nullopt;
+}
+
+std::optional<record> write_path::next_expiry(const write_step& at) {
+  expiry_pause_until_ = at.now + expiry_retry_pause;
+  record next{.seq = at.data.log().last_seq() + 1, .epoch = at.place.epoch(), .result = {}, .effects = {}};
+  if (!window_takes(next, at)) return std::nullopt;
+  evaluate_expiry(newest_state(at), next);
+  if (next.effects.empty() || !window_takes(next, at)) return std::nullopt;
+  return next;
+}
+
+void write_path::expiry_appended(time_point now) noexcept {
+  expiry_pause_until_ = now + expiry_pause;
+}
+
+void write_path::answer(const asker& who, const record& done, const replica_step& at) {
+  at.send(who.stream, write_reply{.request = who.request,
+                                  .status = reply_status::ok,
+                                  .result = done.result,
+                                  .session = done.what == record::kind::open_session ? done.session : 0,
+                                  .outcome = done.outcome});
+}
+
+void write_path::answer_early(std::uint64_t watermark, ledger& data, const replica_step& at) {
+  for (std::uint64_t seq = data.commit() + 1; seq <= watermark; ++seq) {
+    data.waiting_for(seq).erase_if([&](const asker& who) {
+      if (who.stream != 0) answer(who, data.log().at(seq).record, at);
+      return who.stream != 0;
+    });
+  }
+}
+
+void write_path::store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& at) {
+  if (why.why() == store_failure::kind::full) return refuse_write(who, reply_status::full, at);
+  if (why.why() != store_failure::kind::copying) at.data.trouble().refused(key, at.now);
+  refuse_busy(who, at);
+}
+
+void write_path::give_up_waiting(const write_step& at) {
+  for (std::uint64_t seq = at.data.log().committed().seq + 1; seq <= at.data.log().last_seq(); ++seq) {
+    for (const asker& who : std::exchange(at.data.waiting_for(seq), {})) {
+      const bool knows = knows_forwarding(who.stream, at);
+      refuse_write(who, knows ? reply_status::unsettled : reply_status::not_serving, at);
+    }
+  }
+}
+
+void write_path::pass_back(write_reply& reply, const write_step& at) {
+  const auto who = forwarded_.take(reply.request);
+  if (!who) return;
+  if (reply.status == reply_status::full) return refuse_write(*who, reply.status, at);
+  reply.request = who->request;
+  at.send(who->stream, reply);
+}
+
+void write_path::give_up_forwarded(const write_step& at) {
+  for (const asker& who : forwarded_.take_all()) refuse_write(who, reply_status::unsettled, at);
+}
+
+void write_path::forget(std::uint64_t stream, ledger& data, const placement& place) {
+  if (place.is_head()) data.forget_waiting(stream);
+  forwarded_.forget(stream);
+}
+
+write_verdict write_path::forward(const asker& who, write_request& request, const write_step& at) {
+  const accepted_link* const above = at.links.predecessor() == 0 ? nullptr : at.links.find(at.links.predecessor());
+  const bool is_plan = request.what == write_request::kind::plan;
+  const bool has_way =
+      above != nullptr && above->version >= (is_plan ? stream_version_with_plans : stream_version_with_forwarding);
+  if (!has_way || !knows_forwarding(who.stream, at)) {
+    refuse_write(who, reply_status::not_head, at);
+    return write_verdict::handled;
+  }
+  // The head would close the link on which it receives a damaged value.
+  if (has_damaged_value(request)) return write_verdict::damaged;
+  const std::size_t weight = forwarding_overhead + request.key.size() + request.value.size();
+  if (!forwarded_.has_room(weight, at.config.link_bytes_max)) {
+    refuse_busy(who, at);
+    return write_verdict::handled;
+  }
+  if (above->version < stream_version_with_plans) request.is_acked_by_head = false;
+  ++at.counters.forwarded_writes;
+  request.request = forwarded_.add(who, weight);
+  at.send(at.links.predecessor(), request);
+  return write_verdict::handled;
+}
+
+}  // namespace artillery::replication

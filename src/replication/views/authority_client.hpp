@@ -1,0 +1,125 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/backoff.hpp"
+#include "base/state_hash.hpp"
+#include "replication/chain/placement.hpp"
+#include "replication/reads/still_questions.hpp"
+#include "replication/replica_step.hpp"
+#include "replication/views/lease.hpp"
+#include "replication/views/opening.hpp"
+#include "replication/views/view_authority.hpp"
+
+namespace artillery::replication {
+
+/// A replica's requests to the authority over the views, with their timeouts: for the newest view (R2, R3), for a lease
+/// (R6), for another view (R1), and for the early end of a gate (R8).
+class authority_client {
+public:
+  explicit authority_client(const replica_config& config)
+      : propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}} {}
+
+  void begin_epoch() noexcept;
+  /// The authority is that of another chain from now on.
+  void forget_view() noexcept;
+  [[nodiscard]] question_id next_question() const noexcept { return next_question_; }
+
+  // --- the newest view ---
+
+  void ask_newest(const replica_step& at);
+  /// Likewise, unless such a request is in flight.
+  void refresh(const replica_step& at) {
+    if (!reading_) ask_newest(at);
+  }
+  /// R3: a peer has mentioned this epoch, which may be a later one.
+  void heard_of(std::uint64_t epoch, const replica_step& at) {
+    if (!at.place.is_managed() || epoch <= at.place.view().epoch) return;
+    heard_epoch_ = std::max(heard_epoch_, epoch);
+    refresh(at);
+  }
+  /// Returns whether the answer has a valid view of this chain. If so, call `compare_with_heard` after acting on it.
+  [[nodiscard]] bool on_view(const authority_view& told, const replica_step& at);
+  void compare_with_heard(const replica_step& at);
+  /// Whether the authority's newest view is before the one in force, or another one of that epoch.
+  [[nodiscard]] bool went_back() const noexcept { return went_back_; }
+
+  // --- the lease ---
+
+  [[nodiscard]] const replication::lease& lease() const noexcept { return lease_; }
+  /// Whether the view needs a timed lease, and this replica has none.
+  [[nodiscard]] bool has_lapsed(const replica_step& at) const noexcept {
+    return at.place.view().leases == lease_mode::timed && lease_.until() <= at.now;
+  }
+  [[nodiscard]] static bool renews_lease(const placement& place) noexcept {
+    return place.is_managed() && place.is_replica() && place.view().leases == lease_mode::timed;
+  }
+  /// Holds a lease that came with a view that never changes.
+  void hold_lease(time_point asked_at, duration length) noexcept { lease_.hold(asked_at, length); }
+  /// Gets a new lease. Requests in flight are forgotten: a lease would count from the time at which they were sent.
+  void begin_lease(const replica_step& at);
+  /// Asks whether the epoch is still in force.
+  [[nodiscard]] question_id ask_still(const replica_step& at);
+  void on_renewed(const authority_renewed& told, const replica_step& at);
+
+  // --- proposals, one at a time ---
+
+  [[nodiscard]] bool is_proposing() const noexcept { return proposal_.has_value(); }
+  /// The earliest time for the next proposal.
+  [[nodiscard]] time_point propose_at() const noexcept { return propose_at_; }
+  void postpone_proposals(time_point until) noexcept { propose_at_ = std::max(propose_at_, until); }
+  void hurry_proposals(time_point now) noexcept { propose_at_ = std::min(propose_at_, now); }
+  void propose(const view& next, const replica_step& at);
+  /// Returns whether the answer has a view to adopt.
+  [[nodiscard]] bool on_proposed(const authority_cas_done& told, const replica_step& at);
+  /// Whether a proposal with an unknown outcome was made before this request.
+  [[nodiscard]] bool is_unresolved_before(question_id id) const noexcept {
+    return proposal_ && proposal_->unresolved && id >= proposal_->cas.id;
+  }
+  void give_up_proposal(const replica_step& at);
+
+  // --- whether excluded readers still hold leases ---
+
+  void ask_quiet(const std::vector<replica_id>& readers, const replica_step& at);
+  [[nodiscard]] bool is_asking_quiet() const noexcept { return asking_quiet_.has_value(); }
+  /// When to ask again.
+  [[nodiscard]] time_point quiet_at() const noexcept { return quiet_at_; }
+  /// Returns whether the gate ends. `is_gated`: this replica is a tail that has not opened.
+  [[nodiscard]] bool on_quieted(const authority_quieted& told, bool is_gated, const replica_step& at);
+
+  void expire(const replica_step& at);
+  [[nodiscard]] time_point next_deadline(const placement& place, const replica_config& config) const;
+  void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
+  /// Hashes what an answer to this request would be used for.
+  [[nodiscard]] std::uint64_t hash_of(const authority_question& asked, const still_questions& reads) const;
+
+private:
+  struct inquiry {
+    question_id id = 0;
+    time_point asked_at;
+  };
+  struct view_proposal {
+    inquiry cas;
+    bool unresolved = false;  // the outcome is unknown: the view may still be chosen
+  };
+
+  void ask_lease(const replica_step& at);
+
+  question_id next_question_ = 1;
+  question_id first_question_ = 0;  // earlier ones went to the authority of another chain
+  std::optional<inquiry> reading_;
+  time_point read_at_{};           // when to ask for the newest view again
+  std::uint64_t heard_epoch_ = 0;  // the latest epoch that a peer mentioned
+  bool went_back_ = false;
+  replication::lease lease_;
+  std::optional<view_proposal> proposal_;
+  time_point propose_at_{};
+  detail::backoff propose_pause_;
+  std::optional<inquiry> asking_quiet_;
+  time_point quiet_at_{};
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/state_hash.hpp"
+#include "replication/chain/branch_history.hpp"
+#include "replication/chain/durability.hpp"
+#include "replication/chain/ledger.hpp"
+#include "replication/chain/links.hpp"
+#include "replication/chain/persistence.hpp"
+#include "replication/replica_step.hpp"
+
+namespace artillery::replication {
+
+/// What a learner makes of a part of a checkpoint.
+enum class checkpoint_verdict : std::uint8_t {
+  taken,
+  malformed,
+  damaged,  ///< a checksum is wrong
+  withheld  ///< R15: it would erase committed data that cannot be saved
+};
+
+/// The learner's side of joining: it replaces its copy by the tail's checkpoint if necessary, and reports how far it
+/// is (R9). Records then arrive as they do at a replica. `learner_feeds` is the tail's side.
+class catch_up {
+public:
+  void begin_epoch() noexcept { offered_.reset(); }
+  /// R15: handles the tail's welcome, whether it admits this node or not. So a spare raises its alarm at once, too.
+  /// Returns false if this node must stay out of the chain.
+  [[nodiscard]] bool compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
+                                        const replica_step& at);
+  /// The tail has admitted this node on a new stream.
+  void begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& at);
+  /// Throws `store_failure`. Call `repeat_part` before the part is passed again.
+  [[nodiscard]] checkpoint_verdict on_checkpoint(checkpoint_part& part, ledger& data, persistence& durable,
+                                                 const replica_step& at);
+  void repeat_part() noexcept { --parts_taken_; }
+  /// This log is a part of the tail's from now on, so it has the same branch points.
+  void follow_tail(persistence& durable, const replica_step& at);
+  void report_position(const outgoing_link& to_tail, const ledger& data, const durability& disk,
+                       const replica_step& at);
+  /// Erases this node's copy.
+  void forget_all(ledger& data, persistence& durable, const replica_step& at);
+
+  /// Of the checkpoint that is partly received.
+  [[nodiscard]] std::uint64_t objects_received() const noexcept { return objects_received_; }
+  void hash(detail::state_hash& into) const;
+
+private:
+  std::optional<branch_history> offered_;  // by the tail: they apply once this log follows the tail's
+  version base_;                           // of the checkpoint
+  std::uint64_t parts_taken_ = 0;
+  std::uint64_t objects_received_ = 0;
+  learner_position reported_;
+};
+
+}  // namespace artillery::replication

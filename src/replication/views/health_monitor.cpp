@@ -1,0 +1,195 @@
+#include "replication/views/health_monitor.hpp"
+
+#include <utility>
+
+#include "replication/mutant.hpp"
+#include "replication/views/next_view.hpp"
+
+namespace artillery::replication {
+
+void health_monitor::begin_epoch(time_point now) {
+  evidence_ = {};
+  tell_lapse_at_ = now;
+}
+
+void health_monitor::note_failed(const node_id& who) {
+  std::erase(evidence_.reported_failed, who);
+  if (evidence_.reported_failed.size() < view_replicas_max) evidence_.reported_failed.push_back(who);
+}
+
+void health_monitor::note_answer_of(const node_id& who, time_point now) {
+  std::erase_if(answers_, [&](const node_since& earlier) { return earlier.who == who; });
+  if (answers_.size() == view_replicas_max) answers_.erase(answers_.begin());
+  answers_.push_back({who, now});
+}
+
+void health_monitor::note_pong(const connection& from, const link_table& links, const replica_step& at) {
+  if (const accepted_link* const accepted = links.find(from.number)) {
+    if (accepted->role != link_role::client) note_answer_of(accepted->from.node, at.now);
+  } else if (at.place.has_successor()) {
+    const member& which = from.number == links.successor().number() ? at.place.successor() : at.place.tail();
+    note_answer_of(which.id.node, at.now);
+  }
+  if (evidence_.seeks_live_peer_since && at.place.is_replica() && has_live_peer(links, at)) {
+    evidence_.seeks_live_peer_since.reset();
+    at.announce(event::kind::replaced);
+  }
+}
+
+void health_monitor::hint(const node_id& about, peer_hint what, const link_table& links, const replica_step& at) {
+  std::erase(evidence_.reported_failed, about);
+  std::erase_if(evidence_.missed, [&](const node_since& of) { return of.who == about; });
+  const bool is_gone = what == peer_hint::failed || what == peer_hint::left;
+  if (is_gone && at.place.follows_views()) note_failed(about);
+  if (what == peer_hint::missed && at.place.follows_views()) note_missed(about, links, at);
+}
+
+void health_monitor::judge_missed(const link_table& links, const replica_step& at) {
+  std::erase_if(evidence_.missed, [&](const node_since& missed) {
+    const auto found = answers(missed, links, at);
+    if (found == false) note_failed(missed.who);
+    return found.has_value();
+  });
+}
+
+std::vector<replica_id> health_monitor::failed_members(const link_table& links, const join_requests& joins,
+                                                       const replica_step& at) const {
+  std::vector<replica_id> failed;
+  const auto is_over = [&](std::optional<time_point> since) {
+    return since && *since + at.config.failed_after <= at.now;
+  };
+  if (at.place.has_successor() && is_over(links.successor().down_since())) failed.push_back(at.place.successor().id);
+  if (at.place.has_successor() && is_over(links.to_tail().down_since())) failed.push_back(at.place.tail().id);
+  if (at.place.has_predecessor() && is_over(links.predecessor_gone_since()))
+    failed.push_back(at.place.predecessor().id);
+  const auto is_said = [&](const node_id& who) {
+    return std::find(evidence_.reported_failed.begin(), evidence_.reported_failed.end(), who) !=
+           evidence_.reported_failed.end();
+  };
+  for (const std::vector<member>* list : {&at.place.view().replicas, &at.place.view().learners}) {
+    for (const member& each : *list) {
+      // A node that asks to join under another name no longer holds what the listed process held. If the process that
+      // asks has served before, the listed one is the later process.
+      const candidate* const asks = joins.find(each.id.node);
+      const bool began_anew = asks != nullptr && asks->who.id != each.id && !asks->has_served;
+      if (began_anew || is_said(each.id.node)) failed.push_back(each.id);
+    }
+  }
+  return failed;
+}
+
+bool health_monitor::may_drop(const view& next, link_table& links, const join_requests& joins, const replica_step& at) {
+  std::vector<node_id> dropped;
+  for (const member& each : at.place.view().replicas) {
+    if (!is_replica(next, each.id)) dropped.push_back(each.id.node);
+  }
+  const auto is_in = [](const std::vector<node_id>& list, const node_id& who) {
+    return std::find(list.begin(), list.end(), who) != list.end();
+  };
+  // A node that asks to join under a new name has itself confirmed that its listed process has ended.
+  const auto is_known = [&](const node_id& who) {
+    const candidate* const asks = joins.find(who);
+    return is_in(evidence_.reported_failed, who) || (asks != nullptr && !asks->has_served);
+  };
+  if (std::all_of(dropped.begin(), dropped.end(), is_known) || mutant(mutation::believes_own_links)) return true;
+  if (!evidence_.suspects_since) begin_suspecting(links, at);
+  if (links.is_short(at)) return false;
+  const time_point since = links.down_since(at.place).value_or(*evidence_.suspects_since);
+  // Nodes that are not replicas can show that this node's links work, but not that more copies remain on this side.
+  const bool keeps_most = dropped.size() <= next.replicas.size();
+  const bool is_answered = std::any_of(answers_.begin(), answers_.end(), [&](const node_since& answer) {
+    const bool is_kept = includes_node(next.replicas, answer.who);
+    return answer.since > since && (is_kept || (keeps_most && !is_in(dropped, answer.who)));
+  });
+  return is_answered || *evidence_.suspects_since + at.config.failed_after + 2 * at.config.silence_max <= at.now;
+}
+
+void health_monitor::stop_suspecting(link_table& links, const replica_step& at) {
+  if (asks_predecessor(at.place)) links.to_tail().close(at.now, at.random, at.out);
+  evidence_.suspects_since.reset();
+}
+
+bool health_monitor::has_live_peer(const link_table& links, const replica_step& at) {
+  const bool is_asked =
+      std::exchange(evidence_.seeks_live_peer_since, evidence_.seeks_live_peer_since.value_or(at.now)).has_value();
+  if (!is_asked) links.ask_neighbours(at);
+  return std::any_of(answers_.begin(), answers_.end(), [&](const node_since& answer) {
+    return includes_node(at.place.view().replicas, answer.who) && answer.since > *evidence_.seeks_live_peer_since;
+  });
+}
+
+std::optional<time_point> health_monitor::lapse_told_at(const lease& own, const placement& place,
+                                                        const replica_config& config) const {
+  const bool is_leased = place.follows_views() && place.is_replica() && place.view().leases == lease_mode::timed;
+  if (!is_leased || place.has_one_replica()) return std::nullopt;
+  return std::max(std::max(own.until(), place.adopted_at()) + config.failed_after, tell_lapse_at_);
+}
+
+void health_monitor::tell_lapse(const lease& own, bool blocks, const link_table& links, const replica_step& at) {
+  const auto due = lapse_told_at(own, at.place, at.config);
+  if (due && *due <= at.now) send_lapsed(links, at);
+  if (blocks && at.place.is_replica() && at.place.follows_views() && tell_lapse_at_ <= at.now) send_lapsed(links, at);
+}
+
+void health_monitor::on_lapsed(bool is_successor, const lease& own, const durability& disk, const replica_step& at) {
+  if (disk.hangs()) return;  // perhaps all have the same disk
+  // If this replica had no lease either, it may be the one that is cut off, or nobody could reach the authority.
+  const bool had_lease = own.until() > at.now && at.now - own.held_since() >= at.config.failed_after;
+  if (at.place.view().leases == lease_mode::timed && !had_lease) return;
+  ++at.counters.hints;
+  note_failed((is_successor ? at.place.successor() : at.place.predecessor()).id.node);
+}
+
+void health_monitor::hash(detail::state_hash& into, time_point now) const {
+  into.add(tell_lapse_at_, now).add(evidence_.reported_failed.size());
+  for (const node_id& each : evidence_.reported_failed) into.add(each);
+  for (const node_since& each : evidence_.missed) into.add(each.who).add(each.since, now);
+  into.add(evidence_.suspects_since, now).add(evidence_.seeks_live_peer_since, now).add(answers_.size());
+  for (const node_since& each : answers_) into.add(each.who).add(each.since, now);
+}
+
+void health_monitor::note_missed(const node_id& who, const link_table& links, const replica_step& at) {
+  // No copy is lost with a learner. A replica is judged only by its neighbours.
+  if (includes_node(at.place.view().learners, who)) return note_failed(who);
+  if (!at.place.has_link_to(who)) return;
+  if (evidence_.missed.size() < view_replicas_max) evidence_.missed.push_back({who, at.now});
+  judge_missed(links, at);  // earlier probes may be unanswered already
+}
+
+/// Returns whether the neighbour answers. Nothing while it still has time to. A node that was cut off and is back
+/// reports the others as failed, and the receivers accept that. A neighbour's own observation is more reliable.
+std::optional<bool> health_monitor::answers(const node_since& missed, const link_table& links, const replica_step& at) {
+  const duration patience = at.config.failed_after / 4;
+  bool is_gone = missed.since + patience <= at.now;
+  const auto hears = [&](const outgoing_link& link, const member& other) {
+    if (other.id.node != missed.who) return false;
+    if (!link.open() || link.unanswered_for(patience, at.now)) is_gone = true;
+    return link.open() && link.heard_since(missed.since);
+  };
+  if (at.place.has_successor()) {
+    if (hears(links.successor(), at.place.successor()) || hears(links.to_tail(), at.place.tail())) return true;
+  }
+  if (at.place.has_predecessor() && at.place.predecessor().id.node == missed.who) {
+    if (links.predecessor() != 0 && links.predecessor_heard() > missed.since) return true;
+    if (links.predecessor() == 0 || links.predecessor_heard() + at.config.silence_max + patience <= at.now)
+      is_gone = true;
+  }
+  return is_gone ? std::optional{false} : std::nullopt;
+}
+
+void health_monitor::begin_suspecting(link_table& links, const replica_step& at) {
+  evidence_.suspects_since = at.now;
+  links.ask_neighbours(at);
+  if (!asks_predecessor(at.place)) return;
+  links.to_tail() = links.link_to(at.place.predecessor());
+  links.connect(links.to_tail(), at);
+}
+
+void health_monitor::send_lapsed(const link_table& links, const replica_step& at) {
+  tell_lapse_at_ = at.now + at.config.failed_after / 2;
+  encode_bare(at.scratch, frame_kind::lapsed, at.place.epoch());
+  if (links.predecessor() != 0) at.send_encoded(links.predecessor());
+  if (at.place.has_successor() && links.successor().can_send()) at.send_encoded(links.successor().number());
+}
+
+}  // namespace artillery::replication

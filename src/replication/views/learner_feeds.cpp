@@ -1,0 +1,308 @@
+#include "replication/views/learner_feeds.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <utility>
+
+#include "replication/mutant.hpp"
+#include "replication/store/store_failure.hpp"
+#include "replication/wire/record_limits.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+/// Whether a record after `seq` is larger than a replica that speaks this version takes.
+bool has_large_record(const log& records, std::uint64_t seq, std::uint8_t speaks) {
+  if (speaks >= stream_version_with_large_records) return false;
+  const auto is_large = [speaks](const record& each) { return !takes_record(effects_of_version(speaks), each); };
+  while (seq < records.committed().seq) {
+    const std::vector<record> some = records.committed_after(seq);
+    if (std::any_of(some.begin(), some.end(), is_large)) return true;
+    seq += some.size();
+  }
+  while (seq < records.last_seq()) {
+    if (is_large(records.at(++seq).record)) return true;
+  }
+  return false;
+}
+
+/// Decides how a learner that has just connected continues. If all that it lacks is in memory here, these records
+/// follow. Otherwise the learner begins anew.
+void place_learner(learner_feed& feed, const learner_position& stands, const ledger& data) {
+  if (!data.log().can_continue(stands.last) || has_large_record(data.log(), stands.last.seq, feed.version)) {
+    feed.state = learner_feed::phase::waits;
+    feed.position = 0;
+    return;
+  }
+  feed.state = learner_feed::phase::records;
+  feed.sent = stands.last.seq;
+  feed.position = stands.last.seq;
+  feed.synced = stands.synced;
+}
+
+void send_checkpoint_base(learner_feed& feed, const ledger& data, const replica_step& at) {
+  ++at.counters.checkpoints;
+  feed.state = learner_feed::phase::checkpoint;
+  if (!mutant(mutation::checkpoint_without_sessions)) feed.sessions = data.sessions().rows();
+  for (session_row& row : feed.sessions) drop_large_outcomes(effects_of_version(feed.version), row);
+  feed.next_part = 0;
+  feed.next_from.clear();
+  feed.parts = at.objects.parts();
+  // With a disk there are records that are not committed yet. They follow the checkpoint. The sessions already include
+  // them, and count each record only once.
+  feed.sent = data.log().committed().seq;
+  feed.position = data.log().committed().seq;  // the records after this one stay in memory
+  feed.told = 0;
+  ++feed.parts_sent;
+  at.send(feed.stream, checkpoint_part{.base = data.log().committed(), .sessions = {}, .objects = {}});
+}
+
+/// Returns the next frame of a checkpoint. Nothing while the objects for it are being copied.
+std::optional<checkpoint_part> next_checkpoint_part(learner_feed& feed, const ledger& data, copy_id& next_copy,
+                                                    const replica_step& at) {
+  checkpoint_part part;
+  std::size_t weight = 0;
+  const auto fill = [&](auto& from, auto& into) {
+    while (!from.empty() && into.size() < checkpoint_items_max) {
+      weight += weight_of(from.front());
+      if (!into.empty() && weight > at.config.append_bytes_max) break;
+      into.push_back(std::move(from.front()));
+      from.pop_front();
+    }
+  };
+  if (!feed.sessions.empty()) {
+    part.what = checkpoint_part::stage::sessions;
+    fill(feed.sessions, part.sessions);
+    return part;
+  }
+  if (feed.copying != 0) return std::nullopt;
+  if (feed.objects.empty() && feed.next_part < at.objects.parts()) {
+    feed.copying = next_copy++;
+    at.out.copy({feed.copying, feed.next_part, std::exchange(feed.next_from, {}), data.commit()});
+    return std::nullopt;
+  }
+  part.what = feed.objects.empty() ? checkpoint_part::stage::end : checkpoint_part::stage::objects;
+  fill(feed.objects, part.objects);
+  return part;
+}
+
+void send_checkpoint_parts(learner_feed& feed, const ledger& data, copy_id& next_copy, const replica_step& at) {
+  while (feed.takes_parts()) {
+    const std::optional<checkpoint_part> part = next_checkpoint_part(feed, data, next_copy, at);
+    if (!part) return;
+    ++feed.parts_sent;
+    at.send(feed.stream, *part);
+    if (part->what != checkpoint_part::stage::end) continue;
+    feed.state = learner_feed::phase::records;
+    return;
+  }
+}
+
+void send_backlog(learner_feed& feed, const ledger& data, const replica_step& at) {
+  while (!feed.congested && feed.sent < data.log().last_seq() && feed.in_flight < at.config.link_bytes_max) {
+    const std::uint64_t first = feed.sent + 1;
+    const bool are_committed = first <= data.log().committed().seq;
+    const auto committed = are_committed ? data.log().committed_after(feed.sent) : std::vector<record>{};
+    const std::uint64_t end = are_committed ? first + committed.size() : data.log().last_seq() + 1;
+    append_encoder records{at.scratch, at.place.epoch(), first, feed.version};
+    for (std::uint64_t seq = first; seq < end && records.count() < append_records_max; ++seq) {
+      const record& next = are_committed ? committed[static_cast<std::size_t>(seq - first)] : data.log().at(seq).record;
+      if (records.count() > 0 && records.size() + next.weight() > at.config.append_bytes_max) break;
+      records.add(next);
+    }
+    records.finish();
+    feed.sends(records.count(), records.size());
+    ++at.counters.append_frames;
+    at.send_encoded(feed.stream);
+  }
+  const std::uint64_t committed = std::min(data.commit(), feed.sent);
+  if (feed.told >= committed || feed.congested) return;
+  feed.told = committed;
+  encode_committed(at.scratch, at.place.epoch(), committed);
+  at.send_encoded(feed.stream);
+}
+
+}  // namespace
+
+void learner_feeds::begin_epoch(const link_table& links, const replica_step& at) {
+  std::vector<learner_feed> before = std::exchange(feeds_, {});
+  if (!at.place.is_tail()) return;
+  for (const member& each : at.place.view().learners) {
+    const auto known =
+        std::find_if(before.begin(), before.end(), [&](const learner_feed& f) { return f.id == each.id; });
+    feeds_.push_back({.id = each.id,
+                      .since = at.now,
+                      .path = links.link_to(each),
+                      .sessions = {},
+                      .next_from = {},
+                      .objects = {},
+                      .frames = {}});
+    if (known == before.end()) continue;
+    feeds_.back().position = known->position;
+    feeds_.back().version = known->version;
+    if (known->path.to() != each.at) continue;
+    feeds_.back().path = known->path;
+    feeds_.back().is_reached = known->is_reached;
+  }
+}
+
+learner_feed* learner_feeds::find(const replica_id& who) noexcept {
+  const auto found = std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return f.id == who; });
+  return found == feeds_.end() ? nullptr : &*found;
+}
+
+const learner_feed* learner_feeds::find(const replica_id& who) const noexcept {
+  const auto found = std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return f.id == who; });
+  return found == feeds_.end() ? nullptr : &*found;
+}
+
+void learner_feeds::connected(std::uint64_t stream, const hello& peer, time_point now) noexcept {
+  learner_feed& feed = *find(peer.from);
+  feed.stream = stream;
+  feed.since = now;
+  feed.version = peer.speaks;
+}
+
+void learner_feeds::link_changed(std::uint64_t stream, link_state state) noexcept {
+  for (learner_feed& feed : feeds_) {
+    if (feed.stream != stream || feed.stream == 0) continue;
+    if (state == link_state::congested) feed.congested = true;
+    if (state == link_state::writable) feed.congested = false;
+  }
+}
+
+void learner_feeds::lost(const accepted_link& link, const replica_step& at) {
+  learner_feed* const found = find(link.from);
+  if (found == nullptr || found->stream != link.key) return;
+  learner_feed& feed = *found;
+  const bool was_fed = feed.parts_sent > feed.parts_taken || feed.sent > feed.position;
+  const bool gets_on = feed.is_fed() && feed.position > feed.stood;
+  const bool refuses = link.version < stream_version_with_settings && was_fed && !gets_on;
+  feed.refusals = refuses ? feed.refusals + 1 : 0;
+  feed.stood = feed.position;
+  feed.lost(at.now);
+  if (feed.refusals < refusal::times_max || feed.lags) return;
+  feed.lags = true;
+  ++at.counters.learners_expelled;
+}
+
+void learner_feeds::tell_refusals(const replica_step& at) {
+  for (learner_feed& feed : feeds_) {
+    if (feed.refusals < refusal::times_max) continue;
+    feed.refusals = 0;
+    at.out.deliver({.what = event::kind::value_refused, .epoch = at.place.epoch(), .other = feed.id});
+  }
+}
+
+bool learner_feeds::on_position(std::uint64_t stream, const learner_position& position, const ledger& data) {
+  const auto feed =
+      std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return f.stream == stream; });
+  if (feed == feeds_.end() || position.parts > feed->parts_sent) return false;
+  feed->parts_taken = position.parts;
+  if (feed->state == learner_feed::phase::away) {
+    place_learner(*feed, position, data);
+    return true;
+  }
+  if (feed->state != learner_feed::phase::records || feed->parts_taken < feed->parts_sent) return true;
+  if (position.last.seq > feed->sent) return false;
+  feed->confirmed(position.last.seq);
+  feed->synced = std::max(feed->synced, position.synced);
+  return true;
+}
+
+bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
+                                const replica_step& at) {
+  const bool is_settled = data.log().empty() || at.place.waits_for_disks();
+  try {
+    if (feed.state == learner_feed::phase::waits && tail_commits && is_settled) send_checkpoint_base(feed, data, at);
+    if (feed.state == learner_feed::phase::checkpoint) send_checkpoint_parts(feed, data, next_copy, at);
+  } catch (const store_failure&) {
+    return false;
+  }
+  if (feed.state == learner_feed::phase::records) send_backlog(feed, data, at);
+  return true;
+}
+
+learner_feed* learner_feeds::awaiting(copy_id which) noexcept {
+  const auto found =
+      std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return f.copying == which; });
+  return found == feeds_.end() ? nullptr : &*found;
+}
+
+void learner_feeds::copied(copy_id which, copied_range result) {
+  learner_feed* const feed = awaiting(which);
+  if (feed == nullptr) return;
+  feed->copying = 0;
+  feed->objects.assign(std::make_move_iterator(result.objects.begin()), std::make_move_iterator(result.objects.end()));
+  if (!result.rest) ++feed->next_part;
+  if (result.rest) feed->next_from = std::move(*result.rest);
+}
+
+learner_feed* learner_feeds::trim_log(ledger& data, const replica_config& config) {
+  // A part of the limit is for records that no learner needs. A replica that returns soon may need them.
+  constexpr std::size_t recent_part = 8;
+  const std::size_t recent_max = config.backlog_bytes_max / recent_part;
+  if (data.log().recent_weight() <= recent_max) return nullptr;
+  std::uint64_t needed_after = data.commit();
+  learner_feed* slowest = nullptr;
+  for (learner_feed& feed : feeds_) {
+    if (!feed.has_claim() || feed.position > needed_after) continue;
+    needed_after = feed.position;
+    slowest = &feed;
+  }
+  data.trim(needed_after, recent_max);
+  if (slowest == nullptr || data.log().weight_after(needed_after) <= config.backlog_bytes_max) return nullptr;
+  return slowest;
+}
+
+bool learner_feeds::seems_unreachable(const learner_feed& feed, const link_table& links,
+                                      const replica_step& at) noexcept {
+  const std::optional<time_point> since = feed.path.down_since();
+  const bool was_tried = since && *since != time_point::min();
+  return feed.is_to_be_reached() && was_tried && *since + at.config.failed_after <= at.now && !links.is_short(at);
+}
+
+void learner_feeds::report_if_unreachable(const learner_feed& feed, const link_table& links, const replica_step& at) {
+  const bool is_reported = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) > 0;
+  if (is_reported || !seems_unreachable(feed, links, at)) return;
+  if (unreachable_.size() == view_replicas_max) unreachable_.erase(unreachable_.begin());
+  unreachable_.push_back(feed.id.node);
+  at.out.deliver(
+      {.what = event::kind::learner_unreachable, .epoch = at.place.epoch(), .other = feed.id, .at = feed.path.to()});
+}
+
+void learner_feeds::note_reached(learner_feed& feed, const replica_id& by, const replica_step& at) {
+  feed.is_reached = by.node == feed.id.node;
+  if (feed.is_reached) std::erase(unreachable_, by.node);
+  feed.path.close(at.now, at.random, at.out);
+}
+
+void learner_feeds::describe(replica_status& into, const ledger& data) const {
+  for (const learner_feed& feed : feeds_) {
+    const std::uint64_t lag = feed.is_fed() ? data.log().last_seq() - feed.position : 0;
+    const bool is_reached = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) == 0;
+    into.learners.push_back({feed.id, feed.stream != 0, feed.is_fed(), lag, feed.copied(), is_reached});
+  }
+}
+
+void learner_feeds::hash(detail::state_hash& into, time_point now) const {
+  into.add(feeds_.size());
+  for (const learner_feed& feed : feeds_) {
+    into.add(feed.id.node).add(feed.stream).add(feed.state).add(feed.congested).add(feed.lags).add(feed.next_part);
+    into.add(feed.copying != 0)
+        .add(feed.sessions.size())
+        .add(feed.objects.size())
+        .add(feed.parts_sent)
+        .add(feed.parts_taken)
+        .add(feed.sent)
+        .add(feed.position)
+        .add(feed.told)
+        .add(feed.synced)
+        .add(feed.is_reached);
+    if (!feed.is_reached) feed.path.hash(into, now);
+  }
+}
+
+}  // namespace artillery::replication

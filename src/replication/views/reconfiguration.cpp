@@ -1,0 +1,169 @@
+#include "replication/views/reconfiguration.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "replication/deadline.hpp"
+#include "replication/mutant.hpp"
+#include "replication/views/next_view.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+constexpr std::size_t changes_max = 32;
+
+bool is_kept_out(const view& now, const node_id& who) noexcept {
+  return std::find(now.kept_out.begin(), now.kept_out.end(), who) != now.kept_out.end();
+}
+
+bool is_done(const view& now, const view_change& what) noexcept {
+  switch (what.what) {
+    case view_change::kind::add:
+      return includes_node(now.replicas, what.node) || includes_node(now.learners, what.node);
+    case view_change::kind::promote: return includes_node(now.replicas, what.node);
+    case view_change::kind::remove:
+      return !includes_node(now.replicas, what.node) && !includes_node(now.learners, what.node) &&
+             is_kept_out(now, what.node);
+    case view_change::kind::repair: return true;
+    case view_change::kind::restart: return false;  // `settle` decides: it depends on the node
+  }
+  return true;
+}
+
+/// Returns why the change is impossible, if that is known already.
+std::optional<errc> objection_to_change(const view_change& what, std::optional<errc> against_restart,
+                                        const placement& place) {
+  if (what.what == view_change::kind::restart) return against_restart;
+  if (!place.is_replica() || !place.follows_views()) return errc::not_serving;
+  const bool of_node = what.what != view_change::kind::repair;
+  if (of_node && what.node.is_none()) return errc::invalid_argument;
+  const bool by_tail = what.what == view_change::kind::add || what.what == view_change::kind::promote;
+  if (by_tail && !place.is_tail()) return errc::not_tail;
+  const bool is_last_one = place.has_one_replica() && includes_node(place.view().replicas, what.node);
+  if (what.what == view_change::kind::remove && is_last_one) return errc::invalid_argument;
+  const bool is_known =
+      includes_node(place.view().replicas, what.node) || includes_node(place.view().learners, what.node);
+  if (what.what == view_change::kind::promote && !is_known) return errc::invalid_argument;
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool reconfiguration::request(request_id id, const view_change& what, std::optional<time_point> deadline,
+                              std::optional<errc> against_restart, const replica_step& at) {
+  if (const auto objection = objection_to_change(what, against_restart, at.place);
+      objection || changes_.size() == changes_max) {
+    at.out.changed(id, objection.value_or(errc::busy));
+    return false;
+  }
+  const bool is_of_view = what.epoch != 0 && !mutant(mutation::restarts_any_view);
+  changes_.push_back({id, what, deadline, at.now, is_of_view ? what.epoch : at.place.view().epoch});
+  if (what.what == view_change::kind::repair) {
+    next_look_ = at.now;
+    repair_.forgive();
+  }
+  return true;
+}
+
+void reconfiguration::cancel(request_id request) {
+  std::erase_if(changes_, [request](const asked_change& each) { return each.request == request; });
+}
+
+void reconfiguration::settle(std::optional<errc> against_restart, const replica_step& at) {
+  std::vector<asked_change> asked = std::exchange(changes_, {});
+  for (const asked_change& each : asked) {
+    const bool has_restarted = each.what.what == view_change::kind::restart && at.place.is_listed_as_replica();
+    if (has_restarted || is_done(at.place.view(), each.what)) {
+      at.out.changed(each.request, {});
+    } else if (each.what.what == view_change::kind::restart && each.asked_in != at.place.view().epoch) {
+      at.out.changed(each.request, errc::chain_in_use);  // another view was chosen
+    } else if (const auto objection = objection_to_change(each.what, against_restart, at.place)) {
+      at.out.changed(each.request, *objection);
+    } else if (each.deadline && *each.deadline <= at.now) {
+      at.out.changed(each.request, errc::timed_out);
+    } else {
+      changes_.push_back(each);
+    }
+  }
+}
+
+std::optional<time_point> reconfiguration::restart_asked_at() const noexcept {
+  const auto asked = std::find_if(changes_.begin(), changes_.end(), [](const asked_change& each) {
+    return each.what.what == view_change::kind::restart;
+  });
+  return asked == changes_.end() ? std::nullopt : std::optional{asked->asked_at};
+}
+
+std::optional<view> reconfiguration::asked_step(const join_requests& joins, const placement& place) const {
+  for (const asked_change& each : changes_) {
+    if (each.what.what == view_change::kind::remove) {
+      if (auto next = keeping_out(place.view(), each.what.node, place.tail_opened())) return next;
+    }
+    if (each.what.what != view_change::kind::add) continue;
+    const candidate* const asks = joins.find(each.what.node);
+    if (asks == nullptr) continue;
+    if (auto next = with_learner(place.view(), asks->who, place.tail_opened())) return next;
+  }
+  return std::nullopt;
+}
+
+void reconfiguration::hint(const node_id& about, peer_hint what, time_point now) {
+  if (what == peer_hint::left) repair_.leaves(about, now);
+  if (what == peer_hint::present) repair_.returned(about);
+}
+
+bool reconfiguration::takes_look(const replica_step& at) noexcept {
+  if (at.now < next_look_) return false;
+  next_look_ = at.now + at.config.failed_after / 4;
+  return true;
+}
+
+std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed, const join_requests& joins,
+                                                 const learner_feeds& feeds, const link_table& links,
+                                                 const settings_exchange& settings, const replica_step& at) const {
+  chain_health seen{
+      .self = at.place.self(), .failed = std::move(failed), .candidates = {}, .tail_opened = at.place.tail_opened()};
+  for (const learner_feed& feed : feeds) {
+    const bool is_in_the_way =
+        learner_feeds::seems_unreachable(feed, links, at) && is_wanted_by_others(feed, joins, at);
+    const bool is_away = feed.stream == 0 && feed.since + at.config.failed_after <= at.now;
+    if (feed.lags || is_in_the_way || is_away || settings.cannot_store(feed.id.node, at.place))
+      seen.failed.push_back(feed.id);
+  }
+  for (const candidate& each : joins.candidates()) {
+    if (!settings.cannot_store(each.who.id.node, at.place)) seen.candidates.push_back(each.who);
+  }
+  return repair_.next_step(at.place.view(), seen, at.now);
+}
+
+bool reconfiguration::may_end_first_epoch(const link_table& links, const replica_step& at) noexcept {
+  if (!at.place.is_new_chain() || !at.place.tail_opened()) return false;
+  const time_point patience_over = at.place.adopted_at() + at.config.failed_after + 2 * at.config.silence_max;
+  return at.place.is_head() || (at.place.is_tail() && links.predecessor() != 0 &&
+                                std::max(links.predecessor_since() + at.config.silence_max, patience_over) <= at.now);
+}
+
+std::optional<time_point> reconfiguration::next_deadline(const placement& place) const {
+  std::optional<time_point> next;
+  if (place.is_replica() && (place.follows_views() || mutant(mutation::deadline_stays))) next = next_look_;
+  for (const asked_change& each : changes_) next = earlier_of(next, each.deadline);
+  return next;
+}
+
+void reconfiguration::hash(detail::state_hash& into, time_point now) const {
+  into.add(changes_.size()).add(next_look_, now);
+  repair_.hash(into, now);
+}
+
+/// Whether another node that could be admitted waits for the place of this learner.
+bool reconfiguration::is_wanted_by_others(const learner_feed& feed, const join_requests& joins,
+                                          const replica_step& at) const {
+  return std::any_of(joins.candidates().begin(), joins.candidates().end(), [&](const candidate& other) {
+    const node_id& node = other.who.id.node;
+    return node != feed.id.node && !is_kept_out(at.place.view(), node) && !repair_.kept_out_until(node, at.now);
+  });
+}
+
+}  // namespace artillery::replication

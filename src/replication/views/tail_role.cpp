@@ -1,0 +1,123 @@
+#include "replication/views/tail_role.hpp"
+
+#include <cstdint>
+
+#include "replication/deadline.hpp"
+#include "replication/views/next_view.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+/// The tail stops committing to promote a learner only if the learner lags by fewer records than this.
+constexpr std::uint64_t lag_max = 256;
+
+}  // namespace
+
+tail_state tail_role::state(const placement& place) const noexcept {
+  if (!place.is_tail()) return tail_state::none;
+  if (opening_.is_frozen()) return tail_state::frozen;
+  return opening_.is_open() ? tail_state::open : tail_state::waiting_for_leases;
+}
+
+bool tail_role::begin_epoch(const view_transition& from, authority_client& authority, const replica_step& at) {
+  promoting_.reset();
+  if (!at.place.is_tail()) {
+    opening_.end();
+    return false;
+  }
+  const bool had_right = from.was_tail && (opening_.keeps_right() || mutant(mutation::right_by_position));
+  const bool left_out = mutant(mutation::no_gate) || (from.was_learner && mutant(mutation::append_without_gate));
+  const bool gated = has_gate(at.place.view()) && !left_out;
+  opening_.begin(had_right, gated ? at.now + gate_length(at.place.view().lease, at.place.view().drift_ppm) : at.now);
+  awaited_.clear();
+  if (!gated) return true;
+  ++at.counters.gates_waited;
+  awaited_ = at.place.view().readers;
+  std::erase_if(awaited_, [&](const replica_id& reader) { return is_replica(at.place.view(), reader); });
+  if (mutant(mutation::early_before_adoption) && authority.is_asking_quiet()) return false;
+  authority.ask_quiet(awaited_, at);
+  return false;
+}
+
+void tail_role::ask_quiet(authority_client& authority, const replica_step& at) const {
+  if (is_gated(at.place) && !awaited_.empty() && authority.quiet_at() <= at.now) authority.ask_quiet(awaited_, at);
+}
+
+bool tail_role::on_quieted(const authority_quieted& told, authority_client& authority, const replica_step& at) {
+  if (!authority.on_quieted(told, is_gated(at.place), at)) return false;
+  ++at.counters.gates_ended_early;
+  opening_.hurry(at.now);
+  return opening_.is_due(at.now);
+}
+
+bool tail_role::note_former_name(const hello& peer, const replica_step& at) {
+  if (!at.place.is_tail() || awaited_.empty() || peer.former == 0 || peer.epoch < at.place.view().epoch) return false;
+  std::erase(awaited_, replica_id{peer.from.node, peer.former});
+  if (mutant(mutation::one_confirms_for_all)) awaited_.clear();
+  if (!awaited_.empty() || opening_.is_open()) return false;
+  ++at.counters.gates_confirmed;
+  opening_.hurry(at.now);
+  return opening_.is_due(at.now);
+}
+
+bool tail_role::begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& at) {
+  if (at.now < promote_at_) return false;
+  const learner_feed* best = nullptr;
+  for (const learner_feed& feed : feeds) {
+    const bool is_complete = feed.parts_taken == feed.parts_sent || mutant(mutation::checkpoint_counts_early);
+    const bool is_near = feed.is_fed() && is_complete && feed.position + lag_max > data.log().last_seq();
+    if (!feed.is_reached || (!is_near && !mutant(mutation::learner_not_caught_up))) continue;
+    // A learner whose disk is full would never catch up.
+    if (best == nullptr || (at.place.waits_for_disks() && feed.synced > best->synced)) best = &feed;
+  }
+  if (best == nullptr) return false;
+  opening_.freeze(data.log().last_seq(), at.now);
+  promoting_ = best->id;
+  ++at.counters.freezes;
+  return true;
+}
+
+std::optional<view> tail_role::promotion(const learner_feeds& feeds, const placement& place) const {
+  const learner_feed* const feed = promoting_ ? feeds.find(*promoting_) : nullptr;
+  if (feed == nullptr || !has_caught_up(*feed, place)) return std::nullopt;
+  return with_tail(place.view(), feed->id, opening_.is_open());
+}
+
+bool tail_role::has_waited_in_vain(const learner_feeds& feeds, const replica_step& at) const {
+  return !promoting_ || feeds.find(*promoting_) == nullptr || opening_.frozen_at() + at.config.freeze_max <= at.now;
+}
+
+void tail_role::thaw(const replica_step& at) {
+  opening_.thaw();
+  promoting_.reset();
+  promote_at_ = at.now + 2 * at.config.freeze_max;
+}
+
+std::optional<time_point> tail_role::next_deadline(bool may_open, const authority_client& authority,
+                                                   const placement& place, const replica_config& config) const {
+  std::optional<time_point> next;
+  if (is_gated(place) && !awaited_.empty()) next = authority.quiet_at();
+  if (is_gated(place) && !opening_.is_frozen() && may_open) next = earlier_of(next, opening_.opens_at());
+  if (opening_.is_frozen() && !authority.is_proposing())
+    next = earlier_of(next, opening_.frozen_at() + config.freeze_max);
+  return next;
+}
+
+void tail_role::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
+  opening_.hash(into, now);
+  if (!scope.views) return;
+  into.add(promote_at_, now).add(promoting_.has_value()).add(awaited_.size());
+  if (promoting_) into.add(promoting_->node).add(promoting_->incarnation);
+  for (const replica_id& each : awaited_) into.add(each.node).add(each.incarnation);
+}
+
+bool tail_role::has_caught_up(const learner_feed& feed, const placement& place) const noexcept {
+  if (mutant(mutation::learner_not_caught_up)) return feed.stream != 0;
+  const bool is_complete = feed.parts_taken == feed.parts_sent || mutant(mutation::checkpoint_counts_early);
+  const bool counts_disk = place.waits_for_disks() && !mutant(mutation::append_counts_held);
+  const std::uint64_t holds = counts_disk ? feed.synced : feed.position;
+  return feed.is_fed() && is_complete && holds >= opening_.frozen_last();
+}
+
+}  // namespace artillery::replication
