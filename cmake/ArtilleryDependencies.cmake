@@ -1,5 +1,5 @@
 # Finds all libraries that the chosen options need. For each optional one, artillery_has_<name> says whether it can be
-# used. README.md lists the same versions.
+# used. docs/reference/building.md lists the same versions.
 include(ArtilleryCheckDependency)
 include(ArtilleryFindLibrary)
 

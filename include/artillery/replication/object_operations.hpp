@@ -189,10 +189,11 @@ public:
   /// Waits until the object `key` is absent, and then writes it with `value` for the session. The session holds the
   /// lock until it ends, or the object is erased. If it already holds the lock, the call completes at once. Waiting
   /// callers get the lock in the order of their arrival (docs/reference/data-model.md has the exceptions). The call
-  /// waits without a time limit, also through failovers. Completes: with the object's version, which is a fencing
-  /// token: each later holder gets a higher one. Signature: void(std::error_code, version). Errors:
-  /// `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`. Cancellation: all types. The caller
-  /// leaves the queue. The session may hold the lock all the same.
+  /// waits without a time limit, also through failovers.
+  /// Completes: with the object's version, which is a fencing token: each later holder gets a higher one.
+  /// Signature: void(std::error_code, version).
+  /// Errors: `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`, `errc::store_full`.
+  /// Cancellation: all types. The caller leaves the queue. The session may hold the lock all the same.
   template <class Token>
   auto async_lock(bytes key, bytes value, const client_session& holder, Token&& token) {
     return begin<lock_signature>(std::forward<Token>(token), start_lock, std::move(key), std::move(value), holder.id());
