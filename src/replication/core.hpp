@@ -80,7 +80,6 @@ public:
   /// Begins a copy of everything on disk, so that the log before it can be deleted (`kept_copy`). Returns false if that
   /// is not possible now, or already under way.
   bool copy_to_disk(const step_context& given);
-  [[nodiscard]] bool is_copying_to_disk() const noexcept { return persistence_.is_copying(); }
   /// Begins to pass everything that is committed to `core_effects::back_up`, unless this replica may lack a write.
   [[nodiscard]] std::error_code begin_backup(const step_context& given);
   /// The driver has room for the next part of the backup. Records follow without being requested.

@@ -30,7 +30,7 @@ struct exemption {
 /// All exemptions. An exemption that no file needs is an error, too (see unneeded).
 [[nodiscard]] const std::vector<exemption>& exemptions();
 
-/// Files of the three protocol modules that connect a core to the system. They may use Asio, threads and clocks.
+/// Files in the folders io/, which connect a core to the system. They may use Asio, threads and clocks.
 [[nodiscard]] bool is_binding(std::string_view path);
 /// Files that must be deterministic: same inputs, same outputs, on every machine and compiler.
 [[nodiscard]] bool is_pure(std::string_view path);
