@@ -58,6 +58,8 @@ if(ARTILLERY_SANITIZE)
     # up all descriptors. The address sanitizer already detects uses of null pointers and of objects that are too small.
     # Checking each access again would take a fifth of the compile time.
     add_compile_options(-fno-sanitize=vptr,null,object-size)
+    # These two are at nearly every access. A trap in place of a message takes a sixth less time to compile.
+    add_compile_options("$<$<CXX_COMPILER_ID:Clang>:-fsanitize-trap=alignment,pointer-overflow>")
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ 12 gives false alarms with ASan. Its TSan does not support fences, which Asio contains but does not rely on

@@ -66,7 +66,7 @@ run_tests() {
   local processors="$root/build/$preset/processors.json"  # ctest changes its folder
   printf '{"version": {"major": 1, "minor": 0}, "local": [{"processors": [{"id": "0", "slots": %d}]}]}\n' "$job_count" >"$processors"
   # The consumer tests build programs of their own and must find the same compiler cache.
-  ASAN_OPTIONS="${ASAN_OPTIONS:-detect_stack_use_after_return=1:strict_string_checks=1}" \
+  ASAN_OPTIONS="${ASAN_OPTIONS:-detect_stack_use_after_return=1:strict_string_checks=1:handle_sigill=1}" \
     UBSAN_OPTIONS="${UBSAN_OPTIONS:-print_stacktrace=1}" \
     TSAN_OPTIONS="${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1}" \
     for_compilers without_randomized_addresses "$preset" "${ctest[@]}" --test-dir "build/$preset" --output-on-failure --progress \
