@@ -135,7 +135,8 @@ TEST_CASE("threads and locks in a pure file are reported", "[rules]") {
       {"src/sim/world.cpp", "void f(std::condition_variable_any& c);", "pure"},
   });
   require_lawful({
-      {"src/replication/memory_store.hpp", "#include <shared_mutex>\nclass store { std::shared_mutex mutex_; };", ""},
+      {"src/replication/store/memory_store.hpp", "#include <shared_mutex>\nclass store { std::shared_mutex mutex_; };",
+       ""},
       {"src/replication/io/replica.cpp", "#include <mutex>", ""},
       {"src/replication/core.cpp", "int f() { return 1'000; }  // a std::thread per reader", ""},
   });
@@ -250,7 +251,7 @@ TEST_CASE("mutable global and static variables are reported", "[rules]") {
 TEST_CASE("atomic operations that the thread sanitizer does not support are reported", "[rules]") {
   require_broken({
       {"src/net/driver.cpp", "void f() { std::atomic_thread_fence(std::memory_order_seq_cst); }", "atomics"},
-      {"src/replication/memory_store.hpp", "struct a { std::atomic<std::shared_ptr<int>> x; };", "atomics"},
+      {"src/replication/store/memory_store.hpp", "struct a { std::atomic<std::shared_ptr<int>> x; };", "atomics"},
   });
 }
 
@@ -303,10 +304,11 @@ TEST_CASE("a comment that marks unfinished work is reported", "[rules]") {
 
 TEST_CASE("an exemption applies only to its rule and file, and is reported when it is no longer needed", "[rules]") {
   std::string lock = "#include <mutex>\n";
-  CHECK(rules::check({"src/replication/memory_store.hpp", lock}).empty());
+  CHECK(rules::check({"src/replication/store/memory_store.hpp", lock}).empty());
   CHECK_FALSE(rules::check({"src/replication/store_index.hpp", lock}).empty());
   const std::size_t all = rules::exemptions().size();
   CHECK(rules::unneeded({}).size() == all);
-  CHECK(rules::unneeded({{"src/replication/memory_store.hpp", lock}, {"src/base/clock.cpp", "#include <ctime>\n"}})
-            .size() == all - 2);
+  CHECK(
+      rules::unneeded({{"src/replication/store/memory_store.hpp", lock}, {"src/base/clock.cpp", "#include <ctime>\n"}})
+          .size() == all - 2);
 }
