@@ -25,7 +25,8 @@ public:
   void open(std::uint64_t number, const endpoint& to) override { out_.open(number, to); }
   void close(std::uint64_t number) override { out_.close(number); }
   void persist(operation op, std::span<const bytes> slices) override { out_.persist(op, slices); }
-  void deliver(register_event event) override { events.push_back(std::move(event)); }
+  // If g++ 12 inlines this, it falsely reports the other types of the variant as uninitialized.
+  [[gnu::noinline]] void deliver(register_event event) override { events.push_back(std::move(event)); }
 
   std::vector<register_event> events;
 
