@@ -5,6 +5,7 @@
 
 #include "artillery/error.hpp"
 #include "replication/mutant.hpp"
+#include "replication/register/register_mutant.hpp"
 #include "replication/views/epoch_layout.hpp"
 #include "replication/views/next_view.hpp"
 
@@ -81,6 +82,7 @@ std::optional<view> forced_view_of_copy(const view& basis, const member& survivo
   first.learners.clear();
   // For a replica, this is like a drop of all others. Any other copy may have records that are not on its disk.
   if (!is_replica(basis, survivor.id)) first.storage = storage_mode::syncing;
+  if (mutant(register_mutation::forced_in_memory)) first.storage = storage_mode::memory;
   first.voters = {voter};
   first.readers = readers_after(basis, survivor.id);
   std::erase(first.kept_out, survivor.id.node);

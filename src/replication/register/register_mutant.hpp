@@ -41,6 +41,7 @@ enum class register_mutation : std::uint8_t {
   looks_past_own_proposal,    ///< R9: a read without a ballot is assumed to void earlier proposals
   repeats_first_epoch,        ///< a chain that is founded again repeats the versions of the former one
   draws_first_epoch,          ///< a founding ignores the time of day, so a later chain may have lower versions
+  forced_in_memory,           ///< a forced chain acknowledges its first writes before they are on disk
   hand_over_by_next_voters,   ///< a majority of the next voters chooses the hand-over
   hand_over_before_chosen,    ///< the next voters begin their term when the hand-over is proposed
   stays_in_ended_term,        ///< a proposer takes steps from a hand-over with the voters of the ended term
@@ -60,10 +61,12 @@ inline constexpr std::size_t register_mutations =
     static_cast<std::size_t>(register_mutation::messages_without_term) + 1;
 /// Whether runs of seeds find this mutant. Four mutants need an order of messages that does not occur in thousands of
 /// seeds, and two need a register that is founded twice. tests/sim/explore_register_mutants_test.cpp finds them.
+/// Only the simulation of whole nodes finds `forced_in_memory`.
 [[nodiscard]] constexpr bool is_found_by_seeds(register_mutation which) noexcept {
   return which != register_mutation::ballots_without_incarnation && which != register_mutation::reports_of_any_ballot &&
          which != register_mutation::reports_before_adoption && which != register_mutation::repeats_first_epoch &&
-         which != register_mutation::draws_first_epoch && which != register_mutation::keeps_ballot_across_terms;
+         which != register_mutation::draws_first_epoch && which != register_mutation::forced_in_memory &&
+         which != register_mutation::keeps_ballot_across_terms;
 }
 
 /// Whether a chain that uses the register soon shows the mistake, too: by leases that outlive gates (I6), or by two

@@ -75,7 +75,11 @@ std::vector<room> rooms_with_mutants() {
       add_mutants<replication::mutation>(one, replication::mutation_names, is_of_recovery, any);
       add_mutants<replication::register_mutation>(
           one, replication::register_mutation_names,
-          [](auto which) { return which == replication::register_mutation::draws_first_epoch; }, any);
+          [](auto which) {
+            return which == replication::register_mutation::draws_first_epoch ||
+                   which == replication::register_mutation::forced_in_memory;
+          },
+          any);
     } else if (one.name == "relays") {
       add_mutants<artillery::discovery::mutation>(
           one, artillery::discovery::mutation_names,
