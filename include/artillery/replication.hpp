@@ -79,8 +79,8 @@ struct replica_options {
 };
 
 // Implementations of `replica` and `client`.
-class replica_binding;
-class client_binding;
+class replica_driver;
+class client_driver;
 
 using run_signature = void(std::error_code);
 using event_signature = void(std::error_code, event);
@@ -242,19 +242,19 @@ public:
   void metrics(const metric_visitor& visit) const;
 
 private:
-  static void start_run(const std::shared_ptr<replica_binding>& self, detail::completion<run_signature> done);
-  static void start_adopt(const std::shared_ptr<replica_binding>& self, view chosen,
+  static void start_run(const std::shared_ptr<replica_driver>& self, detail::completion<run_signature> done);
+  static void start_adopt(const std::shared_ptr<replica_driver>& self, view chosen,
                           detail::completion<run_signature> done);
-  static void start_next_event(const std::shared_ptr<replica_binding>& self, detail::completion<event_signature> done);
-  static void start_read(const std::shared_ptr<replica_binding>& self, bytes key, consistency level,
+  static void start_next_event(const std::shared_ptr<replica_driver>& self, detail::completion<event_signature> done);
+  static void start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
                          const session_token& after, duration timeout, detail::completion<read_signature> done);
-  static void start_change(const std::shared_ptr<replica_binding>& self, view_change what, duration timeout,
+  static void start_change(const std::shared_ptr<replica_driver>& self, view_change what, duration timeout,
                            detail::completion<change_signature> done);
 
   friend struct detail::backup_access;
-  friend class replica_binding;
+  friend class replica_driver;
 
-  std::shared_ptr<replica_binding> binding_;
+  std::shared_ptr<replica_driver> binding_;
 };
 
 struct client_options {
@@ -365,15 +365,15 @@ public:
   void metrics(const metric_visitor& visit) const;
 
 private:
-  static void start_run(const std::shared_ptr<client_binding>& self, detail::completion<run_signature> done);
-  static void start_read(const std::shared_ptr<client_binding>& self, bytes key, consistency level,
+  static void start_run(const std::shared_ptr<client_driver>& self, detail::completion<run_signature> done);
+  static void start_read(const std::shared_ptr<client_driver>& self, bytes key, consistency level,
                          const read_options& options, detail::completion<read_signature> done);
-  static void start_write(const std::shared_ptr<client_binding>& self, write what, const write_options& options,
+  static void start_write(const std::shared_ptr<client_driver>& self, write what, const write_options& options,
                           detail::completion<write_signature> done);
 
-  friend class client_binding;
+  friend class client_driver;
 
-  std::shared_ptr<client_binding> binding_;
+  std::shared_ptr<client_driver> binding_;
 };
 
 // ---- templates that start the asynchronous operations; the operations themselves are in src/replication ----

@@ -26,11 +26,11 @@ artillery_library(replication
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/record_limits.cpp
-    client/io/client.cpp client/io/client_binding.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
+    client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
-    io/copier.cpp io/replica.cpp io/replica_backup.cpp io/replica_binding.cpp io/replica_disk.cpp io/replica_engine.cpp
+    io/copier.cpp io/replica.cpp io/replica_backup.cpp io/replica_driver.cpp io/replica_disk.cpp io/replica_engine.cpp
     io/replica_reads.cpp io/replica_store.cpp
-    register/io/quorum_authority.cpp register/io/quorum_binding.cpp register/io/voter_directory.cpp
+    register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
     storage/io/interrupted_copy.cpp storage/io/log_queue.cpp storage/io/log_reader.cpp storage/io/log_writer.cpp

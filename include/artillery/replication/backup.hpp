@@ -95,9 +95,9 @@ namespace artillery::detail {
 struct backup_access {
   [[nodiscard]] static const auto& of(const replication::replica& one) noexcept { return one.binding_; }
 };
-void start_backup(const std::shared_ptr<replication::replica_binding>& from, replication::backup_sink to,
+void start_backup(const std::shared_ptr<replication::replica_driver>& from, replication::backup_sink to,
                   completion<replication::backup_signature> done);
-void start_backup(const std::shared_ptr<replication::replica_binding>& from, std::string path,
+void start_backup(const std::shared_ptr<replication::replica_driver>& from, std::string path,
                   completion<replication::backup_signature> done);
 
 }  // namespace artillery::detail

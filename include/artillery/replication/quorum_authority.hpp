@@ -101,7 +101,7 @@ struct quorum_overflow {
 using quorum_event = std::variant<quorum_alarm, quorum_overflow>;
 
 /// Implementation of `quorum_authority`.
-class quorum_binding;
+class quorum_driver;
 
 /// An authority that needs no external system. The view is kept in a register on 2f + 1 voters (CASPaxos: Rystsov,
 /// arXiv 1802.07000). The register is available while at most f voters are down. Each node of a chain has one
@@ -335,7 +335,7 @@ public:
   void metrics(const metric_visitor& visit) const;
 
 private:
-  using binding = std::shared_ptr<quorum_binding>;
+  using binding = std::shared_ptr<quorum_driver>;
 
   static void start_run(const binding& self, detail::completion<void(std::error_code)> done);
   static void start_ready(const binding& self, detail::completion<void(std::error_code, endpoint)> done);

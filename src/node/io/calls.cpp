@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "net/driver.hpp"
-#include "replication/client/io/client_binding.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/client/io/client_driver.hpp"
+#include "replication/io/replica_driver.hpp"
 
 namespace artillery::detail {
 
@@ -107,10 +107,10 @@ public:
 
 private:
   void ask(const replication::replica& own, const replication::read_options& options, done then) override {
-    replication::replica_binding::of(own)->read(key_, level_, options.after(), options.timeout(), std::move(then));
+    replication::replica_driver::of(own)->read(key_, level_, options.after(), options.timeout(), std::move(then));
   }
   void ask(const replication::client& others, const replication::read_options& options, done then) override {
-    replication::client_binding::of(others)->read(key_, level_, options, std::move(then));
+    replication::client_driver::of(others)->read(key_, level_, options, std::move(then));
   }
 
   bytes key_;
@@ -125,10 +125,10 @@ public:
 
 private:
   void ask(const replication::replica& own, const replication::read_options& options, done then) override {
-    replication::replica_binding::of(own)->run_query(asked_, level_, options, std::move(then));
+    replication::replica_driver::of(own)->run_query(asked_, level_, options, std::move(then));
   }
   void ask(const replication::client& others, const replication::read_options& options, done then) override {
-    replication::client_binding::of(others)->run_query(asked_, level_, options, std::move(then));
+    replication::client_driver::of(others)->run_query(asked_, level_, options, std::move(then));
   }
 
   std::shared_ptr<const replication::query> asked_;
@@ -155,7 +155,7 @@ public:
       : call_of{options.timeout(), std::move(when_over)}, plan_{std::move(plan)}, options_{options} {}
 
   void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
-    replication::client_binding::of(*with.client)
+    replication::client_driver::of(*with.client)
         ->run_plan(plan_, options_.timeout(time_left()), {handler(table, number), table->any_executor()});
   }
 
@@ -205,12 +205,12 @@ bool call_table::write_directly(replication::write& what, const replication::wri
   if (done.slot().is_connected() || submitted_writes_ != 0) return false;
   const std::lock_guard guard{mutex_};
   if (direct_ == nullptr) return false;
-  replication::client_binding::of(*direct_)->write(std::move(what), options, std::move(done));
+  replication::client_driver::of(*direct_)->write(std::move(what), options, std::move(done));
   return true;
 }
 
 void call_table::inherit_writes_of(const replication::client& client) {
-  replication::client_binding::of(client)->leave_writes_to(
+  replication::client_driver::of(client)->leave_writes_to(
       [weak = weak_from_this()](replication::write what, duration left, completion<replication::write_signature> done,
                                 std::error_code why) {
         const auto table = weak.lock();

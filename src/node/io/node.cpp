@@ -10,7 +10,7 @@
 #include "node/io/forwarding.hpp"
 #include "node/io/node_driver.hpp"
 #include "node/module_configs.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 
 namespace artillery {
 
@@ -105,7 +105,7 @@ void start_read(const node_pointer& node, bytes key, replication::consistency le
     // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
     // there, `as_of` is sure to include the erase.
     const replication::local_read here =
-        replication::replica_binding::of(*modules.replica)->try_read(key.text(), false);
+        replication::replica_driver::of(*modules.replica)->try_read(key.text(), false);
     if (here.found()) {
       replication::read_result result;
       result.value = here.value;

@@ -2,25 +2,25 @@
 
 #include "artillery/replication.hpp"
 #include "base/metrics.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 
 namespace artillery::replication {
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options)
-    : binding_{std::make_shared<replica_binding>(std::move(executor), std::move(config), std::move(options), nullptr,
+    : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), nullptr,
                                                  nullptr)} {}
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides)
-    : binding_{std::make_shared<replica_binding>(std::move(executor), std::move(config), std::move(options), &decides,
+    : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), &decides,
                                                  nullptr)} {}
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options, store& objects)
-    : binding_{std::make_shared<replica_binding>(std::move(executor), std::move(config), std::move(options), nullptr,
+    : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), nullptr,
                                                  &objects)} {}
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides,
                  store& objects)
-    : binding_{std::make_shared<replica_binding>(std::move(executor), std::move(config), std::move(options), &decides,
+    : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), &decides,
                                                  &objects)} {}
 
 replica::replica(replica&& other) noexcept = default;
@@ -39,25 +39,25 @@ const asio::any_io_executor& replica::get_executor() const noexcept {
   return binding_->user_executor();
 }
 
-void replica::start_run(const std::shared_ptr<replica_binding>& self, detail::completion<run_signature> done) {
+void replica::start_run(const std::shared_ptr<replica_driver>& self, detail::completion<run_signature> done) {
   self->run(std::move(done));
 }
 
-void replica::start_adopt(const std::shared_ptr<replica_binding>& self, view chosen,
+void replica::start_adopt(const std::shared_ptr<replica_driver>& self, view chosen,
                           detail::completion<run_signature> done) {
   self->adopt(std::move(chosen), std::move(done));
 }
 
-void replica::start_next_event(const std::shared_ptr<replica_binding>& self, detail::completion<event_signature> done) {
+void replica::start_next_event(const std::shared_ptr<replica_driver>& self, detail::completion<event_signature> done) {
   self->next_event(std::move(done));
 }
 
-void replica::start_read(const std::shared_ptr<replica_binding>& self, bytes key, consistency level,
+void replica::start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
                          const session_token& after, duration timeout, detail::completion<read_signature> done) {
   self->read(std::move(key), level, after, timeout, std::move(done));
 }
 
-void replica::start_change(const std::shared_ptr<replica_binding>& self, view_change what, duration timeout,
+void replica::start_change(const std::shared_ptr<replica_driver>& self, view_change what, duration timeout,
                            detail::completion<change_signature> done) {
   self->change(what, timeout, std::move(done));
 }

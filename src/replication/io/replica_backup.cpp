@@ -7,7 +7,7 @@
 
 #include "base/entropy.hpp"
 #include "net/detached_calls.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 #include "replication/storage/backup_codec.hpp"
 
 namespace artillery::replication {
@@ -24,7 +24,7 @@ backup_header new_backup_header(const replica_config& config) {
 
 }  // namespace
 
-struct replica_binding::backup_run {
+struct replica_driver::backup_run {
   backup_run(const replica_config& config, backup_sink to, detail::completion<backup_signature> when_over)
       : header{new_backup_header(config)}, out{header}, sink{std::move(to)}, done{std::move(when_over)} {}
 
@@ -41,11 +41,11 @@ struct replica_binding::backup_run {
   std::atomic<bool> has_ended{false};  // also read on the user's executor
 };
 
-void replica_binding::back_up(backup_sink to, detail::completion<backup_signature> done) {
+void replica_driver::back_up(backup_sink to, detail::completion<backup_signature> done) {
   start_backup(std::make_shared<backup_run>(config_, std::move(to), std::move(done)));
 }
 
-void replica_binding::back_up(std::string path, detail::completion<backup_signature> done) {
+void replica_driver::back_up(std::string path, detail::completion<backup_signature> done) {
   const auto file = std::make_shared<backup_file>(std::move(path));
   auto write = [file, on = executor()](const bytes& piece, const std::function<void(std::error_code)>& taken) {
     const auto result = std::make_shared<std::error_code>();
@@ -58,15 +58,15 @@ void replica_binding::back_up(std::string path, detail::completion<backup_signat
   start_backup(next);
 }
 
-void replica_binding::start_backup(const std::shared_ptr<backup_run>& next) {
-  const auto self = std::static_pointer_cast<replica_binding>(shared_from_this());
-  detail::on_cancel(next->done.slot(), self, [weak = std::weak_ptr{next}](replica_binding& own) {
+void replica_driver::start_backup(const std::shared_ptr<backup_run>& next) {
+  const auto self = std::static_pointer_cast<replica_driver>(shared_from_this());
+  detail::on_cancel(next->done.slot(), self, [weak = std::weak_ptr{next}](replica_driver& own) {
     if (own.backup_ != nullptr && own.backup_ == weak.lock()) own.end_backup(asio::error::operation_aborted);
   });
-  submit(self, [next](replica_binding& own) { own.begin_backup(next); });
+  submit(self, [next](replica_driver& own) { own.begin_backup(next); });
 }
 
-void replica_binding::begin_backup(const std::shared_ptr<backup_run>& next) {
+void replica_driver::begin_backup(const std::shared_ptr<backup_run>& next) {
   if (!running()) return next->done(errc::not_running, backup_info{});
   if (backup_ != nullptr) return next->done(errc::already_running, backup_info{});
   backup_ = next;
@@ -76,7 +76,7 @@ void replica_binding::begin_backup(const std::shared_ptr<backup_run>& next) {
 }
 
 /// Called in a step of the core.
-void replica_binding::add_to_backup(const kept_item& what) {
+void replica_driver::add_to_backup(const kept_item& what) {
   if (backup_ == nullptr) return;
   backup_->out.add(what);
   if (std::holds_alternative<kept_part>(what)) backup_->is_awaited = false;
@@ -87,12 +87,12 @@ void replica_binding::add_to_backup(const kept_item& what) {
 }
 
 /// Likewise.
-void replica_binding::lose_backup(std::error_code why) noexcept {
+void replica_driver::lose_backup(std::error_code why) noexcept {
   if (backup_ != nullptr) backup_->failure = why;
 }
 
 /// Passes on what is ready, and requests more from the core.
-void replica_binding::tend_backup() {
+void replica_driver::tend_backup() {
   if (backup_ == nullptr) return;
   const std::shared_ptr<backup_run> kept = backup_;  // a step that fails ends the backup
   backup_run& now = *kept;
@@ -108,7 +108,7 @@ void replica_binding::tend_backup() {
   if (!piece) return now.is_complete ? finish_backup() : void();
   now.is_taking = true;
   const auto taken = [weak = weak_from_this(), run = std::weak_ptr{backup_}](std::error_code error) {
-    const auto alive = std::static_pointer_cast<replica_binding>(weak.lock());
+    const auto alive = std::static_pointer_cast<replica_driver>(weak.lock());
     if (alive == nullptr) return;
     asio::post(alive->executor(), [alive, run, error] {
       if (alive->backup_ == nullptr || alive->backup_ != run.lock()) return;
@@ -122,20 +122,20 @@ void replica_binding::tend_backup() {
   });
 }
 
-void replica_binding::finish_backup() {
+void replica_driver::finish_backup() {
   if (backup_->file == nullptr) return end_backup({});
   backup_->is_taking = true;
   const auto result = std::make_shared<std::error_code>();
   const auto error = net::detached_calls::run(
       executor(), [file = backup_->file, result] { *result = file->finish(); },
       [result, weak = weak_from_this(), run = std::weak_ptr{backup_}] {
-        const auto alive = std::static_pointer_cast<replica_binding>(weak.lock());
+        const auto alive = std::static_pointer_cast<replica_driver>(weak.lock());
         if (alive != nullptr && alive->backup_ != nullptr && alive->backup_ == run.lock()) alive->end_backup(*result);
       });
   if (error) end_backup(error);
 }
 
-void replica_binding::end_backup(std::error_code why) {
+void replica_driver::end_backup(std::error_code why) {
   const auto ended = std::exchange(backup_, nullptr);
   if (ended == nullptr) return;
   ended->has_ended = true;
@@ -154,12 +154,12 @@ void replica_binding::end_backup(std::error_code why) {
 
 namespace artillery::detail {
 
-void start_backup(const std::shared_ptr<replication::replica_binding>& from, replication::backup_sink to,
+void start_backup(const std::shared_ptr<replication::replica_driver>& from, replication::backup_sink to,
                   completion<replication::backup_signature> done) {
   from->back_up(std::move(to), std::move(done));
 }
 
-void start_backup(const std::shared_ptr<replication::replica_binding>& from, std::string path,
+void start_backup(const std::shared_ptr<replication::replica_driver>& from, std::string path,
                   completion<replication::backup_signature> done) {
   from->back_up(std::move(path), std::move(done));
 }

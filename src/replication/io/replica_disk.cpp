@@ -9,7 +9,7 @@
 #include "base/entropy.hpp"
 #include "net/detached_calls.hpp"
 #include "net/file/durable_file.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 #include "replication/storage/io/saved_data.hpp"
 
 namespace artillery::replication {
@@ -33,10 +33,10 @@ std::string seconds_of(duration time) {
 
 }  // namespace
 
-/// Posts `function(replica_binding&)` to the strand, from any thread. It is not called if the replica ends before.
+/// Posts `function(replica_driver&)` to the strand, from any thread. It is not called if the replica ends before.
 template <class Function>
-void replica_binding::post_while_in_use(const std::weak_ptr<driver_base>& to, Function function) {
-  const auto alive = std::static_pointer_cast<replica_binding>(to.lock());
+void replica_driver::post_while_in_use(const std::weak_ptr<driver_base>& to, Function function) {
+  const auto alive = std::static_pointer_cast<replica_driver>(to.lock());
   if (alive == nullptr) return;
   asio::post(alive->executor(), [alive, function = std::move(function)]() mutable {
     if (alive->is_in_use()) function(*alive);
@@ -44,27 +44,27 @@ void replica_binding::post_while_in_use(const std::weak_ptr<driver_base>& to, Fu
 }
 
 /// The driver still runs for a moment after its handle was destroyed.
-bool replica_binding::is_in_use() const {
+bool replica_driver::is_in_use() const {
   const std::lock_guard guard{mutex_};
   return running() && user_objects_ != nullptr;
 }
 
-chain_disk::events replica_binding::disk_events() {
+chain_disk::events replica_driver::disk_events() {
   const auto post = [weak = weak_from_this()](auto function) { post_while_in_use(weak, std::move(function)); };
   chain_disk::events on;
-  on.synced = [post](std::uint64_t items) { post([items](replica_binding& self) { self.disk_synced(items); }); };
+  on.synced = [post](std::uint64_t items) { post([items](replica_driver& self) { self.disk_synced(items); }); };
   on.failed = [post](const disk_problem& problem) {
-    post([problem](replica_binding& self) { self.disk_failed(problem); });
+    post([problem](replica_driver& self) { self.disk_failed(problem); });
   };
   on.full = [post](const disk_problem& problem) {
-    post([problem](replica_binding& self) { self.disk_troubled(event::kind::disk_full, problem.explanation); });
+    post([problem](replica_driver& self) { self.disk_troubled(event::kind::disk_full, problem.explanation); });
   };
-  on.free_again = [post] { post([](replica_binding& self) { self.disk_troubled(event::kind::disk_free, {}); }); };
+  on.free_again = [post] { post([](replica_driver& self) { self.disk_troubled(event::kind::disk_free, {}); }); };
   on.saved_log = [post](const std::string& name) {
-    post([name](replica_binding& self) { self.raise_alarm(full_path(self.options_.directory, name)); });
+    post([name](replica_driver& self) { self.raise_alarm(full_path(self.options_.directory, name)); });
   };
   on.saved_records = [post](const std::string& name) {
-    post([name](replica_binding& self) {
+    post([name](replica_driver& self) {
       self.log(log_level::warning, unconfirmed_warning(full_path(self.options_.directory, name)));
     });
   };
@@ -72,7 +72,7 @@ chain_disk::events replica_binding::disk_events() {
 }
 
 /// Reads on another thread, since a large directory takes long. The replica listens when it has its data.
-void replica_binding::read_disk() {
+void replica_driver::read_disk() {
   const std::lock_guard guard{mutex_};  // `let_go` either finds the disk and the thread, or prevents them
   if (user_objects_ == nullptr || is_over_) return;
   disk_ = std::make_shared<chain_disk>(disk_events(), options_.disk_on);
@@ -80,7 +80,7 @@ void replica_binding::read_disk() {
   percent_read_ = 0;
   copier_.run([this, objects = user_objects_, disk = disk_] {
     const disk_problem problem = open_disk(*disk, *objects);
-    asio::post(executor(), [self = std::static_pointer_cast<replica_binding>(shared_from_this()), problem] {
+    asio::post(executor(), [self = std::static_pointer_cast<replica_driver>(shared_from_this()), problem] {
       {
         const std::lock_guard ended{self->mutex_};
         self->is_reading_ = false;
@@ -92,13 +92,13 @@ void replica_binding::read_disk() {
 }
 
 /// Runs on the thread that reads.
-disk_problem replica_binding::open_disk(chain_disk& disk, store& objects) {
+disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
   const auto report = [this, logged_at = clock::now()](std::uint64_t bytes_read, std::uint64_t bytes_in_all) mutable {
     if (bytes_in_all != 0) percent_read_ = static_cast<std::uint32_t>(bytes_read * percent_of_files / bytes_in_all);
     if (clock::now() < logged_at + logged_every) return;
     logged_at = clock::now();
     post_while_in_use(weak_from_this(),
-                      [](replica_binding& self) { self.log(log_level::info, self.status().disk_remark); });
+                      [](replica_driver& self) { self.log(log_level::info, self.status().disk_remark); });
   };
   memory_store of_engine;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, engine_ == nullptr ? objects : of_engine,
@@ -109,12 +109,12 @@ disk_problem replica_binding::open_disk(chain_disk& disk, store& objects) {
 }
 
 /// Reports what earlier processes have saved. Runs on the thread that reads.
-disk_problem replica_binding::report_saved_data() {
+disk_problem replica_driver::report_saved_data() {
   const saved_paths saved = saved_in(options_.directory);
   if (saved.error)
     return {saved.error, "the replica's directory " + options_.directory +
                              " cannot be listed: " + saved.error.message() + ". Check its disk"};
-  post_while_in_use(weak_from_this(), [saved](replica_binding& self) {
+  post_while_in_use(weak_from_this(), [saved](replica_driver& self) {
     for (const std::string& folder : saved.logs) self.raise_alarm(folder);
     for (const std::string& file : saved.unconfirmed) self.log(log_level::warning, unconfirmed_warning(file));
   });
@@ -122,7 +122,7 @@ disk_problem replica_binding::report_saved_data() {
 }
 
 /// Ends the reading, or writes what waits. Afterwards the directory is unlocked, and the store is not filled any more.
-void replica_binding::close_disk() {
+void replica_driver::close_disk() {
   if (disk_ == nullptr) return;
   const bool has_closed = disk_->close();
   {
@@ -136,7 +136,7 @@ void replica_binding::close_disk() {
                               options_.directory + " is in use until the disk works again, or the process ends");
 }
 
-void replica_binding::disk_read(const disk_problem& problem) {
+void replica_driver::disk_read(const disk_problem& problem) {
   percent_read_ = problem ? percent_max : percent_of_files;
   if (problem.code == errc::damaged_data && has_authority_) return set_damaged_aside(problem);
   if (problem) {
@@ -178,7 +178,7 @@ void replica_binding::disk_read(const disk_problem& problem) {
 }
 
 /// Lets the records of the log take effect, from this one on.
-void replica_binding::restore_records(std::vector<record> all, std::size_t next) {
+void replica_driver::restore_records(std::vector<record> all, std::size_t next) {
   const std::size_t end = std::min(all.size(), next + records_at_once);
   const auto at_index = [&all](std::size_t i) {
     return std::make_move_iterator(all.begin() + static_cast<std::ptrdiff_t>(i));
@@ -190,12 +190,12 @@ void replica_binding::restore_records(std::vector<record> all, std::size_t next)
     return has_data();
   }
   percent_read_ = percent_of_files + static_cast<std::uint32_t>(end * (percent_max - percent_of_files) / all.size());
-  post_while_in_use(weak_from_this(), [all = std::move(all), end](replica_binding& self) mutable {
+  post_while_in_use(weak_from_this(), [all = std::move(all), end](replica_driver& self) mutable {
     self.restore_records(std::move(all), end);
   });
 }
 
-void replica_binding::has_data() {
+void replica_driver::has_data() {
   percent_read_ = percent_max;
   if (!is_in_use()) return;
   if (only_in_engine_.seq != 0) step([this](core& c, const step_context&) { c.found_in_engine(only_in_engine_); });
@@ -203,7 +203,7 @@ void replica_binding::has_data() {
 }
 
 /// Begins with an empty log. The replica gets a copy of the data when another one serves.
-void replica_binding::set_damaged_aside(const disk_problem& problem) {
+void replica_driver::set_damaged_aside(const disk_problem& problem) {
   was_set_aside_ = true;
   std::string where;
   if (const disk_problem failed = chain_disk::set_aside(options_.directory, where)) {
@@ -219,7 +219,7 @@ void replica_binding::set_damaged_aside(const disk_problem& problem) {
   read_disk();
 }
 
-void replica_binding::disk_synced(std::uint64_t items) {
+void replica_driver::disk_synced(std::uint64_t items) {
   if (const auto hung = disk_watch_.finishes(disk_->bytes_waiting() != 0, clock::now())) {
     {
       const std::lock_guard guard{mutex_};
@@ -236,19 +236,19 @@ void replica_binding::disk_synced(std::uint64_t items) {
   if (flushes_here) flush();
 }
 
-void replica_binding::raise_alarm(const std::string& folder) {
+void replica_driver::raise_alarm(const std::string& folder) {
   bool is_new = false;
   step([&](core& /*c*/, const step_context& at) { is_new = alarms_.raise(folder, at.now); });
   if (is_new) log(log_level::error, aside_alarm(folder));
 }
 
 /// Looks for the folders on another thread, since the disk may hang.
-void replica_binding::check_alarms(time_point now) {
+void replica_driver::check_alarms(time_point now) {
   const std::lock_guard guard{mutex_};
   const auto folders = std::make_shared<std::vector<std::string>>(alarms_.begin_check(now));
   if (folders->empty()) return;
   const auto gone = std::make_shared<std::vector<std::string>>();
-  const auto end_check = [gone](replica_binding& self) {
+  const auto end_check = [gone](replica_driver& self) {
     std::vector<std::string> ended;
     self.step([&](core& /*c*/, const step_context& at) { ended = self.alarms_.end_check(*gone, at.now); });
     for (const std::string& each : ended)
@@ -261,7 +261,7 @@ void replica_binding::check_alarms(time_point now) {
 }
 
 /// A disk that hangs keeps all writes of the chain waiting, and reports no error.
-void replica_binding::tend_disk(time_point now) {
+void replica_driver::tend_disk(time_point now) {
   if (!disk_watch_.begins_to_hang(now)) return;
   {
     const std::lock_guard guard{mutex_};
@@ -278,7 +278,7 @@ void replica_binding::tend_disk(time_point now) {
 }
 
 /// Nothing is tried again on files that could not be synced: a later sync could succeed without the data.
-void replica_binding::disk_failed(const disk_problem& problem) {
+void replica_driver::disk_failed(const disk_problem& problem) {
   {
     const std::lock_guard guard{mutex_};
     has_disk_failed_ = true;
@@ -289,7 +289,7 @@ void replica_binding::disk_failed(const disk_problem& problem) {
   stop(problem.code);
 }
 
-void replica_binding::disk_troubled(event::kind what, const std::string& explanation) {
+void replica_driver::disk_troubled(event::kind what, const std::string& explanation) {
   {
     const std::lock_guard guard{mutex_};
     disk_remark_ = explanation;

@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "net/file/durable_file.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -33,14 +33,14 @@ bool means_full_disk(const std::exception_ptr& failure) {
 
 }  // namespace
 
-storage replica_binding::kept_in() const noexcept {
+storage replica_driver::kept_in() const noexcept {
   if (!has_disk()) return storage::memory;
   return engine_ == nullptr ? storage::disk : storage::engine;
 }
 
 /// Checks at the start whether the objects and the log in the directory belong together. `objects`: what the log itself
 /// had, if it was written without the engine. They go into the engine.
-disk_problem replica_binding::join_engine(chain_disk& disk, const memory_store& objects) {
+disk_problem replica_driver::join_engine(chain_disk& disk, const memory_store& objects) {
   const chain_disk::contents& found = disk.found();
   const std::string where = options_.directory;
   if (engine_ == nullptr) {
@@ -79,32 +79,32 @@ disk_problem replica_binding::join_engine(chain_disk& disk, const memory_store& 
 }
 
 /// Called when the data on disk were read.
-void replica_binding::begin_engine() {
+void replica_driver::begin_engine() {
   const std::lock_guard guard{mutex_};
   if (user_objects_ != nullptr) engine_queue_.emplace(*engine_, [this](const kept_item& what) { keep_on_disk(what); });
 }
 
-void replica_binding::keep(const kept_item& what) {
+void replica_driver::keep(const kept_item& what) {
   if (engine_queue_) return engine_queue_->keep(what);
   keep_on_disk(what);
 }
 
-void replica_binding::keep_on_disk(const kept_item& what) {
+void replica_driver::keep_on_disk(const kept_item& what) {
   if (disk_ == nullptr) return;
   disk_->keep(what);
   if (!disk_watch_.is_busy()) disk_watch_.begins(clock::now());
 }
 
-void replica_binding::sync_engine(copy_id which) {
+void replica_driver::sync_engine(copy_id which) {
   engine_queue_->sync(core_.committed(), [this, which] {
     asio::post(executor(), [weak = weak_from_this(), which] {
-      if (const auto alive = weak.lock()) static_cast<replica_binding&>(*alive).copied(which, copied_range{});
+      if (const auto alive = weak.lock()) static_cast<replica_driver&>(*alive).copied(which, copied_range{});
     });
   });
 }
 
 /// Called after each step of the core, under the mutex.
-void replica_binding::write_to_engine(time_point now) {
+void replica_driver::write_to_engine(time_point now) {
   const auto batch = engine_queue_->end_step(core_.committed(), core_.engine_may_have(), now);
   if (batch == nullptr) return;
   engine_writer_.run([this, batch] {
@@ -115,12 +115,12 @@ void replica_binding::write_to_engine(time_point now) {
       failure = std::current_exception();
     }
     asio::post(executor(), [weak = weak_from_this(), failure] {
-      if (const auto alive = weak.lock()) static_cast<replica_binding&>(*alive).engine_written(failure);
+      if (const auto alive = weak.lock()) static_cast<replica_driver&>(*alive).engine_written(failure);
     });
   });
 }
 
-void replica_binding::engine_written(const std::exception_ptr& failure) {
+void replica_driver::engine_written(const std::exception_ptr& failure) {
   const bool was_full = engine_queue_->is_disk_full();
   const bool is_full = failure && means_full_disk(failure);
   const std::string text = failure ? text_of(failure) : std::string{};

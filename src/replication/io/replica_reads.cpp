@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "replication/deadline.hpp"
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -17,7 +17,7 @@ constexpr std::size_t batch_max = 64;
 
 // --- on the caller's thread ---
 
-local_read replica_binding::try_read(std::string_view key, bool counts_absent) const {
+local_read replica_driver::try_read(std::string_view key, bool counts_absent) const {
   const read_note noted = note(published_);
   if (noted.epoch == 0) return {};
   stored found;
@@ -35,7 +35,7 @@ local_read replica_binding::try_read(std::string_view key, bool counts_absent) c
   return result;
 }
 
-void replica_binding::try_read(std::span<const std::string_view> keys, std::span<local_read> into) const {
+void replica_driver::try_read(std::span<const std::string_view> keys, std::span<local_read> into) const {
   const std::size_t wanted = std::min(keys.size(), into.size());
   std::array<stored, batch_max> found;
   std::uint64_t answered = 0;
@@ -62,23 +62,23 @@ void replica_binding::try_read(std::span<const std::string_view> keys, std::span
 
 // --- through the core ---
 
-void replica_binding::read(bytes key, consistency level, const session_token& after, duration timeout,
+void replica_driver::read(bytes key, consistency level, const session_token& after, duration timeout,
                            detail::completion<read_signature> done) {
   if (timeout <= duration{0}) return done(errc::invalid_argument, read_result{});
   read_call call{0, std::move(key), level, after, timeout, std::move(done)};
   put_read(call, call.done.slot());
 }
 
-void replica_binding::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
+void replica_driver::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                                 detail::completion<query_signature> done) {
   read_call call{0, {}, level, options.after(), options.timeout(), {}, std::move(asked), std::move(done)};
   put_read(call, call.query_done.slot());
 }
 
-void replica_binding::put_read(read_call& call, asio::cancellation_slot slot) {
+void replica_driver::put_read(read_call& call, asio::cancellation_slot slot) {
   call.number = next_request_.fetch_add(1, std::memory_order_relaxed);
-  const auto self = std::static_pointer_cast<replica_binding>(shared_from_this());
-  detail::on_cancel(slot, self, [number = call.number](replica_binding& own) { own.cancel_read(number); });
+  const auto self = std::static_pointer_cast<replica_driver>(shared_from_this());
+  detail::on_cancel(slot, self, [number = call.number](replica_driver& own) { own.cancel_read(number); });
   switch (inbox_.put(call)) {
     case inbox<read_call>::taken::full: return call.fail(errc::busy);
     case inbox<read_call>::taken::joined: return;
@@ -86,7 +86,7 @@ void replica_binding::put_read(read_call& call, asio::cancellation_slot slot) {
   }
 }
 
-void replica_binding::take_reads() {
+void replica_driver::take_reads() {
   inbox_.take(taken_);
   if (is_over_) {
     for (read_call& call : taken_) call.fail(errc::not_running);
@@ -112,12 +112,12 @@ void replica_binding::take_reads() {
   taken_.clear();
 }
 
-void replica_binding::cancel_read(request_id number) {
+void replica_driver::cancel_read(request_id number) {
   step([number](core& c, const step_context&) { c.cancel(number); });
   answered(number, asio::error::operation_aborted, {});
 }
 
-void replica_binding::answered(request_id request, std::error_code error, const read_result& result) {
+void replica_driver::answered(request_id request, std::error_code error, const read_result& result) {
   if (auto done = reads_.take(request)) return done(error, result);
   queries_.take(request)(error, {});
 }

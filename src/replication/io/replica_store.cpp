@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 #include "replication/model/request.hpp"
 
 namespace artillery::replication {
@@ -15,7 +15,7 @@ constexpr duration failure_log_pause = std::chrono::seconds{1};
 }  // namespace
 
 /// Claims the store and clears it, since its content is from an earlier life.
-std::error_code replica_binding::begin_store() {
+std::error_code replica_driver::begin_store() {
   const std::lock_guard guard{mutex_};
   if (user_objects_ == nullptr) return asio::error::operation_aborted;
   if (!claim_.take(*user_objects_)) {
@@ -37,7 +37,7 @@ std::error_code replica_binding::begin_store() {
 // --- exceptions ---
 
 /// May be called on any thread.
-void replica_binding::store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept {
+void replica_driver::store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept {
   const std::uint64_t count = store_failures_.fetch_add(1, std::memory_order_relaxed) + 1;
   const duration::rep now = clock::now().time_since_epoch().count();
   duration::rep told_at = failures_told_at_.load(std::memory_order_relaxed);
@@ -58,7 +58,7 @@ void replica_binding::store_threw(std::string_view call, std::string_view key, s
   }
 }
 
-void replica_binding::settle_store(time_point now) {
+void replica_driver::settle_store(time_point now) {
   const auto due = objects_.next_settling();
   if (!due || *due > now) return;
   with_core(now, [&](core& c, const step_context& at) {
@@ -69,7 +69,7 @@ void replica_binding::settle_store(time_point now) {
 }
 
 /// Returns nothing after `let_go`: the core takes no more steps, even while the last copy is still running.
-std::optional<time_point> replica_binding::core_deadline() const {
+std::optional<time_point> replica_driver::core_deadline() const {
   const std::lock_guard guard{mutex_};
   if (user_objects_ == nullptr) return std::nullopt;
   std::optional<time_point> next = core_.next_deadline();
@@ -84,11 +84,11 @@ std::optional<time_point> replica_binding::core_deadline() const {
 // --- copies ---
 
 /// Called in a step of the core, under the mutex. So the result is passed to the core as a later input.
-void replica_binding::asked_for_copy(const copy_request& what) {
+void replica_driver::asked_for_copy(const copy_request& what) {
   if (!objects_.has_small_parts()) {
     copies_.push_back(what);
     return asio::post(executor(), [weak = weak_from_this()] {
-      if (const auto alive = weak.lock()) static_cast<replica_binding&>(*alive).copy_next();
+      if (const auto alive = weak.lock()) static_cast<replica_driver&>(*alive).copy_next();
     });
   }
   std::optional<copied_range> result;
@@ -97,12 +97,12 @@ void replica_binding::asked_for_copy(const copy_request& what) {
   } catch (const store_failure&) {  // NOLINT(bugprone-empty-catch): it was logged, and nothing is the result
   }
   asio::post(executor(), [weak = weak_from_this(), which = what.which, result = std::move(result)]() mutable {
-    if (const auto alive = weak.lock()) static_cast<replica_binding&>(*alive).copied(which, std::move(result));
+    if (const auto alive = weak.lock()) static_cast<replica_driver&>(*alive).copied(which, std::move(result));
   });
 }
 
 /// Starts the next copy. Only one runs at a time, and only when the store has what was written during the last one.
-void replica_binding::copy_next() {
+void replica_driver::copy_next() {
   const std::lock_guard guard{mutex_};
   if (copies_.empty() || !objects_.may_copy() || user_objects_ == nullptr || is_over_) return;
   const copy_request next = std::move(copies_.front());
@@ -116,7 +116,7 @@ void replica_binding::copy_next() {
     asio::post(executor(), [weak = weak_from_this(), which, result = std::move(result)]() mutable {
       const auto alive = weak.lock();
       if (!alive) return;
-      auto& self = static_cast<replica_binding&>(*alive);
+      auto& self = static_cast<replica_driver&>(*alive);
       {
         const std::lock_guard ended{self.mutex_};
         self.objects_.end_copy();
@@ -128,7 +128,7 @@ void replica_binding::copy_next() {
   });
 }
 
-void replica_binding::copied(copy_id which, std::optional<copied_range> result) {
+void replica_driver::copied(copy_id which, std::optional<copied_range> result) {
   step([&](core& c, const step_context& at) {
     if (result) return c.copied(which, std::move(*result));
     c.copy_failed(which, at);
@@ -137,13 +137,13 @@ void replica_binding::copied(copy_id which, std::optional<copied_range> result) 
 
 /// Lets another replica use the store, if this one has ended and nothing is read or written any more. Call this under
 /// the mutex.
-void replica_binding::release_store() noexcept {
+void replica_driver::release_store() noexcept {
   const bool is_busy = is_reading_ || objects_.is_copying() || (engine_queue_ && engine_queue_->is_writing());
   if (is_over_ && !is_busy) claim_.release();
 }
 
 /// Logs that the memory store refuses objects, or accepts them again.
-void replica_binding::memory_changed(bool is_full) noexcept {
+void replica_driver::memory_changed(bool is_full) noexcept {
   try {
     const std::string most = std::to_string(config_.store_bytes_max) + " bytes (store_bytes_max)";
     asio::post(executor(), [weak = weak_from_this(), is_full, most] {

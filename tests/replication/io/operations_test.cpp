@@ -12,7 +12,7 @@
 
 #include "catch.hpp"
 #include "loopback_chain.hpp"
-#include "replication/client/io/client_binding.hpp"
+#include "replication/client/io/client_driver.hpp"
 
 // How operations begin and end: completion tokens, cancellation, destruction.
 
@@ -280,7 +280,7 @@ TEST_CASE("a client that is destroyed leaves only those writes to its heir that 
   loopback_chain chain{2};
   std::optional<client> doomed{chain.make_client()};
   std::vector<bytes> inherited;
-  client_binding::of(*doomed)->leave_writes_to(
+  client_driver::of(*doomed)->leave_writes_to(
       [&](write what, duration left, detail::completion<write_signature> done, std::error_code) {
         CHECK(left > 50s);
         inherited.push_back(what.key);

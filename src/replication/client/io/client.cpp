@@ -4,12 +4,12 @@
 #include "artillery/error.hpp"
 #include "artillery/replication.hpp"
 #include "base/metrics.hpp"
-#include "replication/client/io/client_binding.hpp"
+#include "replication/client/io/client_driver.hpp"
 
 namespace artillery::replication {
 
 client::client(asio::any_io_executor executor, client_config config, client_options options)
-    : binding_{std::make_shared<client_binding>(std::move(executor), std::move(config), options)} {
+    : binding_{std::make_shared<client_driver>(std::move(executor), std::move(config), options)} {
   access_ = binding_;
 }
 
@@ -30,16 +30,16 @@ const asio::any_io_executor& client::get_executor() const noexcept {
   return binding_->user_executor();
 }
 
-void client::start_run(const std::shared_ptr<client_binding>& self, detail::completion<run_signature> done) {
+void client::start_run(const std::shared_ptr<client_driver>& self, detail::completion<run_signature> done) {
   self->run(std::move(done));
 }
 
-void client::start_read(const std::shared_ptr<client_binding>& self, bytes key, consistency level,
+void client::start_read(const std::shared_ptr<client_driver>& self, bytes key, consistency level,
                         const read_options& options, detail::completion<read_signature> done) {
   self->read(std::move(key), level, options, std::move(done));
 }
 
-void client::start_write(const std::shared_ptr<client_binding>& self, write what, const write_options& options,
+void client::start_write(const std::shared_ptr<client_driver>& self, write what, const write_options& options,
                          detail::completion<write_signature> done) {
   self->write(std::move(what), options, std::move(done));
 }

@@ -3,7 +3,7 @@
 #include "artillery/error.hpp"
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
-#include "replication/register/io/quorum_binding.hpp"
+#include "replication/register/io/quorum_driver.hpp"
 #include "replication/register/proposer.hpp"
 
 namespace artillery::replication {
@@ -66,7 +66,7 @@ std::string_view to_string(quorum_alarm::reason reason) noexcept {
 quorum_authority::quorum_authority(asio::any_io_executor executor, quorum_config config) {
   auto board = std::make_unique<quorum_board>();
   auto writer = std::make_shared<voter_writer>(config.disk);
-  binding_ = std::make_shared<quorum_binding>(std::move(executor), std::move(config), std::move(board),
+  binding_ = std::make_shared<quorum_driver>(std::move(executor), std::move(config), std::move(board),
                                               std::move(writer), detail::random{detail::entropy()});
 }
 
@@ -88,26 +88,26 @@ void quorum_authority::start_run(const binding& self, detail::completion<void(st
 
 void quorum_authority::start_ready(const binding& self, detail::completion<void(std::error_code, endpoint)> done) {
   const auto number = self->starting.reserve();
-  detail::on_cancel(done.slot(), self, [number](quorum_binding& of) { of.starting.cancel(number); });
+  detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.starting.cancel(number); });
   net::submit(self,
-              [number, done = std::move(done)](quorum_binding& of) mutable { of.ready(number, std::move(done)); });
+              [number, done = std::move(done)](quorum_driver& of) mutable { of.ready(number, std::move(done)); });
 }
 
 void quorum_authority::start_found(const binding& self, view first,
                                    std::optional<std::chrono::system_clock::time_point> time,
                                    detail::completion<void(std::error_code, view)> done) {
   const auto number = self->founding_calls.reserve();
-  detail::on_cancel(done.slot(), self, [number](quorum_binding& of) { of.founding_calls.cancel(number); });
+  detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.founding_calls.cancel(number); });
   const auto time_of_day = time ? std::optional{microseconds_since_1970(*time)} : std::nullopt;
   net::submit(self,
-              [number, first = std::move(first), time_of_day, done = std::move(done)](quorum_binding& of) mutable {
+              [number, first = std::move(first), time_of_day, done = std::move(done)](quorum_driver& of) mutable {
                 of.found(number, std::move(first), time_of_day, std::move(done));
               });
 }
 
 void quorum_authority::start_force(const binding& self, surviving_copy copy, bool takes_any_copy,
                                    detail::completion<void(std::error_code, forced_register)> done) {
-  net::submit(self, [copy = std::move(copy), takes_any_copy, done = std::move(done)](quorum_binding& of) mutable {
+  net::submit(self, [copy = std::move(copy), takes_any_copy, done = std::move(done)](quorum_driver& of) mutable {
     of.force(copy, takes_any_copy, std::move(done));
   });
 }
@@ -115,20 +115,20 @@ void quorum_authority::start_force(const binding& self, surviving_copy copy, boo
 void quorum_authority::start_change_voter(const binding& self, const voter_change& what,
                                           detail::completion<void(std::error_code, view)> done) {
   net::submit(self,
-              [what, done = std::move(done)](quorum_binding& of) mutable { of.change_voter(what, std::move(done)); });
+              [what, done = std::move(done)](quorum_driver& of) mutable { of.change_voter(what, std::move(done)); });
 }
 
 void quorum_authority::start_next_event(const binding& self,
                                         detail::completion<void(std::error_code, quorum_event)> done) {
   const auto number = self->events.reserve();
-  detail::on_cancel(done.slot(), self, [number](quorum_binding& of) { of.events.cancel(number); });
+  detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.events.cancel(number); });
   net::submit(
-      self, [number, done = std::move(done)](quorum_binding& of) mutable { of.events.next(number, std::move(done)); });
+      self, [number, done = std::move(done)](quorum_driver& of) mutable { of.events.next(number, std::move(done)); });
 }
 
 std::error_code quorum_authority::use_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return errc::invalid_argument;
-  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) {
+  net::submit(binding_, [voters = std::move(voters)](quorum_driver& of) {
     of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.use_voters(voters, now, out); });
   });
   return {};
@@ -136,7 +136,7 @@ std::error_code quorum_authority::use_voters(std::vector<voter_address> voters) 
 
 std::error_code quorum_authority::change_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return errc::invalid_argument;
-  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) {
+  net::submit(binding_, [voters = std::move(voters)](quorum_driver& of) {
     of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.change_voters(voters, now, out); });
   });
   return {};
@@ -144,40 +144,40 @@ std::error_code quorum_authority::change_voters(std::vector<voter_address> voter
 
 void quorum_authority::follow_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return;
-  net::submit(binding_, [voters = std::move(voters)](quorum_binding& of) {
+  net::submit(binding_, [voters = std::move(voters)](quorum_driver& of) {
     of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.follow_voters(voters, now, out); });
   });
 }
 
 void quorum_authority::locate_voters(std::vector<voter_address> places) {
   std::erase_if(places, [](const voter_address& one) { return one.at.is_none() || one.at.is_any(); });
-  net::submit(binding_, [places = std::move(places)](quorum_binding& of) {
+  net::submit(binding_, [places = std::move(places)](quorum_driver& of) {
     of.call([&](quorum_core& c, time_point, quorum_core::sink&) { c.locate_voters(places); });
   });
 }
 
 void quorum_authority::use_fallback(message_path send) {
-  net::submit(binding_, [send = std::move(send)](quorum_binding& of) mutable { of.use_fallback(std::move(send)); });
+  net::submit(binding_, [send = std::move(send)](quorum_driver& of) mutable { of.use_fallback(std::move(send)); });
 }
 
 void quorum_authority::take_message(const node_id& from, bytes message) {
-  net::submit(binding_, [from, message = std::move(message)](quorum_binding& of) { of.take_message(from, message); });
+  net::submit(binding_, [from, message = std::move(message)](quorum_driver& of) { of.take_message(from, message); });
 }
 
 void quorum_authority::read(read_handler done) {
-  net::submit(binding_, [done = std::move(done)](quorum_binding& of) mutable {
+  net::submit(binding_, [done = std::move(done)](quorum_driver& of) mutable {
     of.ask({of.options.node, 0}, authority_read{}, std::move(done));
   });
 }
 
 void quorum_authority::compare_and_swap(std::uint64_t expected, view next, view_handler done) {
-  net::submit(binding_, [expected, next = std::move(next), done = std::move(done)](quorum_binding& of) mutable {
+  net::submit(binding_, [expected, next = std::move(next), done = std::move(done)](quorum_driver& of) mutable {
     of.ask({of.options.node, 0}, authority_cas{0, expected, std::move(next)}, std::move(done));
   });
 }
 
 void quorum_authority::renew(const replica_id& who, std::uint64_t epoch, done_handler done) {
-  net::submit(binding_, [who, epoch, done = std::move(done)](quorum_binding& of) mutable {
+  net::submit(binding_, [who, epoch, done = std::move(done)](quorum_driver& of) mutable {
     of.ask(who, authority_renew{0, epoch}, std::move(done));
   });
 }
@@ -185,7 +185,7 @@ void quorum_authority::renew(const replica_id& who, std::uint64_t epoch, done_ha
 void quorum_authority::quiet(std::uint64_t epoch, const ballot& chosen_in, duration length,
                              std::vector<replica_id> whom, quiet_handler done) {
   net::submit(
-      binding_, [epoch, chosen_in, length, whom = std::move(whom), done = std::move(done)](quorum_binding& of) mutable {
+      binding_, [epoch, chosen_in, length, whom = std::move(whom), done = std::move(done)](quorum_driver& of) mutable {
         of.ask({of.options.node, 0}, authority_quiet{0, epoch, chosen_in, length, std::move(whom)}, std::move(done));
       });
 }

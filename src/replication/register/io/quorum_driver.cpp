@@ -1,4 +1,4 @@
-#include "replication/register/io/quorum_binding.hpp"
+#include "replication/register/io/quorum_driver.hpp"
 
 #include <algorithm>
 #include <asio/error.hpp>
@@ -74,7 +74,7 @@ proposer_config proposer_config_of(const quorum_config& given) {
 }
 
 /// Completes a waiting handler with an error and no result.
-void refuse(const quorum_binding::asker& waiting, std::error_code why) {
+void refuse(const quorum_driver::asker& waiting, std::error_code why) {
   std::visit(
       [&why](const auto& done) {
         using handler = std::decay_t<decltype(done)>;
@@ -168,7 +168,7 @@ void quorum_board::visit(const metric_sink& visit) const {
 
 // --- the binding ---
 
-quorum_binding::quorum_binding(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
+quorum_driver::quorum_driver(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
                                std::shared_ptr<voter_writer> writer, detail::random random)
     : driver{std::move(executor), quorum_driver_options(given, writer),
              quorum_core{proposer_config_of(given), random.fork("core")}},
@@ -179,7 +179,7 @@ quorum_binding::quorum_binding(asio::any_io_executor executor, quorum_config giv
       fresh_{random.fork("voter").next()},
       begin_timer_{this->executor()} {}
 
-std::error_code quorum_binding::on_start() {
+std::error_code quorum_driver::on_start() {
   std::string fault = options.validate();
   if (fault.empty()) fault = objection_to_voting(options.keys.get(), options.cluster);
   if (!fault.empty()) {
@@ -194,7 +194,7 @@ std::error_code quorum_binding::on_start() {
 }
 
 /// Opens the directory and the socket. A temporary error is retried later; any other error ends the run.
-std::error_code quorum_binding::begin() {
+std::error_code quorum_driver::begin() {
   voter_problem problem;
   if (!options.directory.empty() && !writer_->has_directory()) problem = take_directory();
   if (!problem) problem = listen();
@@ -221,14 +221,14 @@ std::error_code quorum_binding::begin() {
   begin_pause_ = std::clamp(2 * begin_pause_, begin_pause_min, is_busy(problem.code) ? busy_max / 10 : begin_pause_max);
   begin_timer_.expires_after(begin_pause_);
   begin_timer_.async_wait([weak = weak_from_this()](std::error_code error) {
-    const auto self = std::static_pointer_cast<quorum_binding>(weak.lock());
+    const auto self = std::static_pointer_cast<quorum_driver>(weak.lock());
     if (error || self == nullptr || !self->running()) return;
     if (const auto fault = self->begin()) self->stop(fault);
   });
   return {};
 }
 
-voter_problem quorum_binding::listen() {
+voter_problem quorum_driver::listen() {
   net::datagram_options socket;
   socket.bind = where_to_bind();
   if (const auto error = open_datagrams(0, socket)) {
@@ -245,7 +245,7 @@ voter_problem quorum_binding::listen() {
 
 /// Returns the address to bind. A voter that returns uses the port that it had when the chain was founded, since the
 /// others send their questions there.
-endpoint quorum_binding::where_to_bind() const {
+endpoint quorum_driver::where_to_bind() const {
   const acceptor* const voter = core().parts().voter();
   if (options.bind.port() != 0 || takes_any_port_ || voter == nullptr) return options.bind;
   for (const member& one : voter->state().voters()) {
@@ -254,21 +254,21 @@ endpoint quorum_binding::where_to_bind() const {
   return options.bind;
 }
 
-voter_problem quorum_binding::take_directory() {
+voter_problem quorum_driver::take_directory() {
   voter_directory directory;
   const voter_problem problem =
       directory.open(options.directory, {options.chain, options.node, core().voters(), fresh_});
   if (problem) return problem;
   const voter_state found = directory.found();
   writer_->use(std::move(directory), [weak = std::weak_ptr{weak_from_this()}](std::error_code error) {
-    const auto self = std::static_pointer_cast<quorum_binding>(weak.lock());
-    if (self != nullptr) net::submit(self, [error](quorum_binding& of) { of.disk_changed(error); });
+    const auto self = std::static_pointer_cast<quorum_driver>(weak.lock());
+    if (self != nullptr) net::submit(self, [error](quorum_driver& of) { of.disk_changed(error); });
   });
   call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.vote(found, options.bind, now, out); });
   return {};
 }
 
-void quorum_binding::disk_changed(std::error_code error) {
+void quorum_driver::disk_changed(std::error_code error) {
   if (!running()) return;
   if (!error) return log(log_level::warning, "the voter of this node can write to " + options.directory + " again");
   const std::string remedy{remedy_for_disk(error)};
@@ -278,7 +278,7 @@ void quorum_binding::disk_changed(std::error_code error) {
                           ". Until it can, it takes no part in changes of the view. It tries again by itself"});
 }
 
-void quorum_binding::on_stop(std::error_code why) {
+void quorum_driver::on_stop(std::error_code why) {
   begin_timer_.cancel();
   writer_->release();
   board_->stopped();
@@ -290,30 +290,30 @@ void quorum_binding::on_stop(std::error_code why) {
   for (auto& [id, waiting] : std::exchange(changes_, {})) waiting(errc::not_running, view{});
 }
 
-void quorum_binding::ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting) {
+void quorum_driver::ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting) {
   // The run begins before the directory and the port are open.
   if (running() && datagrams_bound().port() != 0) return waiting({}, datagrams_bound());
   starting.add(number, std::move(waiting));
 }
 
 /// A message to the voter of this process needs no network.
-void quorum_binding::send_without_udp(const node_id& to, bytes message) {
+void quorum_driver::send_without_udp(const node_id& to, bytes message) {
   if (to != options.node) {
     if (fallback_) fallback_(to, message);
     return;
   }
   asio::post(executor(), [weak = weak_from_this(), to, message = std::move(message)] {
-    if (const auto self = std::static_pointer_cast<quorum_binding>(weak.lock())) self->take_message(to, message);
+    if (const auto self = std::static_pointer_cast<quorum_driver>(weak.lock())) self->take_message(to, message);
   });
 }
 
-void quorum_binding::take_message(const node_id& from, const bytes& message) {
+void quorum_driver::take_message(const node_id& from, const bytes& message) {
   if (running()) receive_datagram(fallback_path, fallback_address(from), message);
 }
 
 // --- calls ---
 
-void quorum_binding::found(std::uint64_t number, view first, std::optional<std::uint64_t> time_of_day,
+void quorum_driver::found(std::uint64_t number, view first, std::optional<std::uint64_t> time_of_day,
                            view_completion waiting) {
   std::error_code refusal;
   const bool ran = call([&](quorum_core& c, time_point now, quorum_core::sink& out) {
@@ -324,7 +324,7 @@ void quorum_binding::found(std::uint64_t number, view first, std::optional<std::
   founding_calls.add(number, std::move(waiting));  // no founding ends before a voter has answered
 }
 
-void quorum_binding::ask(const replica_id& who, authority_question question, asker waiting) {
+void quorum_driver::ask(const replica_id& who, authority_question question, asker waiting) {
   if (stopped()) return refuse(waiting, errc::not_running);
   const question_id id = ++last_id_;
   std::visit([id](auto& one) { one.id = id; }, question);
@@ -332,7 +332,7 @@ void quorum_binding::ask(const replica_id& who, authority_question question, ask
   call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.ask(who, question, now, out); });
 }
 
-void quorum_binding::force(const surviving_copy& copy, bool takes_any_copy, force_completion waiting) {
+void quorum_driver::force(const surviving_copy& copy, bool takes_any_copy, force_completion waiting) {
   if (!running()) return waiting(stopped() ? stopped() : errc::not_running, forced_register{});
   const question_id id = ++last_id_;
   forces_.emplace(id, std::move(waiting));
@@ -343,7 +343,7 @@ void quorum_binding::force(const surviving_copy& copy, bool takes_any_copy, forc
   });
 }
 
-void quorum_binding::change_voter(const voter_change& what, view_completion waiting) {
+void quorum_driver::change_voter(const voter_change& what, view_completion waiting) {
   if (!running()) return waiting(stopped() ? stopped() : errc::not_running, view{});
   const question_id id = ++last_id_;
   changes_.emplace(id, std::move(waiting));
@@ -352,11 +352,11 @@ void quorum_binding::change_voter(const voter_change& what, view_completion wait
 
 // --- events of the core ---
 
-void quorum_binding::on_event(quorum_core_event what) {
+void quorum_driver::on_event(quorum_core_event what) {
   std::visit([this](auto& one) { handle(std::move(one)); }, what);
 }
 
-void quorum_binding::handle(const authority_answer& answer) {
+void quorum_driver::handle(const authority_answer& answer) {
   const auto entry = asked_.extract(std::visit([](const auto& one) { return one.id; }, answer));
   if (entry.empty()) return;
   const asker& waiting = entry.mapped();
@@ -374,23 +374,23 @@ void quorum_binding::handle(const authority_answer& answer) {
   }
 }
 
-void quorum_binding::handle(const question_failed& what) {
+void quorum_driver::handle(const question_failed& what) {
   if (const auto entry = asked_.extract(what.id)) refuse(entry.mapped(), what.error);
 }
 
-void quorum_binding::handle(const founding_ended& what) {
+void quorum_driver::handle(const founding_ended& what) {
   founding_calls.complete_all(what.error, what.first);
 }
 
-void quorum_binding::handle(force_ended what) {
+void quorum_driver::handle(force_ended what) {
   if (auto entry = forces_.extract(what.id)) entry.mapped()(what.error, std::move(what.begun));
 }
 
-void quorum_binding::handle(voter_change_ended what) {
+void quorum_driver::handle(voter_change_ended what) {
   if (auto entry = changes_.extract(what.id)) entry.mapped()(what.error, std::move(what.now));
 }
 
-void quorum_binding::handle(const vote_exchange& what) {
+void quorum_driver::handle(const vote_exchange& what) {
   std::string kept;
   const std::error_code error = writer_->exchange(what.former, what.next, kept);
   if (error) {
@@ -400,7 +400,7 @@ void quorum_binding::handle(const vote_exchange& what) {
   call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.exchanged(error, std::move(kept), now, out); });
 }
 
-void quorum_binding::handle(quorum_alarm what) {
+void quorum_driver::handle(quorum_alarm what) {
   log(log_level::error, what.explanation);
   events.push(std::move(what));
 }

@@ -1,4 +1,4 @@
-#include "replication/io/replica_binding.hpp"
+#include "replication/io/replica_driver.hpp"
 
 #include <algorithm>
 #include <asio/post.hpp>
@@ -43,7 +43,7 @@ net::driver_options driver_options_for(const replica_config& config, const repli
 
 }  // namespace
 
-replica_binding::replica_binding(asio::any_io_executor executor, replica_config config, replica_options options,
+replica_driver::replica_driver(asio::any_io_executor executor, replica_config config, replica_options options,
                                  authority* decides, store* objects)
     : driver_base{std::move(executor), driver_options_for(config, options)},
       config_{std::move(config)},
@@ -74,7 +74,7 @@ replica_binding::replica_binding(asio::any_io_executor executor, replica_config 
   }
 }
 
-void replica_binding::let_go() noexcept {
+void replica_driver::let_go() noexcept {
   stop_lanes();
   std::shared_ptr<chain_disk> disk;
   {
@@ -98,7 +98,7 @@ void replica_binding::let_go() noexcept {
 // --- steps of the core ---
 
 /// Flushes after everything else that is ready now. Many frames then leave as one, and readers are notified once.
-void replica_binding::after_input(time_point now) {
+void replica_driver::after_input(time_point now) {
   transport_figures_.refresh(*this, now);
   ++inputs_;
   if (std::exchange(is_flush_due_, true)) return;
@@ -108,7 +108,7 @@ void replica_binding::after_input(time_point now) {
 
 /// Other replicas send their frames in batches, and so does a client that is the only one to send. A later flush would
 /// collect nothing more, and cost a pass of the event loop at each replica.
-void replica_binding::after_read(const connection& from) {
+void replica_driver::after_read(const connection& from) {
   const bool is_client = core_.is_client(from);
   if (is_client) move_to_lane(from.number);
   const bool is_one_of_many = is_client && std::exchange(last_client_, from.number) != from.number;
@@ -117,18 +117,18 @@ void replica_binding::after_read(const connection& from) {
 }
 
 /// While many clients send, each of them a little, the flush waits for a pause between their requests.
-void replica_binding::post_flush() {
+void replica_driver::post_flush() {
   asio::post(executor(), [weak = weak_from_this(), seen = inputs_] {
     const auto alive = weak.lock();
     if (!alive) return;
-    auto& self = static_cast<replica_binding&>(*alive);
+    auto& self = static_cast<replica_driver&>(*alive);
     if (self.inputs_ != seen && clock::now() < self.flush_by_) return self.post_flush();
     self.flush();
   });
 }
 
 /// Only the caller that has set `is_flush_due_` calls this.
-void replica_binding::flush() {
+void replica_driver::flush() {
   const time_point now = clock::now();
   report_client_limit(now);
   const bool gathers = gathers_writes(now);
@@ -145,7 +145,7 @@ void replica_binding::flush() {
   if (!gathers && disk_ != nullptr && disk_->bytes_waiting() != 0) disk_->flush();
 }
 
-void replica_binding::report_client_limit(time_point now) {
+void replica_driver::report_client_limit(time_point now) {
   if (core_.client_links() < config_.clients_max || now < reports_limit_at_) return;
   reports_limit_at_ = now + std::chrono::minutes{10};
   log(log_level::warning, std::to_string(config_.clients_max) +
@@ -154,7 +154,7 @@ void replica_binding::report_client_limit(time_point now) {
 }
 
 /// Whether the head waits for more writes before it passes on those that it has.
-bool replica_binding::gathers_writes(time_point now) {
+bool replica_driver::gathers_writes(time_point now) {
   const view& chain = core_.in_force();
   const bool is_head = !chain.replicas.empty() && chain.replicas.front().id == core_.self();
   if (!has_disk() || !is_head || chain.storage == storage_mode::memory) return false;
@@ -165,28 +165,28 @@ bool replica_binding::gathers_writes(time_point now) {
   return false;
 }
 
-void replica_binding::core_receive(const connection& from, const bytes& message, time_point now) {
+void replica_driver::core_receive(const connection& from, const bytes& message, time_point now) {
   with_core(now, [&](core& c, const step_context& at) {
     reading_ ? reading_->receive(from, message, percent_read_, now, at.out) : c.receive(from, message, at);
   });
 }
 
-void replica_binding::core_link(const connection& which, link_state became, time_point now) {
+void replica_driver::core_link(const connection& which, link_state became, time_point now) {
   if (!reading_) with_core(now, [&](core& c, const step_context& at) { c.link(which, became, at); });
 }
 
-void replica_binding::core_not_opened(const connection& which, std::error_code why, time_point now) {
+void replica_driver::core_not_opened(const connection& which, std::error_code why, time_point now) {
   if (!net::is_shortage(why)) return core_link(which, link_state::down, now);
   with_core(now, [&](core& c, const step_context& at) { c.not_opened(which, at); });
 }
 
-void replica_binding::core_transfer(const connection& which, transfer what, time_point now) {
+void replica_driver::core_transfer(const connection& which, transfer what, time_point now) {
   with_core(now, [&](core& c, const step_context& at) { c.transfer(which, what, at); });
 }
 
-void replica_binding::core_completed(operation /*op*/, std::error_code /*error*/, time_point /*now*/) {}
+void replica_driver::core_completed(operation /*op*/, std::error_code /*error*/, time_point /*now*/) {}
 
-void replica_binding::core_expire(time_point now) {
+void replica_driver::core_expire(time_point now) {
   gathering_.expire(now);
   settle_store(now);
   tend_disk(now);
@@ -195,7 +195,7 @@ void replica_binding::core_expire(time_point now) {
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.
-void replica_binding::check_clock(const step_context& at) {
+void replica_driver::check_clock(const step_context& at) {
   const time_point before = clock::now();
   const duration wall = std::chrono::system_clock::now().time_since_epoch();
   const bool doubts = pauses_.has_missed_time(before, wall, clock::now()) && core_.serving().lease_until > before;
@@ -206,14 +206,14 @@ void replica_binding::check_clock(const step_context& at) {
   wall_lead_.publish(pauses_.lead());
   if (!doubts) return;
   asio::post(executor(), [weak = weak_from_this()] {  // not under the mutex
-    if (const auto self = std::static_pointer_cast<replica_binding>(weak.lock()))
+    if (const auto self = std::static_pointer_cast<replica_driver>(weak.lock()))
       self->log(log_level::info, "the wall clock was set forward, or this machine was paused: requests a new lease");
   });
 }
 
 // --- life ---
 
-std::error_code replica_binding::on_start() {
+std::error_code replica_driver::on_start() {
   if (fault_) return fault_;
   if (const auto error = begin_store()) return error;
   if (!has_disk()) return listen();
@@ -223,7 +223,7 @@ std::error_code replica_binding::on_start() {
   return {};
 }
 
-std::error_code replica_binding::listen() {
+std::error_code replica_driver::listen() {
   if (const auto error = reading_ ? std::error_code{} : listen_streams(options_.listen)) return error;
   reading_.reset();
   {
@@ -240,12 +240,12 @@ std::error_code replica_binding::listen() {
   return {};
 }
 
-void replica_binding::follow_views() {
+void replica_driver::follow_views() {
   is_following_ = true;
   step([this](core& c, const step_context& at) { c.start(reached_at(), at); });
 }
 
-void replica_binding::on_stop(std::error_code why) {
+void replica_driver::on_stop(std::error_code why) {
   stop_lanes();
   {
     const std::lock_guard guard{mutex_};
@@ -264,14 +264,14 @@ void replica_binding::on_stop(std::error_code why) {
 
 // --- the view ---
 
-void replica_binding::adopt(view chosen, detail::completion<run_signature> done) {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()),
-         [asked = adoption{std::move(chosen), std::move(done)}](replica_binding& self) mutable {
+void replica_driver::adopt(view chosen, detail::completion<run_signature> done) {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
+         [asked = adoption{std::move(chosen), std::move(done)}](replica_driver& self) mutable {
            self.adopt_here(std::move(asked));
          });
 }
 
-void replica_binding::adopt_here(adoption asked) {
+void replica_driver::adopt_here(adoption asked) {
   if (is_over_) return asked.done(errc::not_running);
   if (running() && is_listening_) return asked.done(put_in_force(asked.chosen));
   // Adopting a view opens links, and only a running driver can do that. The data from the disk comes first.
@@ -279,7 +279,7 @@ void replica_binding::adopt_here(adoption asked) {
   early_adoptions_.push_back(std::move(asked));
 }
 
-std::error_code replica_binding::put_in_force(const view& chosen) {
+std::error_code replica_driver::put_in_force(const view& chosen) {
   const view& known = has_authority_ ? core_.in_force() : view_;
   if (has_authority_ || known.epoch != 0)
     return known == chosen ? std::error_code{} : make_error_code(errc::stale_epoch);
@@ -297,13 +297,13 @@ std::error_code replica_binding::put_in_force(const view& chosen) {
 // --- views that change ---
 
 /// Called in a step of the core, under the mutex. The answer comes on any thread, perhaps before this returns.
-void replica_binding::put_to_authority(const authority_question& question) {
+void replica_driver::put_to_authority(const authority_question& question) {
   if (decides_ == nullptr) return;
   const auto answered = [weak = weak_from_this()](std::error_code fault, const authority_answer& answer) {
     const auto alive = weak.lock();
     if (!alive) return;
     asio::post(alive->executor(),
-               [alive, fault, answer] { static_cast<replica_binding&>(*alive).told(fault, answer); });
+               [alive, fault, answer] { static_cast<replica_driver&>(*alive).told(fault, answer); });
   };
   // An authority that throws counts as one that does not answer: the core asks again.
   std::string thrown = "an exception of an unknown type";
@@ -316,7 +316,7 @@ void replica_binding::put_to_authority(const authority_question& question) {
   log(log_level::error, "the authority threw an exception, and is asked again later: " + thrown);
 }
 
-void replica_binding::told(std::error_code fault, const authority_answer& answer) {
+void replica_driver::told(std::error_code fault, const authority_answer& answer) {
   if (!running()) return;
   const auto* read = std::get_if<authority_view>(&answer);
   const bool is_ours = read == nullptr || (read->newest.view.chain == config_.chain && !check_view(read->newest.view));
@@ -327,7 +327,7 @@ void replica_binding::told(std::error_code fault, const authority_answer& answer
   });
 }
 
-void replica_binding::heard(const event& what) {
+void replica_driver::heard(const event& what) {
   if (const std::string text = explain(what); !text.empty()) log(log_level::warning, text);
   events_.push(what);
   const bool is_displaced = what.what == event::kind::displaced;
@@ -335,57 +335,57 @@ void replica_binding::heard(const event& what) {
   asio::post(executor(), [weak = weak_from_this(), is_displaced] {
     const auto alive = weak.lock();
     if (!alive) return;
-    auto& self = static_cast<replica_binding&>(*alive);
+    auto& self = static_cast<replica_driver&>(*alive);
     if (is_displaced) return self.stop(make_error_code(errc::node_id_in_use));
     self.begin_anew();
   });
 }
 
 /// Readers on other threads have already been notified that this replica serves nothing.
-void replica_binding::begin_anew() {
+void replica_driver::begin_anew() {
   copies_.clear();
   step([](core& c, const step_context& at) { c.begin_anew(c.next_incarnation(), at); });
 }
 
 // --- changes of the chain ---
 
-void replica_binding::change(const view_change& what, duration timeout, detail::completion<change_signature> done) {
+void replica_driver::change(const view_change& what, duration timeout, detail::completion<change_signature> done) {
   if (timeout <= duration{0}) return done(errc::invalid_argument);
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
-  const auto self = std::static_pointer_cast<replica_binding>(shared_from_this());
-  detail::on_cancel(done.slot(), self, [number](replica_binding& own) { own.cancel_change(number); });
-  submit(self, [number, what, timeout, done = std::move(done)](replica_binding& own) mutable {
+  const auto self = std::static_pointer_cast<replica_driver>(shared_from_this());
+  detail::on_cancel(done.slot(), self, [number](replica_driver& own) { own.cancel_change(number); });
+  submit(self, [number, what, timeout, done = std::move(done)](replica_driver& own) mutable {
     own.change_here(number, what, timeout, std::move(done));
   });
 }
 
-void replica_binding::change_here(request_id number, const view_change& what, duration timeout,
+void replica_driver::change_here(request_id number, const view_change& what, duration timeout,
                                   detail::completion<change_signature> done) {
   if (!running()) return done(errc::not_running);
   changes_.add(number, std::move(done));
   step([&](core& c, const step_context& at) { c.change(number, what, deadline_after(at.now, timeout), at); });
 }
 
-void replica_binding::cancel_change(request_id number) {
+void replica_driver::cancel_change(request_id number) {
   auto done = changes_.take(number);
   if (!done) return;
   step([number](core& c, const step_context&) { c.forget_change(number); });
   done(asio::error::operation_aborted);
 }
 
-void replica_binding::retire() {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()),
-         [](replica_binding& self) { self.step([](core& c, const step_context&) { c.retire(); }); });
+void replica_driver::retire() {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
+         [](replica_driver& self) { self.step([](core& c, const step_context&) { c.retire(); }); });
 }
 
-void replica_binding::stay() {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()), [](replica_binding& self) {
+void replica_driver::stay() {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [](replica_driver& self) {
     self.step([&self](core& c, const step_context&) { c.stay(self.reached_at()); });
   });
 }
 
-void replica_binding::forget_view() {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()), [](replica_binding& self) {
+void replica_driver::forget_view() {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [](replica_driver& self) {
     self.step([&self](core& c, const step_context& at) {
       c.forget_view(at);
       self.published_.publish(c.serving());
@@ -393,8 +393,8 @@ void replica_binding::forget_view() {
   });
 }
 
-void replica_binding::change_address(const endpoint& to) {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()), [to](replica_binding& self) {
+void replica_driver::change_address(const endpoint& to) {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [to](replica_driver& self) {
     const bool is_known = self.advertised_ == to;
     self.advertised_ = to;
     if (is_known || !self.running() || !self.is_listening_) return;  // `listen` uses the address
@@ -408,15 +408,15 @@ void replica_binding::change_address(const endpoint& to) {
   });
 }
 
-void replica_binding::hint(const node_id& about, peer_hint what) {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()), [about, what](replica_binding& self) {
+void replica_driver::hint(const node_id& about, peer_hint what) {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [about, what](replica_driver& self) {
     self.step([&](core& c, const step_context& at) { c.hint(about, what, at); });
   });
 }
 
-void replica_binding::set_tags(std::map<std::string, std::string> tags) {
-  submit(std::static_pointer_cast<replica_binding>(shared_from_this()),
-         [tags = std::move(tags)](replica_binding& self) {
+void replica_driver::set_tags(std::map<std::string, std::string> tags) {
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
+         [tags = std::move(tags)](replica_driver& self) {
            self.tags_ = tags;
            self.step([&](core& c, const step_context& at) { c.set_tags(tags, at); });
          });
@@ -424,25 +424,25 @@ void replica_binding::set_tags(std::map<std::string, std::string> tags) {
 
 // --- other threads ---
 
-void replica_binding::next_event(detail::completion<event_signature> done) {
+void replica_driver::next_event(detail::completion<event_signature> done) {
   const auto number = events_.reserve();
-  const auto self = std::static_pointer_cast<replica_binding>(shared_from_this());
-  detail::on_cancel(done.slot(), self, [number](replica_binding& own) { own.events_.cancel(number); });
+  const auto self = std::static_pointer_cast<replica_driver>(shared_from_this());
+  detail::on_cancel(done.slot(), self, [number](replica_driver& own) { own.events_.cancel(number); });
   submit(self,
-         [number, done = std::move(done)](replica_binding& own) mutable { own.events_.next(number, std::move(done)); });
+         [number, done = std::move(done)](replica_driver& own) mutable { own.events_.next(number, std::move(done)); });
 }
 
-endpoint replica_binding::reached_at() const {
+endpoint replica_driver::reached_at() const {
   if (advertised_ == endpoint{}) return bound_;
   return advertised_.none() ? advertised_.with_port(bound_.port()) : advertised_;
 }
 
-endpoint replica_binding::local_endpoint() const {
+endpoint replica_driver::local_endpoint() const {
   const std::lock_guard guard{mutex_};
   return bound_;
 }
 
-replica_status replica_binding::status() const {
+replica_status replica_driver::status() const {
   const std::lock_guard guard{mutex_};
   replica_status now = core_.status();
   if (own_objects_ != nullptr) now.memory_bytes = own_objects_->bytes_held();
@@ -459,12 +459,12 @@ replica_status replica_binding::status() const {
   return now;
 }
 
-std::optional<view> replica_binding::view_from(std::uint64_t epoch) const {
+std::optional<view> replica_driver::view_from(std::uint64_t epoch) const {
   const std::lock_guard guard{mutex_};
   return core_.in_force().epoch < epoch ? std::nullopt : std::optional{core_.in_force()};
 }
 
-replica_counters replica_binding::counters() const {
+replica_counters replica_driver::counters() const {
   const std::lock_guard guard{mutex_};
   replica_counters all = core_.counters();
   all.local_reads += local_reads_.sum();
@@ -473,7 +473,7 @@ replica_counters replica_binding::counters() const {
   return all;
 }
 
-void replica_binding::visit_metrics(const metric_sink& visit) const {
+void replica_driver::visit_metrics(const metric_sink& visit) const {
   std::size_t objects = 0;
   {
     const std::lock_guard guard{mutex_};

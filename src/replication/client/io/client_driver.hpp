@@ -24,11 +24,11 @@ namespace artillery::replication {
 
 /// The implementation behind a `client`: its core on sockets. The strand owns everything. `mutex_` is held whenever the
 /// core changes, so that other threads can read its state.
-class client_binding final : public net::driver_base, public chain_access {
+class client_driver final : public net::driver_base, public chain_access {
 public:
-  client_binding(asio::any_io_executor executor, client_config config, const client_options& options);
+  client_driver(asio::any_io_executor executor, client_config config, const client_options& options);
 
-  [[nodiscard]] static const std::shared_ptr<client_binding>& of(const client& one) noexcept { return one.binding_; }
+  [[nodiscard]] static const std::shared_ptr<client_driver>& of(const client& one) noexcept { return one.binding_; }
 
   /// Takes over a write that did not happen, since this client was shut down. It gets the time that is left, and the
   /// error that the write would end with. It is called on the client's strand.
@@ -96,7 +96,7 @@ private:
 
   class sink final : public sink_for<client_effects> {
   public:
-    explicit sink(client_binding& owner) noexcept : sink_for{owner}, owner_{owner} {}
+    explicit sink(client_driver& owner) noexcept : sink_for{owner}, owner_{owner} {}
     void answer(request_id request, std::error_code error, const read_result& result) override;
     void answer(request_id request, std::error_code error, const write_result& result) override;
     void answer_query(request_id request, query_result&& result) override;
@@ -104,7 +104,7 @@ private:
     void differs(const settings_difference& what, const endpoint& who) override;
 
   private:
-    client_binding& owner_;
+    client_driver& owner_;
   };
 
   std::error_code on_start() override;

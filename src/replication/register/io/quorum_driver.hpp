@@ -42,7 +42,7 @@ private:
 };
 
 /// Implementation of `quorum_authority`: the driver of its core, and the handlers that wait for answers.
-class quorum_binding final : public net::driver<quorum_core, quorum_core_event> {
+class quorum_driver final : public net::driver<quorum_core, quorum_core_event> {
 public:
   using view_completion = detail::completion<void(std::error_code, view)>;
   using force_completion = detail::completion<void(std::error_code, forced_register)>;
@@ -50,7 +50,7 @@ public:
   using asker =
       std::variant<authority::read_handler, authority::view_handler, authority::done_handler, authority::quiet_handler>;
 
-  quorum_binding(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
+  quorum_driver(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
                  std::shared_ptr<voter_writer> writer, detail::random random);
 
   void ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting);

@@ -46,10 +46,10 @@ namespace artillery::replication {
 ///
 /// The strand owns everything. `mutex_` is held whenever the core or a member that is marked accordingly changes. So
 /// other threads can read them, and the handle's destructor can detach the store and the authority at any moment.
-class replica_binding final : public net::driver_base {
+class replica_driver final : public net::driver_base {
 public:
   /// Without `objects` it creates its own store. `decides` may be null.
-  replica_binding(asio::any_io_executor executor, replica_config config, replica_options options, authority* decides,
+  replica_driver(asio::any_io_executor executor, replica_config config, replica_options options, authority* decides,
                   store* objects);
 
   // --- any thread ---
@@ -80,7 +80,7 @@ public:
   void visit_metrics(const metric_sink& visit) const;
   /// Detaches the handle: the store, the authority and the directory are not used after this.
   void let_go() noexcept;
-  [[nodiscard]] static const std::shared_ptr<replica_binding>& of(const replica& one) noexcept { return one.binding_; }
+  [[nodiscard]] static const std::shared_ptr<replica_driver>& of(const replica& one) noexcept { return one.binding_; }
 
 private:
   struct read_call {
@@ -105,7 +105,7 @@ private:
 
   class sink final : public sink_for<core_effects> {
   public:
-    explicit sink(replica_binding& owner) noexcept : sink_for{owner}, owner_{owner} {}
+    explicit sink(replica_driver& owner) noexcept : sink_for{owner}, owner_{owner} {}
     void deliver(event what) override { owner_.heard(what); }
     void answer(request_id request, std::error_code error, const read_result& result) override {
       owner_.answered(request, error, result);
@@ -123,7 +123,7 @@ private:
     [[nodiscard]] time_point sample_clock() override { return clock::now(); }
 
   private:
-    replica_binding& owner_;
+    replica_driver& owner_;
   };
 
   std::error_code on_start() override;
@@ -291,7 +291,7 @@ private:
 };
 
 template <class Function>
-void replica_binding::with_core(time_point now, Function&& function) {
+void replica_driver::with_core(time_point now, Function&& function) {
   const std::lock_guard guard{mutex_};
   if (user_objects_ == nullptr) return;
   const step_context at{now, objects_, sink_, &objects_.for_new_writes(), direct_};
@@ -300,7 +300,7 @@ void replica_binding::with_core(time_point now, Function&& function) {
 }
 
 template <class Function>
-bool replica_binding::step(Function&& function) {
+bool replica_driver::step(Function&& function) {
   return input([&](time_point now) { with_core(now, function); });
 }
 

@@ -1,4 +1,4 @@
-#include "replication/client/io/client_binding.hpp"
+#include "replication/client/io/client_driver.hpp"
 
 #include <algorithm>
 #include <asio/post.hpp>
@@ -26,7 +26,7 @@ net::driver_options driver_options_for(const client_config& config, const client
 
 }  // namespace
 
-client_binding::client_binding(asio::any_io_executor executor, client_config config, const client_options& options)
+client_driver::client_driver(asio::any_io_executor executor, client_config config, const client_options& options)
     : driver_base{std::move(executor), driver_options_for(config, options)},
       config_{std::move(config)},
       fault_{client_core::check(config_)},
@@ -37,36 +37,36 @@ client_binding::client_binding(asio::any_io_executor executor, client_config con
 // --- steps of the core ---
 
 template <class Function>
-bool client_binding::step(Function&& function) {
+bool client_driver::step(Function&& function) {
   return input([&](time_point now) {
     const std::lock_guard guard{mutex_};
     function(now);
   });
 }
 
-void client_binding::core_receive(const connection& from, const bytes& message, time_point now) {
+void client_driver::core_receive(const connection& from, const bytes& message, time_point now) {
   const std::lock_guard guard{mutex_};
   core_.receive(from, message, now, sink_);
 }
 
-void client_binding::core_link(const connection& which, link_state became, time_point now) {
+void client_driver::core_link(const connection& which, link_state became, time_point now) {
   const std::lock_guard guard{mutex_};
   core_.link(which, became, now, sink_);
 }
 
-void client_binding::core_completed(operation /*op*/, std::error_code /*error*/, time_point /*now*/) {}
+void client_driver::core_completed(operation /*op*/, std::error_code /*error*/, time_point /*now*/) {}
 
-void client_binding::core_expire(time_point now) {
+void client_driver::core_expire(time_point now) {
   const std::lock_guard guard{mutex_};
   core_.expire(now, sink_);
 }
 
-void client_binding::core_transfer(const connection& which, transfer what, time_point now) {
+void client_driver::core_transfer(const connection& which, transfer what, time_point now) {
   const std::lock_guard guard{mutex_};
   core_.transfer(which, what, now, sink_);
 }
 
-void client_binding::sink::differs(const settings_difference& what, const endpoint& who) {
+void client_driver::sink::differs(const settings_difference& what, const endpoint& who) {
   std::string text = explain(what, "the replica at " + to_string(who));
   if (const client_core& core = owner_.core_; what.setting == "cluster" && !core.status().other_cluster.empty())
     text +=
@@ -74,7 +74,7 @@ void client_binding::sink::differs(const settings_difference& what, const endpoi
   owner_.log(log_level::warning, text);
 }
 
-void client_binding::sink::answer(request_id request, std::error_code error, const read_result& result) {
+void client_driver::sink::answer(request_id request, std::error_code error, const read_result& result) {
   if (error) return owner_.fail(request, error);
   read_result own = result;
   // The value is a slice of everything that the socket read at once. The user may keep it for long, so do not keep the
@@ -83,12 +83,12 @@ void client_binding::sink::answer(request_id request, std::error_code error, con
   owner_.reads_.take(request)(error, std::move(own));
 }
 
-void client_binding::sink::answer(request_id request, std::error_code error, const write_result& result) {
+void client_driver::sink::answer(request_id request, std::error_code error, const write_result& result) {
   if (error) return owner_.fail(request, error);
   owner_.writes_.take(request)(error, result);
 }
 
-void client_binding::sink::answer_query(request_id request, query_result&& result) {
+void client_driver::sink::answer_query(request_id request, query_result&& result) {
   if (result.part.goes_on) {
     if (const receiver* const early = owner_.receivers_.find(request)) early->take(std::move(result));
     return;
@@ -97,11 +97,11 @@ void client_binding::sink::answer_query(request_id request, query_result&& resul
   owner_.queries_.take(request)({}, std::move(result));
 }
 
-void client_binding::sink::answer_plan(request_id request, const write_result& result, const bytes& outcome) {
+void client_driver::sink::answer_plan(request_id request, const write_result& result, const bytes& outcome) {
   owner_.plans_.take(request)({}, {result, outcome});
 }
 
-void client_binding::fail(request_id number, std::error_code why) {
+void client_driver::fail(request_id number, std::error_code why) {
   receivers_.erase(number);
   reads_.take(number)(why, {});  // all but one are empty, and do nothing
   writes_.take(number)(why, {});
@@ -111,20 +111,20 @@ void client_binding::fail(request_id number, std::error_code why) {
 
 // --- life ---
 
-std::error_code client_binding::on_start() {
+std::error_code client_driver::on_start() {
   if (fault_) return fault_;
   step([this](time_point now) { core_.start(now, sink_); });
   return {};
 }
 
-void client_binding::on_stop(std::error_code why) {
+void client_driver::on_stop(std::error_code why) {
   is_over_ = true;
   if (!fault_ && why != errc::invariant_broken) {
     // The core knows which writes were sent: their outcome is unknown. All other operations did not happen.
     const std::lock_guard guard{mutex_};
     class ending final : public client_effects {
     public:
-      ending(client_binding& owner, std::error_code why) noexcept : owner_{owner}, why_{why} {}
+      ending(client_driver& owner, std::error_code why) noexcept : owner_{owner}, why_{why} {}
       void send(const connection& /*to*/, bytes_view /*header*/, std::span<const bytes> /*body*/) override {}
       void open(std::uint64_t /*number*/, const endpoint& /*to*/) override {}
       void close(std::uint64_t /*number*/) override {}
@@ -137,7 +137,7 @@ void client_binding::on_stop(std::error_code why) {
       }
 
     private:
-      client_binding& owner_;
+      client_driver& owner_;
       std::error_code why_;
     } out{*this, why};
     auto open = core_.open_writes();
@@ -156,7 +156,7 @@ void client_binding::on_stop(std::error_code why) {
   plans_.complete_all(of_writes, plan_result{});
 }
 
-void client_binding::give_up(replication::write what, duration left, detail::completion<write_signature> done,
+void client_driver::give_up(replication::write what, duration left, detail::completion<write_signature> done,
                              std::error_code why) {
   const bool is_inherited = done && heir_ && !done.slot().is_connected() && stopped() == asio::error::operation_aborted;
   if (is_inherited) return heir_(std::move(what), left, std::move(done), why);
@@ -165,7 +165,7 @@ void client_binding::give_up(replication::write what, duration left, detail::com
 
 // --- operations ---
 
-void client_binding::read(bytes key, consistency level, const read_options& options,
+void client_driver::read(bytes key, consistency level, const read_options& options,
                           detail::completion<read_signature> done) {
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, read_result{});
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
@@ -175,7 +175,7 @@ void client_binding::read(bytes key, consistency level, const read_options& opti
   put(asked);
 }
 
-void client_binding::write(replication::write what, const write_options& options,
+void client_driver::write(replication::write what, const write_options& options,
                            detail::completion<write_signature> done) {
   // Check this at the call, so that no queue of writes forms that can never be sent.
   if (what.value.size() > config_.value_size_max) return done(errc::too_large, write_result{});
@@ -186,7 +186,7 @@ void client_binding::write(replication::write what, const write_options& options
   put(asked);
 }
 
-void client_binding::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
+void client_driver::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                                detail::completion<query_signature> done) {
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
@@ -195,7 +195,7 @@ void client_binding::run_query(std::shared_ptr<const query> asked, consistency l
   put(next);
 }
 
-void client_binding::run_poll(query asked, const read_options& options, change_receiver&& early,
+void client_driver::run_poll(query asked, const read_options& options, change_receiver&& early,
                               detail::completion<query_signature> done) {
   if (early) asked.window = watch_window;
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
@@ -206,24 +206,24 @@ void client_binding::run_poll(query asked, const read_options& options, change_r
   put(next);
 }
 
-void client_binding::run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) {
+void client_driver::run_plan(bytes plan, const write_options& options, detail::completion<plan_signature> done) {
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
   call next{number, options.timeout(), plan_call{std::move(plan), options.ack(), std::move(done)}};
   put(next);
 }
 
-void client_binding::cancel_by(asio::cancellation_slot slot, request_id number) {
+void client_driver::cancel_by(asio::cancellation_slot slot, request_id number) {
   if (!slot.is_connected()) return;
-  detail::on_cancel(slot, std::static_pointer_cast<client_binding>(shared_from_this()),
-                    [number](client_binding& self) { self.cancel(number); });
+  detail::on_cancel(slot, std::static_pointer_cast<client_driver>(shared_from_this()),
+                    [number](client_driver& self) { self.cancel(number); });
 }
 
-void client_binding::put(call& asked) {
+void client_driver::put(call& asked) {
   switch (inbox_.put(asked)) {
     case inbox<call>::taken::joined: return;
     case inbox<call>::taken::first:
-      asio::post(executor(), [self = std::static_pointer_cast<client_binding>(shared_from_this())] {
+      asio::post(executor(), [self = std::static_pointer_cast<client_driver>(shared_from_this())] {
         self->send_at_once([&] { self->take_calls(); });
       });
       return;
@@ -231,7 +231,7 @@ void client_binding::put(call& asked) {
   }
 }
 
-void client_binding::take_calls() {
+void client_driver::take_calls() {
   inbox_.take(taken_);
   const bool begun = !is_over_ && step([this](time_point now) {
     for (call& each : taken_) begin(each, now);
@@ -247,7 +247,7 @@ void client_binding::take_calls() {
   taken_.clear();
 }
 
-void client_binding::begin(call& asked, time_point now) {
+void client_driver::begin(call& asked, time_point now) {
   if (auto* reading = std::get_if<read_call>(&asked.what)) {
     reads_.add(asked.number, std::move(reading->done));
     core_.read(asked.number, reading->key, reading->level, reading->where, reading->after,
@@ -272,45 +272,45 @@ void client_binding::begin(call& asked, time_point now) {
   core_.write(asked.number, writing.what, deadline_after(now, asked.timeout), now, sink_, writing.ack);
 }
 
-void client_binding::cancel(request_id number) {
+void client_driver::cancel(request_id number) {
   fail(number, asio::error::operation_aborted);
   step([this, number](time_point now) { core_.cancel(number, now, sink_); });
 }
 
 // --- other threads ---
 
-void client_binding::change_replicas(std::vector<endpoint> replicas) {
-  submit(std::static_pointer_cast<client_binding>(shared_from_this()),
-         [replicas = std::move(replicas)](client_binding& self) mutable {
+void client_driver::change_replicas(std::vector<endpoint> replicas) {
+  submit(std::static_pointer_cast<client_driver>(shared_from_this()),
+         [replicas = std::move(replicas)](client_driver& self) mutable {
            if (self.step([&](time_point now) { self.core_.change_contacts(replicas, now, self.sink_); })) return;
            const std::lock_guard guard{self.mutex_};
            if (!self.is_over_) self.core_.change_contacts(std::move(replicas), clock::now(), self.sink_);
          });
 }
 
-void client_binding::stay_with_chain(std::uint64_t epoch) {
-  submit(std::static_pointer_cast<client_binding>(shared_from_this()), [epoch](client_binding& self) {
+void client_driver::stay_with_chain(std::uint64_t epoch) {
+  submit(std::static_pointer_cast<client_driver>(shared_from_this()), [epoch](client_driver& self) {
     const std::lock_guard guard{self.mutex_};
     self.core_.stay_with_chain(epoch);
   });
 }
 
-replication::view client_binding::view() const {
+replication::view client_driver::view() const {
   const std::lock_guard guard{mutex_};
   return core_.view();
 }
 
-client_status client_binding::status() const {
+client_status client_driver::status() const {
   const std::lock_guard guard{mutex_};
   return core_.status();
 }
 
-client_counters client_binding::counters() const {
+client_counters client_driver::counters() const {
   const std::lock_guard guard{mutex_};
   return core_.counters();
 }
 
-void client_binding::visit_metrics(const metric_sink& visit) const {
+void client_driver::visit_metrics(const metric_sink& visit) const {
   visit_counters(counters(), visit);
   transport_figures_.visit("replication.client", visit);
 }
