@@ -35,7 +35,7 @@ function(artillery_library room)
 endfunction()
 
 # Finds the sources that contain fail points. Each compiles alone, so that a test can link a variant of it with fail
-# points (tests/crashes): the linker then takes nothing from the library's variant.
+# points (tests/system/crashes): the linker then takes nothing from the library's variant.
 function(artillery_separate_fail_points)
   foreach(source IN LISTS ARGN)
     file(STRINGS "${source}" points REGEX "ARTILLERY_(FAIL_POINT|TORN_WRITE)\\(" LIMIT_COUNT 1)

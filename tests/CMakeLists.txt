@@ -30,14 +30,17 @@ artillery_precompile(artillery_test_headers LINKS artillery_catch
   HEADERS catch.hpp <artillery/detail/async.hpp> <asio/io_context.hpp> <asio/steady_timer.hpp> <algorithm> <deque>
     <filesystem> <fstream> <functional> <random> <set> <sstream> <thread> <variant>)
 
-# One folder for each module, and some for tests of the whole project. Folders are found automatically: with a list, the
-# tests in a forgotten folder would never run.
-file(GLOB folders CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt")
-list(REMOVE_ITEM folders worlds/CMakeLists.txt)
-foreach(folder IN LISTS folders)
-  get_filename_component(folder "${folder}" DIRECTORY)
-  add_subdirectory("${folder}")
-endforeach()
+# Adds all folders below the current one. With a list, the tests in a forgotten folder would never run.
+function(artillery_add_test_folders)
+  file(GLOB folders CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt")
+  list(REMOVE_ITEM folders worlds/CMakeLists.txt)
+  foreach(folder IN LISTS folders)
+    get_filename_component(folder "${folder}" DIRECTORY)
+    add_subdirectory("${folder}")
+  endforeach()
+endfunction()
+
+artillery_add_test_folders()
 
 # The test programs that run under the thread sanitizer.
 get_property(tsan_programs GLOBAL PROPERTY ARTILLERY_TSAN_PROGRAMS)

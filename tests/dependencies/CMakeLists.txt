@@ -16,6 +16,6 @@ dependency_test("without a package manager, ./dev names all that is missing" not
 dependency_test("./dev recovers from a failed configuration, and keeps its tree under another path" odd-orders.sh)
 if(ARTILLERY_CONSUMER_TESTS AND ARTILLERY_INSTALL)
   set(title "a program with another Asio, or other settings of it, is refused")
-  dependency_test("${title}" other-asio.sh "${PROJECT_BINARY_DIR}/tests/consumer/prefix" "${Asio_VERSION}")
+  dependency_test("${title}" other-asio.sh "${PROJECT_BINARY_DIR}/tests/system/consumer/prefix" "${Asio_VERSION}")
   set_tests_properties("dependencies: ${title}" PROPERTIES FIXTURES_REQUIRED artillery_installed)
 endif()

@@ -16,7 +16,7 @@ succeeds build
 succeeds build -DASIO_NO_DEPRECATED
 
 fake_asio "$scratch/asio" 109900
-fails cmake -S "$source_tree/tests/consumer/installed" -B "$scratch/consumer" -DCOMPONENT=node \
+fails cmake -S "$source_tree/tests/system/consumer/installed" -B "$scratch/consumer" -DCOMPONENT=node \
   "-DCMAKE_PREFIX_PATH=$prefix" "-DAsio_INCLUDE_DIR=$scratch/asio"
 says "artillery was built with Asio $version, but this project has Asio 1.99.0"
 

@@ -53,7 +53,7 @@ artillery_test(cluster_tests
   LINKS membership
   LABELS tsan WAITS)
 
-target_compile_definitions(cluster_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/released")
+target_compile_definitions(cluster_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")
 
 # Without the label tsan, since everything here runs on one thread.
 artillery_test(crowd_tests SOURCES many_clusters_test.cpp LINKS membership)

@@ -2,7 +2,7 @@ artillery_test(node_tests
   SOURCES chain_answers_test.cpp chain_bootstrap_orders_test.cpp chain_bootstrap_test.cpp chain_founders_test.cpp chain_keys_test.cpp chain_lives_test.cpp chain_tags_test.cpp config_test.cpp
     copy_answers_test.cpp departure_test.cpp keys_tag_test.cpp node_directory_test.cpp write_remark_test.cpp chain_backup_test.cpp
   LINKS node)
-target_compile_definitions(node_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/released")
+target_compile_definitions(node_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")
 # These tests use real sockets on loopback.
 artillery_test(node_socket_tests
   SOURCES metrics_test.cpp node_engine_test.cpp node_force_test.cpp node_leave_test.cpp node_restart_test.cpp node_storage_test.cpp node_talk_test.cpp node_backup_test.cpp
@@ -11,7 +11,7 @@ artillery_test(node_socket_tests
     released_data_test.cpp
   LINKS node
   LABELS tsan WAITS)
-target_compile_definitions(node_socket_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/released")
+target_compile_definitions(node_socket_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")
 # Errors of g++ with temporaries in coroutines are only visible under its own address sanitizer.
 artillery_test(coroutine_calls_tests SOURCES coroutine_calls_test.cpp LINKS node discovery membership replication)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARTILLERY_SANITIZE)
@@ -21,4 +21,4 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARTILLERY_SANITIZE)
 endif()
 artillery_test(start_and_end_tests SOURCES start_and_end_test.cpp LINKS node discovery membership replication LABELS tsan WAITS)
 artillery_test(offline_backup_tests SOURCES offline_backup_test.cpp LINKS node replication WAITS)
-target_compile_definitions(offline_backup_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/released")
+target_compile_definitions(offline_backup_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")

@@ -2,7 +2,7 @@
 # The machine of a lock's holder is cut off. Its program ignores SIGTERM, and another machine waits for the lock. The
 # first program must have ended when the second one begins. The kernel's lock on a file shows whether it still runs.
 # shellcheck disable=SC1091,SC2154,SC2317 # lab.sh sets $lab and $prefix, and `within` calls the functions
-. "$(dirname "$0")/../networks/lab.sh"
+. "$(dirname "$0")/../system/networks/lab.sh"
 needs flock
 host near 10.9.0.1/24
 host far 10.9.0.2/24

@@ -32,7 +32,7 @@ def passes(test, program):
 
 def main():
     sys.dont_write_bytecode = True
-    sys.path.append(str(HERE.parent / "released"))  # for agents.py
+    sys.path.append(str(HERE.parent / "system" / "released"))  # for agents.py
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     word = sys.argv[1] if len(sys.argv) > 1 else ""
     modules = [importlib.import_module(file.stem) for file in sorted(HERE.glob("*_test.py"))]

@@ -136,7 +136,7 @@ void check_rooms(const context& at) {
 }
 
 void check_umbrella(const context& at) {
-  if (at.path() == umbrella || starts_with_any(at.path(), {"tests/consumer/", "tests/released/"})) return;
+  if (at.path() == umbrella || starts_with_any(at.path(), {"tests/system/consumer/", "tests/system/released/"})) return;
   ban_headers(at, "umbrella", {"artillery/artillery.hpp"}, "the umbrella is for users; include what is used");
 }
 

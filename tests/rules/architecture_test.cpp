@@ -260,7 +260,7 @@ TEST_CASE("including the umbrella header in library or tool code is reported", "
       {"src/node/io/node.cpp", "#include \"artillery/artillery.hpp\"", "umbrella"},
       {"tools/artillery/main.cpp", "#include <artillery/artillery.hpp>", "umbrella"},
   });
-  require_lawful({{"tests/consumer/umbrella.cpp", "#include <artillery/artillery.hpp>", ""}});
+  require_lawful({{"tests/system/consumer/umbrella.cpp", "#include <artillery/artillery.hpp>", ""}});
 }
 
 TEST_CASE("a test, example or tool that calls a sleep function is reported", "[rules]") {

@@ -25,5 +25,5 @@ command_package() {
   [[ -n "$test" ]] || return 0
   # Without root the test says that it is skipped.
   if ((EUID == 0)); then need "$packages_clean_root"; fi
-  exec tests/packages/in-clean-debian.sh build/packages
+  exec tests/system/packages/in-clean-debian.sh build/packages
 }

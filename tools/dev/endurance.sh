@@ -12,7 +12,7 @@ command_endurance() {
   # Where they cannot be installed the program says what it misses.
   [[ "$program" != split_endurance || "$(id -u)" != 0 ]] || (need "$packages_namespaces") || true
   build release "$program"
-  "build/release/tests/endurance/$program" "$@"
+  "build/release/tests/system/endurance/$program" "$@"
 }
 
 command_chaos() {
@@ -20,5 +20,5 @@ command_chaos() {
   if ((EUID == 0)); then need "$packages_namespaces"; fi
   build release artillery_chaos
   build fail-points artillery
-  exec build/release/tests/endurance/artillery_chaos --artillery build/fail-points/tools/artillery/artillery "$@"
+  exec build/release/tests/system/endurance/artillery_chaos --artillery build/fail-points/tools/artillery/artillery "$@"
 }

@@ -15,7 +15,7 @@ command_format() {
     [[ -d "$folder" ]] && folders+=("$folder")
   done
   # Programs written against released commits stay as they are.
-  find "${folders[@]}" -path 'tests/released/*/programs' -prune -o \( -name '*.hpp' -o -name '*.cpp' \) -print0 | sort -z |
+  find "${folders[@]}" -path 'tests/system/released/*/programs' -prune -o \( -name '*.hpp' -o -name '*.cpp' \) -print0 | sort -z |
     xargs -0 -P "$job_count" -n 16 clang-format-19 "${mode[@]}" ||
     fail "the files above are not formatted; ./dev format does it"
 }

@@ -13,7 +13,7 @@ lint_sources() {
     source="${file%.hpp}.cpp"
     if [[ ! -e "$source" ]]; then
       name="${file#*/}"  # as it is included: without include/, src/ or tests/
-      source="$(git grep -lF -e "\"$name\"" -e "\"${file##*/}\"" -- '*.cpp' ':!tests/released' ':!tests/consumer' |
+      source="$(git grep -lF -e "\"$name\"" -e "\"${file##*/}\"" -- '*.cpp' ':!tests/system/released' ':!tests/system/consumer' |
         sed -n 1p)" || true  # none includes it
     fi
     [[ -z "$source" ]] || echo "$source"
@@ -38,7 +38,7 @@ lint_cpp() {
   local base="$1" files=() sources=() units=() unit
   need "$packages_tidy"
   # Programs written against released commits stay as they are, and the consumer tests are projects of their own.
-  mapfile -t files < <(changed_code "$base" | grep -vE '^tests/(released/[0-9a-f]+|consumer)/' | sort -u)
+  mapfile -t files < <(changed_code "$base" | grep -vE '^tests/system/(released/[0-9a-f]+|consumer)/' | sort -u)
   if ((${#files[@]} == 0)); then
     say "dev: no C++ code changed since ${base:0:10}"
     return

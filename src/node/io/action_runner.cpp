@@ -192,7 +192,7 @@ void action_runner::perform(action::start_client& what) {
   client->set_detours(detours_);
   if (modules_.replica != nullptr)
     replication::client_driver::of(*client)->set_shortcut(what.own_replica,
-                                                           replication::replica_driver::of(*modules_.replica));
+                                                          replication::replica_driver::of(*modules_.replica));
   modules_.calls->inherit_writes_of(*client);
   modules_.set_client(client);
   life_.run_client(*client);

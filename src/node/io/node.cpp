@@ -104,8 +104,7 @@ void start_read(const node_pointer& node, bytes key, replication::consistency le
   if (is_here && level == replication::strong && options.after().is_none()) {
     // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
     // there, `as_of` is sure to include the erase.
-    const replication::local_read here =
-        replication::replica_driver::of(*modules.replica)->try_read(key.text(), false);
+    const replication::local_read here = replication::replica_driver::of(*modules.replica)->try_read(key.text(), false);
     if (here.found()) {
       replication::read_result result;
       result.value = here.value;

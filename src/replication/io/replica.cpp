@@ -8,20 +8,20 @@ namespace artillery::replication {
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options)
     : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), nullptr,
-                                                 nullptr)} {}
+                                                nullptr)} {}
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides)
     : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), &decides,
-                                                 nullptr)} {}
+                                                nullptr)} {}
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options, store& objects)
     : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), nullptr,
-                                                 &objects)} {}
+                                                &objects)} {}
 
 replica::replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides,
                  store& objects)
     : binding_{std::make_shared<replica_driver>(std::move(executor), std::move(config), std::move(options), &decides,
-                                                 &objects)} {}
+                                                &objects)} {}
 
 replica::replica(replica&& other) noexcept = default;
 

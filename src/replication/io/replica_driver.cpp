@@ -44,7 +44,7 @@ net::driver_options driver_options_for(const replica_config& config, const repli
 }  // namespace
 
 replica_driver::replica_driver(asio::any_io_executor executor, replica_config config, replica_options options,
-                                 authority* decides, store* objects)
+                               authority* decides, store* objects)
     : driver_base{std::move(executor), driver_options_for(config, options)},
       config_{std::move(config)},
       options_{std::move(options)},
@@ -302,8 +302,7 @@ void replica_driver::put_to_authority(const authority_question& question) {
   const auto answered = [weak = weak_from_this()](std::error_code fault, const authority_answer& answer) {
     const auto alive = weak.lock();
     if (!alive) return;
-    asio::post(alive->executor(),
-               [alive, fault, answer] { static_cast<replica_driver&>(*alive).told(fault, answer); });
+    asio::post(alive->executor(), [alive, fault, answer] { static_cast<replica_driver&>(*alive).told(fault, answer); });
   };
   // An authority that throws counts as one that does not answer: the core asks again.
   std::string thrown = "an exception of an unknown type";
@@ -360,7 +359,7 @@ void replica_driver::change(const view_change& what, duration timeout, detail::c
 }
 
 void replica_driver::change_here(request_id number, const view_change& what, duration timeout,
-                                  detail::completion<change_signature> done) {
+                                 detail::completion<change_signature> done) {
   if (!running()) return done(errc::not_running);
   changes_.add(number, std::move(done));
   step([&](core& c, const step_context& at) { c.change(number, what, deadline_after(at.now, timeout), at); });
@@ -379,9 +378,8 @@ void replica_driver::retire() {
 }
 
 void replica_driver::stay() {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [](replica_driver& self) {
-    self.step([&self](core& c, const step_context&) { c.stay(self.reached_at()); });
-  });
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
+         [](replica_driver& self) { self.step([&self](core& c, const step_context&) { c.stay(self.reached_at()); }); });
 }
 
 void replica_driver::forget_view() {
@@ -415,11 +413,10 @@ void replica_driver::hint(const node_id& about, peer_hint what) {
 }
 
 void replica_driver::set_tags(std::map<std::string, std::string> tags) {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
-         [tags = std::move(tags)](replica_driver& self) {
-           self.tags_ = tags;
-           self.step([&](core& c, const step_context& at) { c.set_tags(tags, at); });
-         });
+  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [tags = std::move(tags)](replica_driver& self) {
+    self.tags_ = tags;
+    self.step([&](core& c, const step_context& at) { c.set_tags(tags, at); });
+  });
 }
 
 // --- other threads ---

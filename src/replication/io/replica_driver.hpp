@@ -50,7 +50,7 @@ class replica_driver final : public net::driver_base {
 public:
   /// Without `objects` it creates its own store. `decides` may be null.
   replica_driver(asio::any_io_executor executor, replica_config config, replica_options options, authority* decides,
-                  store* objects);
+                 store* objects);
 
   // --- any thread ---
   void adopt(view chosen, detail::completion<run_signature> done);

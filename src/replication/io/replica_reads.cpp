@@ -63,14 +63,14 @@ void replica_driver::try_read(std::span<const std::string_view> keys, std::span<
 // --- through the core ---
 
 void replica_driver::read(bytes key, consistency level, const session_token& after, duration timeout,
-                           detail::completion<read_signature> done) {
+                          detail::completion<read_signature> done) {
   if (timeout <= duration{0}) return done(errc::invalid_argument, read_result{});
   read_call call{0, std::move(key), level, after, timeout, std::move(done)};
   put_read(call, call.done.slot());
 }
 
 void replica_driver::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
-                                detail::completion<query_signature> done) {
+                               detail::completion<query_signature> done) {
   read_call call{0, {}, level, options.after(), options.timeout(), {}, std::move(asked), std::move(done)};
   put_read(call, call.query_done.slot());
 }

@@ -157,7 +157,7 @@ void client_driver::on_stop(std::error_code why) {
 }
 
 void client_driver::give_up(replication::write what, duration left, detail::completion<write_signature> done,
-                             std::error_code why) {
+                            std::error_code why) {
   const bool is_inherited = done && heir_ && !done.slot().is_connected() && stopped() == asio::error::operation_aborted;
   if (is_inherited) return heir_(std::move(what), left, std::move(done), why);
   done(why, write_result{});
@@ -166,7 +166,7 @@ void client_driver::give_up(replication::write what, duration left, detail::comp
 // --- operations ---
 
 void client_driver::read(bytes key, consistency level, const read_options& options,
-                          detail::completion<read_signature> done) {
+                         detail::completion<read_signature> done) {
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, read_result{});
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
@@ -176,7 +176,7 @@ void client_driver::read(bytes key, consistency level, const read_options& optio
 }
 
 void client_driver::write(replication::write what, const write_options& options,
-                           detail::completion<write_signature> done) {
+                          detail::completion<write_signature> done) {
   // Check this at the call, so that no queue of writes forms that can never be sent.
   if (what.value.size() > config_.value_size_max) return done(errc::too_large, write_result{});
   if (options.timeout() <= duration{0}) return done(errc::invalid_argument, write_result{});
@@ -187,7 +187,7 @@ void client_driver::write(replication::write what, const write_options& options,
 }
 
 void client_driver::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
-                               detail::completion<query_signature> done) {
+                              detail::completion<query_signature> done) {
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
   call next{number, options.timeout(),
@@ -196,7 +196,7 @@ void client_driver::run_query(std::shared_ptr<const query> asked, consistency le
 }
 
 void client_driver::run_poll(query asked, const read_options& options, change_receiver&& early,
-                              detail::completion<query_signature> done) {
+                             detail::completion<query_signature> done) {
   if (early) asked.window = watch_window;
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);

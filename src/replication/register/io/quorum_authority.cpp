@@ -67,7 +67,7 @@ quorum_authority::quorum_authority(asio::any_io_executor executor, quorum_config
   auto board = std::make_unique<quorum_board>();
   auto writer = std::make_shared<voter_writer>(config.disk);
   binding_ = std::make_shared<quorum_driver>(std::move(executor), std::move(config), std::move(board),
-                                              std::move(writer), detail::random{detail::entropy()});
+                                             std::move(writer), detail::random{detail::entropy()});
 }
 
 quorum_authority::~quorum_authority() {
@@ -89,8 +89,7 @@ void quorum_authority::start_run(const binding& self, detail::completion<void(st
 void quorum_authority::start_ready(const binding& self, detail::completion<void(std::error_code, endpoint)> done) {
   const auto number = self->starting.reserve();
   detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.starting.cancel(number); });
-  net::submit(self,
-              [number, done = std::move(done)](quorum_driver& of) mutable { of.ready(number, std::move(done)); });
+  net::submit(self, [number, done = std::move(done)](quorum_driver& of) mutable { of.ready(number, std::move(done)); });
 }
 
 void quorum_authority::start_found(const binding& self, view first,
@@ -99,10 +98,9 @@ void quorum_authority::start_found(const binding& self, view first,
   const auto number = self->founding_calls.reserve();
   detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.founding_calls.cancel(number); });
   const auto time_of_day = time ? std::optional{microseconds_since_1970(*time)} : std::nullopt;
-  net::submit(self,
-              [number, first = std::move(first), time_of_day, done = std::move(done)](quorum_driver& of) mutable {
-                of.found(number, std::move(first), time_of_day, std::move(done));
-              });
+  net::submit(self, [number, first = std::move(first), time_of_day, done = std::move(done)](quorum_driver& of) mutable {
+    of.found(number, std::move(first), time_of_day, std::move(done));
+  });
 }
 
 void quorum_authority::start_force(const binding& self, surviving_copy copy, bool takes_any_copy,
@@ -122,8 +120,8 @@ void quorum_authority::start_next_event(const binding& self,
                                         detail::completion<void(std::error_code, quorum_event)> done) {
   const auto number = self->events.reserve();
   detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.events.cancel(number); });
-  net::submit(
-      self, [number, done = std::move(done)](quorum_driver& of) mutable { of.events.next(number, std::move(done)); });
+  net::submit(self,
+              [number, done = std::move(done)](quorum_driver& of) mutable { of.events.next(number, std::move(done)); });
 }
 
 std::error_code quorum_authority::use_voters(std::vector<voter_address> voters) {

@@ -169,7 +169,7 @@ void quorum_board::visit(const metric_sink& visit) const {
 // --- the binding ---
 
 quorum_driver::quorum_driver(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
-                               std::shared_ptr<voter_writer> writer, detail::random random)
+                             std::shared_ptr<voter_writer> writer, detail::random random)
     : driver{std::move(executor), quorum_driver_options(given, writer),
              quorum_core{proposer_config_of(given), random.fork("core")}},
       options{std::move(given)},
@@ -314,7 +314,7 @@ void quorum_driver::take_message(const node_id& from, const bytes& message) {
 // --- calls ---
 
 void quorum_driver::found(std::uint64_t number, view first, std::optional<std::uint64_t> time_of_day,
-                           view_completion waiting) {
+                          view_completion waiting) {
   std::error_code refusal;
   const bool ran = call([&](quorum_core& c, time_point now, quorum_core::sink& out) {
     refusal = c.found(std::move(first), time_of_day, now, out);

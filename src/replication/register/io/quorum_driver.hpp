@@ -51,7 +51,7 @@ public:
       std::variant<authority::read_handler, authority::view_handler, authority::done_handler, authority::quiet_handler>;
 
   quorum_driver(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
-                 std::shared_ptr<voter_writer> writer, detail::random random);
+                std::shared_ptr<voter_writer> writer, detail::random random);
 
   void ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting);
   void found(std::uint64_t number, view first, std::optional<std::uint64_t> time_of_day, view_completion waiting);

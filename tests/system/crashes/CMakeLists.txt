@@ -14,7 +14,7 @@ if(NOT ARTILLERY_FAIL_POINTS)
   target_compile_definitions(crash_victim PRIVATE ARTILLERY_FAIL_POINTS)
 endif()
 
-set(chaos "${PROJECT_SOURCE_DIR}/tests/endurance/chaos")
+set(chaos "${PROJECT_SOURCE_DIR}/tests/system/endurance/chaos")
 set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_test(crash_tests
   SOURCES crash_test.cpp "${chaos}/synced_copy.cpp" "${chaos}/synced_folder.cpp" "${demo}/child.cpp"

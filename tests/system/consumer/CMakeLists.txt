@@ -69,7 +69,7 @@ if(commit)
 endif()
 
 # Programs that compiled against a released commit must always compile.
-file(GLOB released RELATIVE "${PROJECT_SOURCE_DIR}/tests/released" "${PROJECT_SOURCE_DIR}/tests/released/*/CMakeLists.txt")
+file(GLOB released RELATIVE "${PROJECT_SOURCE_DIR}/tests/system/released" "${PROJECT_SOURCE_DIR}/tests/system/released/*/CMakeLists.txt")
 foreach(commit IN LISTS released)
   get_filename_component(commit "${commit}" DIRECTORY)
   consumer_test("programs of ${commit}" "../released/${commit}" "released_${commit}" "CMAKE_PREFIX_PATH=${prefix}")

@@ -7,7 +7,7 @@ guard=(--insecure) # with a key, the packets would be refused before they are re
 [ -x /usr/bin/python3 ] || skip "has no python3"
 for i in 1 2 3; do host "h$i" "10.9.0.$i/24"; done
 ip -n "$prefix-h3" addr add 198.51.100.7/32 dev eth0
-sender=$(dirname "$0")/../peers/bad_packets.py
+sender=$(dirname "$0")/../../peers/bad_packets.py
 
 agent h1 n1 --bind 10.9.0.1:7946 --provider links --provider mdns
 sought() { [ "$(at h2 "$ARTILLERY" seek artillery-node --cluster lab --provider "$1")" = 10.9.0.1:7946 ]; }

@@ -1,4 +1,4 @@
-# Data of released commits, and rolling upgrades from them, with real agents. tests/consumer builds the programs in the
+# Data of released commits, and rolling upgrades from them, with real agents. tests/system/consumer builds the programs in the
 # folders here. There is no judge under a sanitizer.
 if(NOT TARGET artillery OR NOT TARGET artillery_judge)
   return()

@@ -42,5 +42,5 @@ released_program(uses_c installed/c.c c)
 if(TARGET artillery::c AND EXISTS /usr/bin/python3)
   add_test(NAME store.py COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/programs/store.py")
   set_tests_properties(store.py PROPERTIES
-    ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../../../src/python;ARTILLERY_LIBRARY=$<TARGET_FILE:artillery::c>")
+    ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../../../../src/python;ARTILLERY_LIBRARY=$<TARGET_FILE:artillery::c>")
 endif()

@@ -10,7 +10,7 @@ fi
 commit=$1 folder=$2
 [[ ! -x "$folder/artillery" ]] || exit 0
 
-root=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
+root=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../..")
 if ! git -C "$root" cat-file -e "$commit^{commit}" 2>/dev/null; then
   echo "skipped: the commit $commit is not in the history of $root (in a shallow clone: git fetch --unshallow)" >&2
   exit 77

@@ -2,8 +2,8 @@
 # the program tests/discovery/mdns_peer.cpp. AVAHI is the directory of Avahi, which `./dev test --tier system` prepares.
 . "$(dirname "$0")/lab.sh"
 : "${MDNS_PEER:?the program mdns_peer}"
-peers=$(cd "$(dirname "$0")/../peers" && pwd)
-avahi_at=${AVAHI:-$(cd "$(dirname "$0")/../.." && pwd)/build/avahi}
+peers=$(cd "$(dirname "$0")/../../peers" && pwd)
+avahi_at=${AVAHI:-$(cd "$(dirname "$0")/../../.." && pwd)/build/avahi}
 
 now_ms() { date +%s%3N; }
 

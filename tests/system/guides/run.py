@@ -71,7 +71,7 @@ class Lab:
             case "from" | "not", _:
                 pass
             case _:
-                raise Wrong("this comment has the wrong form; see tests/guides/README.md")
+                raise Wrong("this comment has the wrong form; see tests/system/guides/README.md")
 
     def attempt(self, machine, commands):
         if "kubectl" not in commands.split():

@@ -21,7 +21,7 @@ if [[ -z ${ARTILLERY_OWN_MOUNTS:-} ]]; then
 fi
 
 packages=$(realpath "$1")
-tests=$(realpath "$(dirname "$0")/..")
+tests=$(realpath "$(dirname "$0")/../..")
 scratch=$(mktemp -d)
 clean_up() {
   umount --lazy "$scratch"
@@ -63,8 +63,8 @@ container true || skip "cannot run containers"
 
 mkdir "$root/packages"
 cp "$packages"/*.deb "$root/packages"
-cp -r "$tests/consumer/installed" "$root/programs"
-cp "$tests/packages/as-a-user.sh" "$root"
+cp -r "$tests/system/consumer/installed" "$root/programs"
+cp "$tests/system/packages/as-a-user.sh" "$root"
 cat >"$root/etc/systemd/system/as-a-user.service" <<'UNIT'
 [Unit]
 Wants=dbus.service
@@ -84,4 +84,4 @@ cat "$root/result"
 
 # The guides with the real apt-get and systemd. Their machines reach no mirror: they need what the packages depend on to be
 # installed still.
-"$tests/guides/run.py" --debian "$root" --packages "$packages" three-machines upgrade restore-a-backup
+"$tests/system/guides/run.py" --debian "$root" --packages "$packages" three-machines upgrade restore-a-backup

@@ -4,7 +4,7 @@ import dataclasses
 import pathlib
 import re
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 GUIDES = ROOT / "docs" / "guides"
 LINES_MAX = 95  # two screens; comments and the blank lines around them are not shown, and do not count
 # Programs that a machine of namespaces does not have. A block that uses one must say so.
@@ -41,7 +41,7 @@ def read_mark(place, mark):
     first, *options = mark.split("; ")
     verb, *words = first.split()
     if verb not in WITH_BLOCK + WITHOUT_BLOCK:
-        raise Wrong(f"{place}: unknown comment '{mark}'; tests/guides/README.md lists the known ones")
+        raise Wrong(f"{place}: unknown comment '{mark}'; tests/system/guides/README.md lists the known ones")
     for option in options:
         if option != "repeat" and not re.fullmatch(r"stand-in for [^:]+: .+", option):
             raise Wrong(f"{place}: unknown option '{option}'; expected 'repeat' or 'stand-in for PROGRAM: REASON'")
@@ -65,7 +65,7 @@ def read(name):
         elif part["language"] == "text" and last and last.verb == "on" and not last.shown:
             last.shown = part["text"]
         else:
-            raise Wrong(f"{place}: no comment says what to do with this block; see tests/guides/README.md")
+            raise Wrong(f"{place}: no comment says what to do with this block; see tests/system/guides/README.md")
     if steps and steps[-1].verb in WITH_BLOCK and not steps[-1].text:
         raise Wrong(f"{steps[-1].place}: no block follows this comment")
     return steps
