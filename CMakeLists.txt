@@ -45,6 +45,7 @@ if(ARTILLERY_TESTS OR ARTILLERY_EXAMPLES)
 endif()
 
 add_subdirectory(src)
+add_subdirectory(tools/support)
 if(ARTILLERY_TOOLS AND artillery_has_CLI11 AND artillery_has_json)
   add_subdirectory(tools)
 endif()

@@ -34,7 +34,7 @@ std::string own_network::missing() {
 own_network::own_network(std::string remarks, std::string device)
     : remarks_{std::move(remarks)}, device_{std::move(device)} {
   if (::unshare(CLONE_NEWNET) != 0) demo::throw_system_error("cannot make a network namespace");
-  space_ = tool::control::file_descriptor{::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)};
+  space_ = support::file_descriptor{::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)};
   if (!space_) demo::throw_system_error("cannot keep the network namespace");
   require({path_of("ip"), "link", "set", "lo", "up"});
   require({path_of("nft"),

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace peers {
 
@@ -41,7 +41,7 @@ public:
 private:
   std::string remarks_;
   std::string device_;
-  tool::control::file_descriptor space_;
+  support::file_descriptor space_;
 };
 
 }  // namespace peers

@@ -71,7 +71,7 @@ TEST_CASE("the stale socket and lock file of a killed agent are replaced", "[too
   tests::scratch_directory scratch;
   const std::string path = scratch.file("s.sock");
   {
-    tool::control::file_descriptor dead{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    support::file_descriptor dead{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
     const sockaddr_un address = tool::control::address_of(path);
     REQUIRE(::bind(dead.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
   }
@@ -95,7 +95,7 @@ TEST_CASE("a listener does not replace a file that is not a socket", "[tool][con
 TEST_CASE("a listener does not replace a socket on which another program listens", "[tool][control]") {
   tests::scratch_directory scratch;
   const std::string path = scratch.file("s.sock");
-  tool::control::file_descriptor other{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  support::file_descriptor other{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   const sockaddr_un address = tool::control::address_of(path);
   REQUIRE(::bind(other.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
   REQUIRE(::listen(other.number(), 1) == 0);

@@ -9,22 +9,20 @@
 #include <vector>
 
 #include "catch.hpp"
-#include "control/file_descriptor.hpp"
 #include "files.hpp"
 #include "notation.hpp"
+#include "support/file_descriptor.hpp"
 #include "tool/processes.hpp"
 
 namespace {
 
-using tool::control::file_descriptor;
-
 /// Returns a descriptor of the process that a line of the demo's output names as "pid N". It is readable once the
 /// process has ended.
-file_descriptor process_named_in(const std::string& line) {
+support::file_descriptor process_named_in(const std::string& line) {
   const std::size_t at = line.find(", pid ");
   if (at == std::string::npos) return {};
   const std::string digits = line.substr(at + 6, line.find(',', at + 1) - at - 6);
-  return file_descriptor{static_cast<int>(::syscall(SYS_pidfd_open, tool::parse_number(digits).value(), 0))};
+  return support::file_descriptor{static_cast<int>(::syscall(SYS_pidfd_open, tool::parse_number(digits).value(), 0))};
 }
 
 /// The command line of a demo whose files are in `scratch`, since a killed demo cannot remove them.
@@ -33,15 +31,15 @@ std::vector<std::string> demo_within(const tests::scratch_directory& scratch) {
 }
 
 /// Returns descriptors of the three agents that the demo starts.
-std::vector<file_descriptor> agents_of(demo::child& running) {
-  std::vector<file_descriptor> found;
+std::vector<support::file_descriptor> agents_of(demo::child& running) {
+  std::vector<support::file_descriptor> found;
   while (found.size() < 3) {
     if (auto process = process_named_in(tests::next_line(running))) found.push_back(std::move(process));
   }
   return found;
 }
 
-bool ends_soon(const file_descriptor& process) {
+bool ends_soon(const support::file_descriptor& process) {
   constexpr int patience_milliseconds = 10'000;
   pollfd one{process.number(), POLLIN, 0};
   return ::poll(&one, 1, patience_milliseconds) == 1;

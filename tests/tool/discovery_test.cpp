@@ -15,9 +15,9 @@
 
 #include "artillery/clock.hpp"
 #include "catch.hpp"
-#include "control/file_descriptor.hpp"
 #include "net/own_port.hpp"
 #include "nlohmann/json.hpp"
+#include "support/file_descriptor.hpp"
 #include "tool/processes.hpp"
 
 // Tests the commands that need no agent: discover, announce and seek.
@@ -68,7 +68,7 @@ public:
     REQUIRE(::unlockpt(screen_.number()) == 0);
     path_ = ::ptsname(screen_.number());
     // As long as this end is open, the screen can be read before the process has begun.
-    kept_ = tool::control::file_descriptor{::open(path_.c_str(), O_RDWR | O_NOCTTY | O_CLOEXEC)};
+    kept_ = support::file_descriptor{::open(path_.c_str(), O_RDWR | O_NOCTTY | O_CLOEXEC)};
   }
   /// The same command line, with its output on this terminal.
   [[nodiscard]] std::vector<std::string> line(const std::vector<std::string>& words) const {
@@ -92,8 +92,8 @@ public:
   }
 
 private:
-  tool::control::file_descriptor screen_{::posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC)};
-  tool::control::file_descriptor kept_;
+  support::file_descriptor screen_{::posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC)};
+  support::file_descriptor kept_;
   std::string path_;
 };
 

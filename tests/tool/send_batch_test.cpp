@@ -8,8 +8,8 @@
 #include <string>
 
 #include "catch.hpp"
-#include "control/file_descriptor.hpp"
 #include "net/no_descriptors.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::agent {
 namespace {
@@ -19,8 +19,8 @@ struct batched_link final : send_batch::sender {
   explicit batched_link(std::string to_send) : text{std::move(to_send)} {
     std::array<int, 2> ends{};
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0);
-    near = control::file_descriptor{ends[0]};
-    far = control::file_descriptor{ends[1]};
+    near = support::file_descriptor{ends[0]};
+    far = support::file_descriptor{ends[1]};
   }
   void batch_sent(std::size_t count) override { sent = count; }
 
@@ -34,8 +34,8 @@ struct batched_link final : send_batch::sender {
   }
 
   std::string text;
-  control::file_descriptor near;
-  control::file_descriptor far;
+  support::file_descriptor near;
+  support::file_descriptor far;
   std::optional<std::size_t> sent;
 };
 

@@ -99,7 +99,7 @@ add_library(artillery_command STATIC
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(artillery_command
-  PUBLIC artillery_node CLI11::CLI11 nlohmann_json::nlohmann_json
+  PUBLIC artillery_node artillery_support CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE artillery_warnings)
 # Only one file depends on each optional component, so that adding a component compiles little again.
 set_source_files_properties(key_support.cpp providers.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

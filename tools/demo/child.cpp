@@ -37,12 +37,11 @@ child::child(const std::vector<std::string>& words, const std::string& remarks_f
   const auto their_input = input_of(reads);
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0) throw_system_error("cannot create a pipe");
-  output_ = tool::control::file_descriptor{ends[0]};
-  const tool::control::file_descriptor theirs{ends[1]};
+  output_ = support::file_descriptor{ends[0]};
+  const support::file_descriptor theirs{ends[1]};
   // Only the end of the parent is non-blocking: programs expect a blocking standard output.
   ::fcntl(theirs.number(), F_SETFL, 0);
-  const tool::control::file_descriptor remarks{
-      ::open(remarks_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)};
+  const support::file_descriptor remarks{::open(remarks_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)};
   if (!remarks) throw_system_error("cannot open " + remarks_file);
   std::vector<char*> arguments;
   for (const std::string& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
@@ -51,16 +50,16 @@ child::child(const std::vector<std::string>& words, const std::string& remarks_f
   pid_ = ::fork();
   if (pid_ < 0) throw_system_error("cannot start a process");
   if (pid_ == 0) become(arguments.data(), their_input.number(), theirs.number(), remarks.number(), self);
-  end_ = tool::control::file_descriptor{static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0))};
+  end_ = support::file_descriptor{static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0))};
 }
 
-tool::control::file_descriptor child::input_of(input reads) {
-  if (reads == input::nothing) return tool::control::file_descriptor{::open("/dev/null", O_RDONLY | O_CLOEXEC)};
+support::file_descriptor child::input_of(input reads) {
+  if (reads == input::nothing) return support::file_descriptor{::open("/dev/null", O_RDONLY | O_CLOEXEC)};
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw_system_error("cannot create a pipe");
-  input_ = tool::control::file_descriptor{ends[1]};
+  input_ = support::file_descriptor{ends[1]};
   ::fcntl(input_.number(), F_SETFL, O_NONBLOCK);
-  return tool::control::file_descriptor{ends[0]};
+  return support::file_descriptor{ends[0]};
 }
 
 void child::tell(const std::string& line) const {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace demo {
 
@@ -46,13 +46,13 @@ public:
 private:
   void keep_status(int status) noexcept;
   /// Returns the child's end of its standard input, and keeps the other end.
-  [[nodiscard]] tool::control::file_descriptor input_of(input reads);
+  [[nodiscard]] support::file_descriptor input_of(input reads);
 
   pid_t pid_ = -1;
   std::optional<int> result_;
-  tool::control::file_descriptor input_;
-  tool::control::file_descriptor output_;
-  tool::control::file_descriptor end_;
+  support::file_descriptor input_;
+  support::file_descriptor output_;
+  support::file_descriptor end_;
   std::string partial_;
 };
 

@@ -38,12 +38,12 @@ scratch_directory::~scratch_directory() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-tool::control::file_descriptor interrupts() {
+support::file_descriptor interrupts() {
   sigset_t wanted;
   ::sigemptyset(&wanted);
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) ::sigaddset(&wanted, number);
   if (::sigprocmask(SIG_BLOCK, &wanted, nullptr) != 0) throw_system_error("cannot block signals");
-  tool::control::file_descriptor made{::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK)};
+  support::file_descriptor made{::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK)};
   if (!made) throw_system_error("cannot watch for signals");
   return made;
 }
@@ -54,7 +54,7 @@ std::uint16_t free_discovery_port() {
   const auto start = static_cast<std::uint16_t>(::getpid() % (end - first));
   for (std::uint16_t i = 0; i < end - first; ++i) {
     const auto port = static_cast<std::uint16_t>(first + (start + i) % (end - first));
-    const tool::control::file_descriptor probe{::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+    const support::file_descriptor probe{::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 /// Resources of the system for one run.
 namespace demo {
@@ -24,7 +24,7 @@ private:
 };
 
 /// Blocks SIGINT, SIGTERM and SIGHUP. Returns a descriptor that becomes readable when one of them arrives.
-[[nodiscard]] tool::control::file_descriptor interrupts();
+[[nodiscard]] support::file_descriptor interrupts();
 
 /// Finds a free UDP port outside the range that the system assigns. Another run may use the same port: discovery shares
 /// it, and each run has its own cluster name.

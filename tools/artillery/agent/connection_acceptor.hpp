@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "agent/agent_log.hpp"
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::agent {
 
@@ -54,7 +54,7 @@ public:
 private:
   /// Accepts a connection, if there still is one. Asio itself would accept a socket that child processes inherit.
   std::error_code accept_into(socket& accepted) {
-    control::file_descriptor next{::accept4(listening_.native_handle(), nullptr, nullptr, SOCK_CLOEXEC)};
+    support::file_descriptor next{::accept4(listening_.native_handle(), nullptr, nullptr, SOCK_CLOEXEC)};
     if (!next) {
       const bool is_gone = errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
       return is_gone ? std::error_code{} : std::error_code{errno, std::system_category()};

@@ -54,7 +54,7 @@ void redis_server::welcome(tcp::socket socket) {
     return;
   }
   std::error_code error;
-  control::file_descriptor opened{socket.release(error)};
+  support::file_descriptor opened{socket.release(error)};
   if (error) return;
   ++clients_;
   thread& next = threads_[last_number_ % threads_.size()];
@@ -64,7 +64,7 @@ void redis_server::welcome(tcp::socket socket) {
 }
 
 /// Runs on that thread.
-void redis_server::serve(thread& here, control::file_descriptor opened, std::uint64_t number) {
+void redis_server::serve(thread& here, support::file_descriptor opened, std::uint64_t number) {
   tcp::socket socket{here.service.executor()};
   std::error_code error;
   socket.assign(bound_.is_v6() ? tcp::v6() : tcp::v4(), opened.number(), error);

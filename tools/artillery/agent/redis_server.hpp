@@ -43,7 +43,7 @@ private:
   };
 
   void welcome(asio::ip::tcp::socket socket);
-  void serve(thread& here, control::file_descriptor opened, std::uint64_t number);
+  void serve(thread& here, support::file_descriptor opened, std::uint64_t number);
 
   redis::request_reader::limits allowed_;
   std::size_t clients_max_;

@@ -27,8 +27,8 @@ void require_call(int error, const char* what) {
 }
 
 /// A file in memory. Unlike with a pipe, a process that does not read its input cannot block the writer.
-control::file_descriptor file_with(std::string_view text) {
-  control::file_descriptor file{::memfd_create("event", MFD_CLOEXEC)};
+support::file_descriptor file_with(std::string_view text) {
+  support::file_descriptor file{::memfd_create("event", MFD_CLOEXEC)};
   require_call(file ? 0 : errno, "memfd_create");
   for (std::size_t at = 0; at < text.size();) {
     const ssize_t written = ::pwrite(file.number(), text.data() + at, text.size() - at, static_cast<off_t>(at));
@@ -96,11 +96,11 @@ struct spawn_steps {
 
 script_process::script_process(const std::string& line, const std::string& input,
                                const std::vector<std::string>& variables) {
-  const control::file_descriptor event = file_with(input);
+  const support::file_descriptor event = file_with(input);
   std::array<int, 2> ends{};
   require_call(::pipe2(ends.data(), O_CLOEXEC) == 0 ? 0 : errno, "pipe");
-  pipe_ = control::file_descriptor{ends[0]};
-  const control::file_descriptor written{ends[1]};
+  pipe_ = support::file_descriptor{ends[0]};
+  const support::file_descriptor written{ends[1]};
   ::fcntl(pipe_.number(), F_SETFL, O_NONBLOCK);
 
   spawn_steps steps;
@@ -110,7 +110,7 @@ script_process::script_process(const std::string& line, const std::string& input
   require_call(::posix_spawn(&pid_, "/bin/sh", &steps.files, &steps.attributes, const_cast<char* const*>(words.data()),
                              environment_with(variables).data()),
                "/bin/sh");
-  end_ = control::file_descriptor{static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0))};
+  end_ = support::file_descriptor{static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0))};
 }
 
 /// Does not reap the process, so that its id, which is that of its group, stays reserved.

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::agent {
 
@@ -40,8 +40,8 @@ private:
   void read_output();
 
   pid_t pid_ = 0;                 ///< 0: reaped
-  control::file_descriptor end_;  ///< readable when the process has ended; none before Linux 5.3
-  control::file_descriptor pipe_;
+  support::file_descriptor end_;  ///< readable when the process has ended; none before Linux 5.3
+  support::file_descriptor pipe_;
   std::string output_;
 };
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "byte_json.hpp"
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::agent {
 
@@ -42,7 +42,7 @@ artillery::membership::tag_map tags_from_pairs(const nlohmann::json& pairs) {
 /// Writes a new file that only this user can read. Returns false with `errno`.
 bool write_synced(int directory, const char* name, std::string_view text) {
   ::unlinkat(directory, name, 0);
-  const control::file_descriptor file{::openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  const support::file_descriptor file{::openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
   if (!file) return false;
   while (!text.empty()) {
     const ssize_t written = ::write(file.number(), text.data(), text.size());
@@ -55,7 +55,7 @@ bool write_synced(int directory, const char* name, std::string_view text) {
 }  // namespace
 
 std::optional<tag_record> read_tag_file(const std::string& directory) {
-  const control::file_descriptor file{::open((directory + "/tags").c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+  const support::file_descriptor file{::open((directory + "/tags").c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
   if (!file && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
   if (!file) throw std::system_error{errno, std::generic_category()};
   std::string text(tag_file_size_max, '\0');
@@ -76,7 +76,7 @@ std::error_code write_tag_file(const std::string& directory, const tag_record& r
                                     {"configured", tags_to_pairs(record.configured)},
                                     {"current", tags_to_pairs(record.current)}}) +
                            '\n';
-  const control::file_descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  const support::file_descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!opened) return {errno, std::generic_category()};
   const int at = opened.number();
   const bool is_replaced = record.current == record.configured

@@ -11,8 +11,8 @@
 
 #include "artillery/asio_endpoint.hpp"
 #include "artillery/clock.hpp"
-#include "control/file_descriptor.hpp"
 #include "exit_code.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::agent {
 
@@ -20,7 +20,7 @@ namespace tool::agent {
 inline asio::ip::tcp::acceptor try_listen(const asio::any_io_executor& executor, const artillery::endpoint& at,
                                           std::error_code& error) {
   const auto local = artillery::to_asio<asio::ip::tcp::endpoint>(at);
-  control::file_descriptor opened{
+  support::file_descriptor opened{
       ::socket(local.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, local.protocol().protocol())};
   asio::ip::tcp::acceptor made{executor};
   if (!opened) {

@@ -63,7 +63,7 @@ std::string what_may_be_missing(const artillery::directory_backup& found) {
 }
 
 /// Keeps signals from ending the process, so that the command can remove its incomplete file.
-control::file_descriptor catch_interrupts() {
+support::file_descriptor catch_interrupts() {
   std::signal(SIGXFSZ, SIG_IGN);
   return catch_signals({SIGINT, SIGTERM, SIGHUP});
 }
@@ -71,7 +71,7 @@ control::file_descriptor catch_interrupts() {
 exit_code back_up_without_agent(const backup_options& options, const std::string& directory) {
   std::optional<progress_line> progress{std::in_place};
   const bool writes_file = options.confirmed && options.file != "-";
-  const control::file_descriptor interrupts = writes_file ? catch_interrupts() : control::file_descriptor{};
+  const support::file_descriptor interrupts = writes_file ? catch_interrupts() : support::file_descriptor{};
   const auto show = [&](std::uint64_t done, std::uint64_t all) {
     if (pollfd caught{interrupts.number(), POLLIN, 0}; ::poll(&caught, 1, 0) > 0) throw control::interrupted{};
     show_reading(*progress, done, all);
@@ -105,7 +105,7 @@ exit_code run(const backup_options& options) {
   if (is_output && ::isatty(STDOUT_FILENO) == 1)
     throw failure{exit_code::wrong_use, "a backup is not text: redirect standard output to a file or another program"};
   if (options.directory) return back_up_without_agent(options, *options.directory);
-  const control::file_descriptor interrupts = catch_interrupts();
+  const support::file_descriptor interrupts = catch_interrupts();
   control::client client{options.common.socket_path()};
   client.interrupt_on(interrupts.number());
   artillery::replication::backup_file file{options.file};

@@ -5,12 +5,12 @@
 #include <csignal>
 #include <initializer_list>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool {
 
 /// Blocks signals, and returns a descriptor from which they can be read. SIGHUP stays ignored under `nohup`.
-[[nodiscard]] inline control::file_descriptor catch_signals(std::initializer_list<int> numbers) {
+[[nodiscard]] inline support::file_descriptor catch_signals(std::initializer_list<int> numbers) {
   sigset_t caught;
   ::sigemptyset(&caught);
   for (const int number : numbers) {
@@ -19,7 +19,7 @@ namespace tool {
     if (number != SIGHUP || inherited.sa_handler != SIG_IGN) ::sigaddset(&caught, number);
   }
   ::sigprocmask(SIG_BLOCK, &caught, nullptr);
-  return control::file_descriptor{::signalfd(-1, &caught, SFD_CLOEXEC | SFD_NONBLOCK)};
+  return support::file_descriptor{::signalfd(-1, &caught, SFD_CLOEXEC | SFD_NONBLOCK)};
 }
 
 }  // namespace tool

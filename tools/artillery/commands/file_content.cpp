@@ -65,7 +65,7 @@ output_file::output_file(const std::string& file) : shown_{file}, target_{file} 
   const bool exists = ::stat(file.c_str(), &facts) == 0;
   const bool is_descriptor = file.starts_with("/dev/std") || file.starts_with("/dev/fd/") || file.starts_with("/proc/");
   if (is_descriptor || (exists && !S_ISREG(facts.st_mode))) {
-    opened_ = control::file_descriptor{::open(file.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC)};
+    opened_ = support::file_descriptor{::open(file.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC)};
     if (!opened_) fail("open", shown_);
     return;
   }
@@ -74,7 +74,7 @@ output_file::output_file(const std::string& file) : shown_{file}, target_{file} 
   interrupts_ = catch_signals({SIGINT, SIGTERM, SIGHUP});
   std::signal(SIGXFSZ, SIG_IGN);
   std::string name = std::filesystem::path{target_}.replace_filename(".artillery-partial-XXXXXX").string();
-  opened_ = control::file_descriptor{::mkostemp(name.data(), O_CLOEXEC)};
+  opened_ = support::file_descriptor{::mkostemp(name.data(), O_CLOEXEC)};
   if (!opened_) fail("create a file beside", shown_);
   partial_ = std::move(name);
   const mode_t mask = ::umask(0);

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 // All functions throw `failure` if a file cannot be read or written.
 namespace tool {
@@ -25,7 +25,7 @@ public:
 
 private:
   std::string shown_;
-  control::file_descriptor opened_;
+  support::file_descriptor opened_;
   std::optional<std::uint64_t> size_;
   bool has_ended_ = false;
 };
@@ -51,8 +51,8 @@ private:
   std::string shown_;
   std::string target_;
   std::string partial_;  ///< empty: there is none
-  control::file_descriptor interrupts_;
-  control::file_descriptor opened_;
+  support::file_descriptor interrupts_;
+  support::file_descriptor opened_;
 };
 
 }  // namespace tool

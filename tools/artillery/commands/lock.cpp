@@ -147,7 +147,7 @@ exit_code run(const lock_options& options) {
   deadlines.note(held.reply, held.made_at);
   sigset_t inherited;
   ::sigprocmask(SIG_BLOCK, nullptr, &inherited);
-  const control::file_descriptor signals = catch_signals({SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGCHLD});
+  const support::file_descriptor signals = catch_signals({SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGCHLD});
   std::optional<locked_program> program;
   if (deadlines.has_time()) begin_work(options, std::move(held.reply), inherited, program);
   try {

@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "byte_json.hpp"
-#include "control/file_descriptor.hpp"
 #include "output/table.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::config {
 
@@ -238,7 +238,7 @@ std::vector<setting> read_settings(const std::string& path) {
     return mistake(path, 0, "cannot read the configuration file: " + std::generic_category().message(errno));
   };
   // A pipe would block the agent, and be empty at a reload.
-  const control::file_descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
+  const support::file_descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
   struct stat about{};
   if (!file || ::fstat(file.number(), &about) != 0) throw unreadable();
   if (!S_ISREG(about.st_mode)) throw mistake(path, 0, "expected a regular file, not a directory, pipe or device");

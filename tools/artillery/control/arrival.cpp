@@ -8,8 +8,8 @@
 #include <chrono>
 #include <filesystem>
 
-#include "control/file_descriptor.hpp"
 #include "exit_code.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::control {
 
@@ -29,7 +29,7 @@ constexpr std::chrono::milliseconds look_interval{50};
 
 void wait_for_change(const std::string& path, artillery::time_point deadline) {
   using std::chrono::milliseconds;
-  const file_descriptor changes{::inotify_init1(IN_CLOEXEC | IN_NONBLOCK)};
+  const support::file_descriptor changes{::inotify_init1(IN_CLOEXEC | IN_NONBLOCK)};
   if (changes) ::inotify_add_watch(changes.number(), existing_directory(path).c_str(), IN_CREATE | IN_MOVED_TO);
   const auto left = std::chrono::ceil<milliseconds>(deadline - artillery::clock::now());
   pollfd one{changes.number(), POLLIN, 0};

@@ -49,7 +49,7 @@ bool is_absence(int number) noexcept {
 
 /// Whether an agent listens at this socket. An agent that was killed leaves its socket behind.
 bool has_agent(const std::string& path) {
-  const file_descriptor socket{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  const support::file_descriptor socket{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   const sockaddr_un address = address_of(path);
   const int result = ::connect(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
   return result == 0 || errno == EAGAIN;
@@ -193,7 +193,7 @@ void client::wait_for_news(artillery::time_point deadline) {
 
 bool client::wait_for_end(artillery::time_point deadline) {
   const auto peer = peer_of(socket_.number());
-  const file_descriptor process{peer ? static_cast<int>(::syscall(SYS_pidfd_open, peer->pid, 0)) : -1};
+  const support::file_descriptor process{peer ? static_cast<int>(::syscall(SYS_pidfd_open, peer->pid, 0)) : -1};
   try {
     if (process) {
       wait_for(process.number(), POLLIN, deadline);

@@ -5,9 +5,9 @@
 #include <string_view>
 
 #include "artillery/clock.hpp"
-#include "control/file_descriptor.hpp"
 #include "control/message.hpp"
 #include "exit_code.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::control {
 
@@ -71,7 +71,7 @@ private:
   void wait_for(int descriptor, short events, artillery::time_point deadline) const;
 
   std::string path_;
-  file_descriptor socket_;
+  support::file_descriptor socket_;
   int interrupt_ = -1;  // poll ignores -1
   int output_ = -1;     // likewise
   decoder decoder_;

@@ -69,7 +69,7 @@ void listener::lock(artillery::time_point until) {
   // nothing: the path names another file, or none, and the loop tries again.
   constexpr int rounds_max = 16;
   for (int round = 0; round < rounds_max; ++round) {
-    lock_ = file_descriptor{::open(lock_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
+    lock_ = support::file_descriptor{::open(lock_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!lock_) fail("cannot open " + lock_path_);
     if (::flock(lock_.number(), LOCK_EX | LOCK_NB) != 0) {
       if (errno != EWOULDBLOCK) fail("cannot lock " + lock_path_);
@@ -100,7 +100,7 @@ void listener::remove_stale() const {
   if (!S_ISSOCK(found.st_mode))
     throw failure{exit_code::failed, path_ + " exists and is not a socket; remove it, or choose another --socket"};
   // No agent holds the lock, but another program may listen here.
-  file_descriptor probe{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  support::file_descriptor probe{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   if (!probe) fail("cannot create a socket");
   const sockaddr_un address = address_of(path_);
   if (::connect(probe.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 || errno == EAGAIN) {
@@ -115,7 +115,7 @@ void listener::remove_stale() const {
 
 void listener::bind() {
   constexpr int backlog = SOMAXCONN;
-  socket_ = file_descriptor{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  socket_ = support::file_descriptor{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   if (!socket_) fail("cannot create a socket");
   // Done before the file exists, so that other users can never connect.
   if (::fchmod(socket_.number(), 0600) != 0) fail("cannot set the mode of the socket");

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "artillery/clock.hpp"
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::control {
 
@@ -30,8 +30,8 @@ private:
 
   std::string path_;
   std::string lock_path_;
-  file_descriptor lock_;
-  file_descriptor socket_;
+  support::file_descriptor lock_;
+  support::file_descriptor socket_;
 };
 
 }  // namespace tool::control

@@ -9,19 +9,19 @@
 #include <cerrno>
 #include <chrono>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::control {
 
 bool wait_for_release(const std::string& path, artillery::time_point deadline) {
   using std::chrono::milliseconds;
-  const file_descriptor events{::inotify_init1(IN_CLOEXEC | IN_NONBLOCK)};
+  const support::file_descriptor events{::inotify_init1(IN_CLOEXEC | IN_NONBLOCK)};
   const bool is_watched =
       events && ::inotify_add_watch(events.number(), path.c_str(), IN_CLOSE_WRITE | IN_DELETE_SELF | IN_ATTRIB) >= 0;
   if (!is_watched && errno == ENOENT) return true;
   // The lock may have been released before the watch began. Opened read-only, because closing it must not cause an
   // event.
-  const file_descriptor probe{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  const support::file_descriptor probe{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   while (true) {
     if (!probe || ::flock(probe.number(), LOCK_EX | LOCK_NB) == 0) return true;
     const auto left = std::chrono::ceil<milliseconds>(deadline - artillery::clock::now());

@@ -13,9 +13,9 @@
 #include "agent/report.hpp"
 #include "artillery/prometheus.hpp"
 #include "artillery/version.hpp"
-#include "control/file_descriptor.hpp"
 #include "http/latency.hpp"
 #include "output/table.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::http {
 
@@ -133,7 +133,7 @@ void add_latency_metrics(metrics_writer& to) {
 
 /// Returns 0 if the system does not say.
 std::uint64_t resident_pages() {
-  const control::file_descriptor file{::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)};
+  const support::file_descriptor file{::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)};
   std::array<char, 64> text{};
   std::uint64_t pages = 0;
   if (!file || ::read(file.number(), text.data(), text.size()) <= 0) return 0;

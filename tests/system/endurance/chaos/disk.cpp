@@ -9,7 +9,7 @@
 #include <iterator>
 #include <utility>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 #include "system_failure.hpp"
 
 namespace chaos {
@@ -67,7 +67,7 @@ std::vector<std::string> disk::environment() const {
 
 void disk::fill() const {
   const std::string path = contents_.path() + '/' + synced_folder::filler;
-  const tool::control::file_descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
+  const support::file_descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   off_t size = 0;
   for (off_t piece = off_t{16} << 20U; piece >= 4096; piece /= 2) {
     while (::posix_fallocate(file.number(), size, piece) == 0) size += piece;

@@ -12,7 +12,7 @@
 #include <system_error>
 #include <utility>
 
-#include "control/file_descriptor.hpp"
+#include "support/file_descriptor.hpp"
 #include "synced_copy.hpp"
 #include "system_failure.hpp"
 
@@ -20,7 +20,6 @@ namespace chaos {
 namespace {
 
 namespace fs = std::filesystem;
-using tool::control::file_descriptor;
 
 constexpr std::size_t sector = 512;
 
@@ -41,8 +40,8 @@ ino_t inode_of(const std::string& path) {
   return about.st_ino;
 }
 
-file_descriptor opened(const std::string& path) {
-  file_descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+support::file_descriptor opened(const std::string& path) {
+  support::file_descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!file) demo::throw_system_error("cannot open " + path);
   return file;
 }

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "child.hpp"
-#include "control/file_descriptor.hpp"
 #include "exit_code.hpp"
 #include "program_path.hpp"
+#include "support/file_descriptor.hpp"
 #include "system_failure.hpp"
 
 namespace failover {
@@ -99,7 +99,7 @@ void network::remove() const noexcept {
 
 void network::enter_as_client() const {
   const std::string file = "/run/netns/" + space_of(clients);
-  const tool::control::file_descriptor there{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
+  const support::file_descriptor there{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!there || ::setns(there.number(), CLONE_NEWNET) != 0) demo::throw_system_error("cannot enter " + file);
 }
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace tool::control {
+namespace support {
 
 /// Owns one file descriptor.
 class file_descriptor {
@@ -30,4 +30,4 @@ private:
   int number_ = -1;
 };
 
-}  // namespace tool::control
+}  // namespace support
