@@ -8,6 +8,6 @@ artillery_library(membership
     transport/address_monitor.cpp transport/datagram_channel.cpp transport/own_address.cpp transport/path_monitor.cpp
     transport/stream_table.cpp
     wire/message.cpp wire/message_items.cpp
-    io/cluster.cpp io/cluster_state.cpp io/group_receiver.cpp io/member_snapshot.cpp io/named_seeds.cpp io/problems.cpp
-    io/snapshot_keeper.cpp io/subscription.cpp io/surroundings.cpp
+    io/address_source.cpp io/cluster.cpp io/cluster_state.cpp io/group_receiver.cpp io/member_snapshot.cpp
+    io/named_seeds.cpp io/problem_log.cpp io/shared_view.cpp io/snapshot_keeper.cpp io/subscription.cpp
   LINKS base net)

@@ -10,9 +10,6 @@
 namespace artillery::membership {
 namespace {
 
-/// Number of nodes of other clusters that one input, or several in a row, can report.
-constexpr std::size_t foreign_max = 16;
-
 /// Number of times that an origin renews its facts within `sequence_jump_max` events.
 constexpr std::uint64_t facts_per_jump = 4;
 
@@ -95,7 +92,7 @@ void core::expire(time_point now, effects_type& out) {
   const step_context step = make_step(now, out);
   detect_pause(step);
   datagrams_.refill(now);
-  if (leave_.has_timed_out(now)) return finish_leave();
+  if (leave_.has_timed_out(now)) return finish_leave(step);
   expire_probe(step);
   detector_.expire_relays(datagrams_, step);
   while (member_row* row = roster_.expired_suspect(now)) declare_failed(*row, step);
@@ -175,13 +172,13 @@ void core::finish_input(const step_context& step) {
   reconnector_.schedule(step);
   roster_.schedule(step);
   if (!self_.is_leaving()) return;
-  if (present() == 0 || (leave_.is_acknowledged() && !gossip_.has_own_news(self_.id()))) finish_leave();
+  if (present() == 0 || (leave_.is_acknowledged() && !gossip_.has_own_news(self_.id()))) finish_leave(step);
 }
 
-void core::finish_leave() {
+void core::finish_leave(const step_context& step) {
   self_.finish_leave();
-  messages_.give_up_all(errc::has_left);
-  queries_.end_all();
+  messages_.give_up_all(errc::has_left, step);
+  queries_.end_all(step);
 }
 
 // ---- the user's calls ----
@@ -291,11 +288,11 @@ std::error_code core::query(std::uint64_t call, std::string topic, bytes payload
   const step_context step = make_step(now, out);
   auto [open, asks] = queries::prepare(call, options, events_, step);
   if (asks == nullptr) {
-    queries_.ask_directly(std::move(open), std::move(topic), std::move(payload), events_.next_time(), now);
+    queries_.ask_directly(std::move(open), std::move(topic), std::move(payload), events_.next_time(), step);
     finish_input(step);
   } else {
     publish_event(std::move(topic), std::move(payload), std::move(asks), step);
-    queries_.ask(std::move(open));
+    queries_.ask(std::move(open), step);
   }
   return {};
 }
@@ -364,7 +361,7 @@ void core::on_datagram(const endpoint& from, packet& m, const step_context& step
     case message_kind::direct: {
       const auto& d = std::get<direct>(body);
       const member_row* answerer = messages_.on_direct(from, d, datagrams_, step);
-      if (answerer != nullptr) queries_.take(d.question, answerer->key, &d.payload, counters_);
+      if (answerer != nullptr) queries_.take(d.question, answerer->key, &d.payload, step);
       return;
     }
     case message_kind::receipt: return messages_.on_receipt(from, std::get<receipt>(body), step);
@@ -389,7 +386,7 @@ void core::on_frame(const connection& from, bytes_view frame, const step_context
     if (is_served) streams_.send(*by, stranger{}, step);
     const endpoint peer = by->peer;
     abort_stream(*by, step);
-    return seeds_.on_foreign(peer);
+    return seed_list::on_foreign(peer, step);
   }
   if (const auto* part = std::get_if<push_pull>(&read.value.body)) return on_push_pull(*by, *part, step);
   if (is_served) return on_request(*by, read.value.body, step);
@@ -406,7 +403,7 @@ void core::on_request(stream& by, const message_body& body, const step_context& 
   }
   if (const auto* d = std::get_if<direct>(&body)) {
     const member_row* answerer = messages_.on_direct(by, *d, streams_, step);
-    if (answerer != nullptr) queries_.take(d->question, answerer->key, &d->payload, counters_);
+    if (answerer != nullptr) queries_.take(d->question, answerer->key, &d->payload, step);
     return;
   }
   streams_.close(by.number, step);  // an unexpected frame
@@ -467,7 +464,7 @@ void core::drop(std::error_code why, const connection& from) {
     ++counters_.dropped_wrong_cluster;
     // An accepted stream comes from a port that says nothing about its node.
     const bool names_node = !from.is_stream || from.outgoing();
-    if (names_node && foreign_.size() < foreign_max) foreign_.push_back(from.peer);
+    if (names_node) notices_.emplace_back(foreign_node{from.peer});
   } else if (why == errc::checksum_mismatch) {
     ++counters_.dropped_checksum_mismatch;
   } else {
@@ -477,10 +474,10 @@ void core::drop(std::error_code why, const connection& from) {
 
 /// Sends the first frame on a stream that this node has opened.
 void core::on_opened(stream& by, const step_context& step) {
-  if (!streams_.verify_peer(by, by.who)) return abort_stream(by, step);
+  if (!stream_table::verify_peer(by, by.who, step)) return abort_stream(by, step);
   by.up = true;
   member_row* partner = roster_.table().present_at(by.peer);
-  if (partner != nullptr) paths_.on_opened(*partner);
+  if (partner != nullptr) paths_.on_opened(*partner, step);
   if (sends_later(by.purpose)) {
     by.deadline = step.now + config_.stream_timeout;
   } else if (by.purpose == stream_purpose::ping) {
@@ -560,7 +557,7 @@ void core::on_ping_request(const endpoint& from, const ping_request& m, const st
 void core::on_datagram_ack(const endpoint& from, const ack& m, const step_context& step) {
   member_table& rows = roster_.table();
   if (member_row* row = detector_.acking_target(from, m, rows)) paths_.choose_way(*row, from, rows, step);
-  paths_.on_ack(from, m, rows, step.now);
+  paths_.on_ack(from, m, rows, step);
   if (const member_row* row = detector_.measure_round_trip(from, m, rows, step.now)) {
     publish_address(addresses_.on_observed(*row, m.seen_at, step), step);
   }
@@ -584,7 +581,7 @@ void core::on_ack(const endpoint& from, const ack& m, const step_context& step) 
   } else if (const auto* probed = std::get_if<failure_detector::probe_success>(&answered)) {
     member_row* row = probed->is_detour ? roster_.table().find(probed->target) : nullptr;
     if (row != nullptr && row->present()) {
-      paths_.on_detour(*row);
+      paths_.on_detour(*row, step);
       check_member(*row, step);  // perhaps only one datagram was lost
     }
     compare(m.digests, from, step);
@@ -716,7 +713,7 @@ void core::update_member(member_row& row, const standing& next, const claim& hea
     if (reconnector_.on_member_back(step)) streams_.open(stream_purpose::exchange, row.at(), step);
   }
   const bool is_alive = next.state == member_state::alive;
-  if (is_alive && change.before != member_state::alive) paths_.on_refutation(row);
+  if (is_alive && change.before != member_state::alive) path_monitor::on_refutation(row, step);
   roster_.enter_state(row, change, heard.accuser, step);
   if (is_alive) addresses_.on_alive_claim(row, step);
 }
@@ -759,7 +756,7 @@ void core::reap(const step_context& step) {
     retire(id);
     events_.forget(id);
     event_repair_.forget(id);
-    messages_.forget(id);
+    messages_.forget(id, step);
     roster_.erase(id);
   }
 }
@@ -769,7 +766,7 @@ void core::carry_out(self_action action, const step_context& step) {
   if (action == self_action::ping_rival) return check_twin(self_.rival_check(), step);
   if (action == self_action::publish_new_boot) {
     events_.restamp(self_.boot());
-    messages_.give_up_spoken();
+    messages_.give_up_spoken(step);
     queries_.stop_repeating();
   }
   self_.renew_facts(events_.sent());
@@ -840,7 +837,7 @@ void core::on_push_pull(stream& by, const push_pull& m, const step_context& step
   if (!by.introduced && !m.entries.empty()) {
     by.introduces |= present() == 0;
     const claim& sender = m.entries.front().claim;
-    if (!streams_.verify_peer(by, sender.about)) return abort_stream(by, step);
+    if (!stream_table::verify_peer(by, sender.about, step)) return abort_stream(by, step);
     apply(sender, *how, step);
     if (!roster_.admits(sender, config_)) return streams_.close(number, step);
     streams_.find(number)->introduced = true;

@@ -76,32 +76,19 @@ public:
   std::error_code set_tags(tag_map tags, time_point now, effects_type& out);
   /// Removes a member that failed or left from the lists of all members.
   std::error_code forget(const node_id& id, time_point now, effects_type& out);
-  /// Sends a message to one member. If this returns no error, `take_finished` reports the result under the number
+  /// Sends a message to one member. If this returns no error, a notice reports the result under the number
   /// `call`.
   std::error_code send(std::uint64_t call, const node_id& to, std::string topic, bytes payload, const send_options& how,
                        time_point now, effects_type& out);
-  /// Sends a query. If this returns no error, `take_news` reports its answers and its end under the number `call`.
+  /// Sends a query. If this returns no error, notices report its answers and its end under the number `call`.
   std::error_code query(std::uint64_t call, std::string topic, bytes payload, const query_options& options,
                         time_point now, effects_type& out);
   /// Drops an own query. Its further answers are ignored, and nothing more is reported about it.
   void drop_query(std::uint64_t call) { queries_.drop(call); }
   /// Answers the `query` of this number that was delivered here.
   std::error_code answer(const node_id& asker, std::uint64_t number, bytes payload, time_point now, effects_type& out);
-  /// Returns the answers to own queries, and the ends of these, since the last call.
-  [[nodiscard]] std::vector<query_news> take_news() { return queries_.take_news(); }
-  /// Returns the addresses of nodes of other clusters that have sent something since the last call.
-  [[nodiscard]] std::vector<endpoint> take_foreign() { return std::exchange(foreign_, {}); }
-  /// Returns the seeds that missed another attempt since the last call, after several others.
-  [[nodiscard]] std::vector<silent_seed> take_silent_seeds() { return seeds_.take_silent(); }
-  /// Likewise, the nodes that were refused because of the id in their certificates.
-  [[nodiscard]] std::vector<misnamed_node> take_misnamed() { return streams_.take_misnamed(); }
-  /// Returns the calls that have ended since the last call.
-  [[nodiscard]] std::vector<finished_call> take_finished() { return messages_.take_finished(); }
-  /// Returns the paths that were found blocked or open since the last call.
-  [[nodiscard]] std::vector<path_news> take_path_news() { return paths_.take_path_news(); }
-
-  /// Returns the members that this node reaches in another way than at the last call.
-  [[nodiscard]] std::vector<way_news> take_way_news() { return paths_.take_way_news(); }
+  /// Returns the notices since the last call, oldest first. Call this after each input.
+  [[nodiscard]] std::vector<driver_notice> take_notices() { return std::exchange(notices_, {}); }
 
   /// True if there is room for another broadcast of this size.
   [[nodiscard]] bool has_room(std::size_t payload_size) const noexcept {
@@ -124,11 +111,8 @@ public:
   [[nodiscard]] endpoint observed() const { return addresses_.observed(); }
   /// The address at which members see this node, if it chooses its address and this one is not of its machine.
   [[nodiscard]] const endpoint& seen_outside() const noexcept { return addresses_.seen_outside(); }
-  /// Increases when the published address changes, when `seen_outside` changes, and when two members are found that
-  /// publish one address.
+  /// Increases when the published address or `seen_outside` changes.
   [[nodiscard]] std::uint64_t address_news() const noexcept { return addresses_.revision(); }
-  /// Returns the pairs of members with one address that were found since the last call.
-  [[nodiscard]] std::vector<conflict> take_shared_addresses() { return addresses_.take_shared_addresses(); }
   [[nodiscard]] const counters& counted() const noexcept { return counters_; }
   [[nodiscard]] std::uint64_t hash(time_point now) const;
 
@@ -147,12 +131,12 @@ public:
 private:
   // --- every input ---
   [[nodiscard]] step_context make_step(time_point now, effects_type& out) noexcept {
-    return {now, config_, self_, table(), random_, counters_, out};
+    return {now, config_, self_, table(), random_, counters_, out, notices_};
   }
   void detect_pause(const step_context& step);
   [[nodiscard]] time_point should_have_run(time_point now) const;
   void finish_input(const step_context& step);
-  void finish_leave();
+  void finish_leave(const step_context& step);
 
   // --- datagrams and streams ---
   void on_message(const connection& from, bytes_view message, const step_context& step);
@@ -221,8 +205,8 @@ private:
   config config_;
   detail::random random_;
   counters counters_;
-  time_point ran_at_;              ///< time of the last input
-  std::vector<endpoint> foreign_;  ///< for `take_foreign`; influences no decision
+  time_point ran_at_;                   ///< time of the last input
+  std::vector<driver_notice> notices_;  ///< influence no decision, and are not hashed
 
   // messaging/
   user_events events_;

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "artillery/effects.hpp"
 #include "membership/counters.hpp"
+#include "membership/notice.hpp"
 #include "membership/swim/local_member.hpp"
 #include "membership/swim/member_table.hpp"
 
@@ -20,6 +22,7 @@ struct step_context {
   detail::random& random;
   counters& counted;
   effects<event>& out;
+  std::vector<driver_notice>& notices;
 };
 
 /// Reports two processes with one id, name or address to the application, the older one first.

@@ -223,9 +223,9 @@ TEST_CASE("a seed that does not answer several attempts is reported", "[membersh
   table t;
   REQUIRE_FALSE(t.core.add_seed(make_peer(1).at, t.now, t.out, kind));
   t.pass(3s);
-  CHECK(t.core.take_silent_seeds().empty());  // it may only start later than this node
+  CHECK(t.take<membership::silent_seed>().empty());  // it may only start later than this node
   t.pass(2min);
-  const std::vector<membership::silent_seed> silent = t.core.take_silent_seeds();
+  const std::vector<membership::silent_seed> silent = t.take<membership::silent_seed>();
   REQUIRE_FALSE(silent.empty());
   CHECK(silent.front().at == make_peer(1).at);
   CHECK(silent.front().kind == kind);
@@ -243,8 +243,8 @@ TEST_CASE("a seed that belongs to another cluster is reported as such, not as si
       membership::write_frame(frame, detail::cluster_tag("other"), true, membership::stranger{});
       t.core.receive(connection::stream(number, to), frame, t.now, t.out);
     }
-    foreign += t.core.take_foreign().size();
-    CHECK(t.core.take_silent_seeds().empty());
+    foreign += t.take<membership::foreign_node>().size();
+    CHECK(t.take<membership::silent_seed>().empty());
     t.pass(1s);
   }
   CHECK(foreign > 3);

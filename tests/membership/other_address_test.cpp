@@ -58,10 +58,10 @@ TEST_CASE("a member that others reach, but this node does not, is reported once"
   peer p = make_peer(1);
   t.meet(p);
   for (int i = 0; i < 20; ++i) refute_unanswered(t, p);
-  const auto news = t.core.take_way_news();
+  const auto news = t.take<membership::way_news>();
   REQUIRE(news.size() == 1);
   CHECK(news.front().who.id == p.id);
   CHECK_FALSE(news.front().is_reached);
   t.answer(t.next_ping());
-  REQUIRE(t.core.take_way_news().size() == 1);
+  REQUIRE(t.take<membership::way_news>().size() == 1);
 }

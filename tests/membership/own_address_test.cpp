@@ -255,7 +255,7 @@ TEST_CASE("two running members with one address are reported once, and the one t
     t.receive(make_peer(3).at, membership::gossip{}, {silent.claim()});
   }
   CHECK(t.out.count<membership::conflict>() == 1);
-  REQUIRE(t.core.take_shared_addresses().size() == 1);
+  REQUIRE(t.take<membership::shared_address>().size() == 1);
   sent_datagram ping = t.next_ping();
   const auto tag = membership::address_tag(silent.id, silent.boot);
   while (std::get<membership::ping>(ping.message.body).addressee != tag) {

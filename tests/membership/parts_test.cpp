@@ -24,7 +24,8 @@ struct fixture {
   detail::random random{7};
   membership::counters counted;
   bench::recorder out;
-  membership::step_context step{bench::begin, settings, self, members.table(), random, counted, out};
+  std::vector<membership::driver_notice> notices;
+  membership::step_context step{bench::begin, settings, self, members.table(), random, counted, out, notices};
 };
 
 TEST_CASE_METHOD(fixture, "the local member refutes each suspicion once", "[membership][parts]") {

@@ -88,12 +88,9 @@ TEST_CASE("a blocked path is reported once, shown in the list of members, and re
   firewalled t;
   const auto news_of = [&](sim::host h) {
     std::string all;
-    t.world.call(h, [&](membership::core& core, time_point, membership::core::effects_type&) {
-      for (const auto& one : core.take_path_news()) {
-        all += (one.who ? one.who->name : "all") + (one.passes ? " open " : " blocked ");
-      }
-    });
-    t.world.run_for(1ms);
+    for (const auto& one : t.world.take_path_news(h)) {
+      all += (one.who ? one.who->name : "all") + (one.passes ? " open " : " blocked ");
+    }
     return all;
   };
   const auto is_shown = [&](sim::host by, sim::host about) {
@@ -138,7 +135,7 @@ TEST_CASE("a single lost ping does not count as a blocked path", "[membership][p
   CHECK(t.core.table().find(p.id)->path.is_blocked());
   t.answer(t.out.all<membership::ping>().front());
   CHECK_FALSE(t.core.table().find(p.id)->path.is_blocked());
-  CHECK(t.core.take_path_news().empty());
+  CHECK(t.take<membership::path_news>().empty());
 }
 
 TEST_CASE("a member of an earlier version behind such a firewall gets no unknown frames", "[membership][paths]") {
@@ -160,7 +157,7 @@ TEST_CASE("a member of an earlier version behind such a firewall gets no unknown
   t.out.clear();
   // A best-effort message is sent as a reliable one, which it understands.
   REQUIRE_FALSE(t.core.send(1, p.id, "t", "x", {.delivery = membership::delivery::best_effort}, t.now, t.out));
-  CHECK(t.core.take_finished().size() == 1);
+  CHECK(t.take<membership::finished_call>().size() == 1);
   CHECK(t.out.all<membership::direct>().empty());
   CHECK(t.out.opened.size() == 1);
   REQUIRE_FALSE(t.core.broadcast("t", "x", t.now, t.out));
@@ -192,7 +189,7 @@ void pass_with_streams(table& t, duration length, Passes passes) {
 
 std::string news_of(table& t) {
   std::string all;
-  for (const membership::path_news& one : t.core.take_path_news()) {
+  for (const membership::path_news& one : t.take<membership::path_news>()) {
     all += (one.who ? to_string(one.who->at) : "all") + (one.passes ? " open" : " blocked");
     all += one.what == membership::transport::tcp   ? " for tcp; "
            : one.what == membership::transport::udp ? "; "

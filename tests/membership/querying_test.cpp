@@ -46,7 +46,7 @@ struct asker : table {
   }
   std::string news() {
     std::string all;
-    for (const auto& one : core.take_news()) {
+    for (const auto& one : take<membership::query_news>()) {
       all += std::to_string(one.call) + ":";
       if (const auto* a = std::get_if<membership::answer>(&one.what)) {
         all += std::string{a->payload.text()} + " ";
@@ -226,7 +226,7 @@ TEST_CASE("an answer too large for a datagram is sent over a stream", "[membersh
   const auto& m = std::get<membership::direct>(read.value.body);
   CHECK(m.question == 1);
   CHECK(m.payload.size() == 100'000);
-  CHECK(t.core.take_finished().empty());
+  CHECK(t.take<membership::finished_call>().empty());
 }
 
 TEST_CASE("an answer received over a stream is delivered as an answer, not as a message", "[membership][query]") {

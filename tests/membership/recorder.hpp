@@ -147,7 +147,19 @@ public:
     REQUIRE(row != nullptr);
     return row->standing.state;
   }
+  /// Returns the notices of one type since the last call for that type.
+  template <class Notice>
+  std::vector<Notice> take() {
+    for (membership::driver_notice& one : core.take_notices()) notices.push_back(std::move(one));
+    std::vector<Notice> found;
+    for (const membership::driver_notice& one : notices) {
+      if (const auto* wanted = std::get_if<Notice>(&one)) found.push_back(*wanted);
+    }
+    std::erase_if(notices, [](const membership::driver_notice& one) { return std::holds_alternative<Notice>(one); });
+    return found;
+  }
 
+  std::vector<membership::driver_notice> notices;
   endpoint self_at = endpoint::v4(10, 0, 0, 200, 7946);
   time_point now = begin;
   membership::core core;

@@ -68,7 +68,7 @@ struct sender : table {
   }
   std::string ended() {
     std::string all;
-    for (const auto& one : core.take_finished()) {
+    for (const auto& one : take<membership::finished_call>()) {
       all += std::to_string(one.call) + (one.error ? ":" + one.error.message() : "") + " ";
     }
     return all;

@@ -18,6 +18,9 @@ constexpr std::size_t broadcasts_waiting_max = 1'024;
 /// Most bytes of a message's frame without its payload.
 constexpr std::size_t message_frame_overhead_max = 256;
 
+/// Number of the datagram socket that receives from the group; 0 is the node's own.
+constexpr std::uint64_t group_port = 1;
+
 net::driver_options driver_options_of(const config& options) {
   net::driver_options result;
   result.component = "membership";
@@ -46,87 +49,6 @@ net::datagram_options datagram_options_of(const config& options) {
 
 }  // namespace
 
-// ---- board ----
-
-void shared_view::post(const core& from, bool all) {
-  std::shared_ptr<const rows> fresh;
-  if (all) fresh = std::make_shared<const rows>(from.table().begin(), from.table().end());
-  const std::lock_guard lock{mutex_};
-  counters_ = from.counted();
-  if (!all) return;
-  self_ = from.self();
-  present_ = from.present();
-  observed_ = from.observed();
-  rows_.swap(fresh);
-}
-
-void shared_view::bound_to(const endpoint& at) {
-  const std::lock_guard lock{mutex_};
-  bound_ = at;
-}
-
-void shared_view::remark_on_address(std::string remark) {
-  const std::lock_guard lock{mutex_};
-  address_remark_ = std::move(remark);
-}
-
-std::vector<member> shared_view::members() const {
-  std::vector<member> all;
-  std::shared_ptr<const rows> shared;
-  {
-    const std::lock_guard lock{mutex_};
-    all.push_back(self_);
-    shared = rows_;
-  }
-  all.reserve(shared->size() + 1);
-  for (const member_row& row : *shared) {
-    if (row.is_listed()) all.push_back(to_member(row));
-  }
-  return all;
-}
-
-member shared_view::self() const {
-  const std::lock_guard lock{mutex_};
-  return self_;
-}
-
-endpoint shared_view::bound() const {
-  const std::lock_guard lock{mutex_};
-  return bound_;
-}
-
-endpoint shared_view::observed() const {
-  const std::lock_guard lock{mutex_};
-  return observed_;
-}
-
-std::string shared_view::address_remark() const {
-  const std::lock_guard lock{mutex_};
-  return address_remark_;
-}
-
-counters shared_view::counted() const {
-  const std::lock_guard lock{mutex_};
-  return counters_;
-}
-
-std::size_t shared_view::present() const {
-  const std::lock_guard lock{mutex_};
-  return present_;
-}
-
-void shared_view::foreign(std::vector<endpoint> nodes) {
-  const std::lock_guard lock{mutex_};
-  foreign_.swap(nodes);
-}
-
-std::vector<endpoint> shared_view::foreign() const {
-  const std::lock_guard lock{mutex_};
-  return foreign_;
-}
-
-// ---- state ----
-
 cluster::state::state(asio::any_io_executor executor, config given, identity identity, detail::random random)
     : driver{std::move(executor), driver_options_of(given), membership::core{given, identity, random}},
       options{std::move(given)},
@@ -135,7 +57,7 @@ cluster::state::state(asio::any_io_executor executor, config given, identity ide
       events{options.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; },
              options.event_queue_bytes_max, payload_size_of},
       answers{options.event_queue_bytes_max},
-      advertise_{options.advertise.without_scope()} {}
+      address_{*this, options.advertise.without_scope(), options.advertise_interface} {}
 
 std::error_code cluster::state::on_start() {
   if (const std::string problem = options.validate(); !problem.empty()) {
@@ -148,9 +70,7 @@ std::error_code cluster::state::on_start() {
   }
   seen.bound_to(datagrams_bound());
   open_group();
-  published_ = first_address();
-  log(log_level::info, "listening at " + to_string(datagrams_bound()) + ", advertised as " + to_string(published_));
-  call([&](core_type& c, time_point now, effects<event>& out) { c.start(published_, now, out); });
+  call([&, at = address_.start()](core_type& c, time_point now, effects<event>& out) { c.start(at, now, out); });
   choose_address();
   read_snapshot();
   keep_snapshot();
@@ -168,7 +88,7 @@ void cluster::state::on_stop(std::error_code why) {
   answers.close(why);
   topics.close(why);
   if (group_ != nullptr) group_->close();
-  if (addresses_ != nullptr) addresses_->close();
+  if (interfaces_ != nullptr) interfaces_->close();
   if (names_ != nullptr) names_->stop();
   if (snapshot_ != nullptr) snapshot_->stop();
   for (waiting_broadcast& one : std::exchange(broadcasts_, {})) one.waiting(why);
@@ -184,20 +104,8 @@ std::string cluster::state::seed_to_report(const silent_seed& which) const {
 
 void cluster::state::after_input(time_point now) {
   core_type& changed = mutable_core();
-  note_foreign(changed.take_foreign(), now);
-  for (const silent_seed& one : changed.take_silent_seeds()) {
-    const std::string seed = seed_to_report(one);
-    // If the seed has another cluster key, the log has that already.
-    if (seed.empty() || lacks_common_key(one.at) || !silent_seeds_.is_news(one.at, now)) continue;
-    log(log_level::warning, "no node answers at the seed " + seed +
-                                ": check the address, whether a node runs there, and whether firewalls pass TCP and "
-                                "UDP to it. It is tried again until it answers");
-  }
-  for (const misnamed_node& one : changed.take_misnamed()) log_misnamed(one, now);
-  for (const finished_call& one : changed.take_finished()) sending.complete(one.call, one.error);
-  for (query_news& one : changed.take_news()) answers.push(std::move(one));
-  for (const path_news& one : changed.take_path_news()) log_path(one);
-  for (const way_news& one : changed.take_way_news()) log_way(one);
+  for (driver_notice& one : changed.take_notices()) on_notice(std::move(one), now);
+  seen.foreign(problems_.foreign(now));
   const bool may_go_on =
       !broadcasts_.empty() && (changed.has_left() || changed.has_room(broadcasts_.front().payload.size()));
   if (may_go_on && !std::exchange(going_on_, true)) {
@@ -225,15 +133,17 @@ void cluster::state::after_input(time_point now) {
   if (snapshot_ != nullptr) snapshot_->changed();
 }
 
-void cluster::state::note_foreign(const std::vector<endpoint>& nodes, time_point now) {
-  for (const endpoint& at : nodes) {
-    if (!foreign_.is_news(at, now)) continue;
-    log(log_level::warning, "the node at " + to_string(at) +
-                                " belongs to another cluster, so its messages are dropped: if it should be a member "
-                                "here, give both nodes the same cluster name; otherwise remove the seed that connects "
-                                "them");
-  }
-  seen.foreign(foreign_.present(now));
+void cluster::state::on_notice(driver_notice what, time_point now) {
+  if (const auto* sent = std::get_if<finished_call>(&what))
+    return static_cast<void>(sending.complete(sent->call, sent->error));
+  if (auto* progress = std::get_if<query_news>(&what)) return answers.push(std::move(*progress));
+  if (const auto* foreign = std::get_if<foreign_node>(&what)) return problems_.log_foreign(foreign->at, now);
+  if (const auto* misnamed = std::get_if<misnamed_node>(&what)) return problems_.log_misnamed(*misnamed, now);
+  if (const auto* path = std::get_if<path_news>(&what)) return problems_.log_path(*path, core().self().at);
+  if (const auto* way = std::get_if<way_news>(&what)) return problems_.log_way(*way);
+  if (const auto* shared = std::get_if<shared_address>(&what)) return problems_.log_shared_address(*shared);
+  const auto& silent = std::get<silent_seed>(what);
+  if (const std::string seed = seed_to_report(silent); !seed.empty()) problems_.log_silent_seed(silent.at, seed, now);
 }
 
 std::error_code cluster::state::ended() const {
@@ -338,17 +248,7 @@ std::error_code cluster::state::answer(const node_id& asker, std::uint64_t numbe
 }
 
 void cluster::state::add_seed(const endpoint& at, seed_kind kind) {
-  if (options.bind.is_loopback() && !at.is_loopback() && !std::exchange(is_confined_, true)) {
-    log(log_level::warning, "this node is bound to loopback, so members on other machines, such as the seed " +
-                                to_string(at) + ", cannot reach it: set `bind` to an address of this machine");
-  }
-  const bool takes_both = options.bind.is_v6() && options.bind.is_any();
-  if (kind == seed_kind::given && !takes_both && at.is_v6() != options.bind.is_v6()) {
-    log(log_level::warning, "the seed " + to_string(at) + " has an " + (at.is_v6() ? "IPv6" : "IPv4") +
-                                " address, but this node is bound to " + to_string(options.bind) +
-                                ", so no UDP passes between the two: bind the node to [::], which takes both, or to an "
-                                "address of that kind");
-  }
+  problems_.check_seed(at, kind, options.bind);
   std::error_code error;
   call([&, bare = note_scope(at)](core_type& c, time_point now, effects<event>& out) {
     error = c.add_seed(bare, now, out, kind);
@@ -367,6 +267,63 @@ std::error_code cluster::state::forget(const node_id& id) {
   std::error_code error;
   const bool ran = call([&](core_type& c, time_point now, effects<event>& out) { error = c.forget(id, now, out); });
   return ran ? error : ended();
+}
+
+// ---- the group ----
+
+void cluster::state::open_group() {
+  if (options.group.none()) return;
+  add_group(options.group);
+  group_ = std::make_shared<group_receiver>(
+      *this, options.group, options.bind,
+      [this](const endpoint& from, const bytes& message) { receive_datagram(group_port, note_scope(from), message); });
+  group_->start();
+}
+
+// ---- the published address ----
+
+void cluster::state::choose_source() {
+  call([at = address_.sender_address()](core_type& c, time_point, effects<event>&) { c.send_from(at); });
+}
+
+/// Lets the core choose the address, unless one is configured.
+void cluster::state::choose_address() {
+  if (!running()) return;
+  watch_addresses();
+  choose_source();
+  if (address_.check_bound_address()) report_address();
+  if (address_.is_configured()) return;
+  std::vector<endpoint> own = address_.candidates();
+  call([&](core_type& c, time_point now, effects<event>& out) {
+    static_cast<void>(c.choose_address(std::move(own), now, out));
+  });
+}
+
+/// Watches the machine's addresses.
+void cluster::state::watch_addresses() {
+  if (interfaces_ != nullptr || datagrams_bound().is_loopback()) return;
+  std::error_code error;
+  interfaces_ = net::interface_watch::start(
+      driver::executor(),
+      [weak = weak_from_this()] {
+        if (const auto self = weak.lock()) static_cast<state&>(*self).choose_address();
+      },
+      error);
+  if (error) log(log_level::warning, "cannot detect changes of this machine's addresses: " + error.message());
+}
+
+void cluster::state::set_advertise(const endpoint& at) {
+  address_.configure(note_scope(at));
+  if (!running()) return;
+  if (at == endpoint{}) return choose_address();
+  choose_source();
+  call([&](core_type& c, time_point now, effects<event>& out) {
+    static_cast<void>(c.move_to(address_.first_address(), now, out));
+  });
+}
+
+void cluster::state::report_address() {
+  if (running()) seen.remark_on_address(address_.report(core().self().at, core().seen_outside()));
 }
 
 // ---- seeds that have names, and those from the snapshot ----

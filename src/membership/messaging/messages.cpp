@@ -77,25 +77,25 @@ messages::submission messages::submit(std::uint64_t call, const node_id& to, std
                              .payload = std::move(payload),
                              .deadline = step.now + std::max(how.timeout, duration::zero()),
                              .said = 0},
-                            step.settings);
+                            step);
     if (error) return {error};
   } else {
     datagrams.refill(step.now);
     if (!datagrams.budget().allows_events(step.settings.datagram_max)) return {errc::would_overflow};
-    const std::uint64_t number = ++peer(to, row->standing.boot).datagrams_sent;
+    const std::uint64_t number = ++peer(to, row->standing.boot, step).datagrams_sent;
     result.datagram = direct_to(*row, number, 0, std::move(topic), std::move(payload), step);
   }
-  if (!reliable) finished_.push_back({call, {}});
+  if (!reliable) step.notices.emplace_back(finished_call{call, {}});
   ++step.counted.messages_sent;
   return result;
 }
 
-std::error_code messages::post(const member_row& row, waiting_message what, const config& settings) {
-  peer_messages& with = peer(row.key, row.standing.boot);
+std::error_code messages::post(const member_row& row, waiting_message what, const step_context& step) {
+  peer_messages& with = peer(row.key, row.standing.boot, step);
   const bool window_full =
       !with.waiting.empty() && with.frames_sent + 1 - with.waiting.front().number >= message_window;
-  if (window_full || waiting_ >= settings.messages_max ||
-      waiting_bytes_ + what.payload.size() > settings.messages_bytes_max) {
+  if (window_full || waiting_ >= step.settings.messages_max ||
+      waiting_bytes_ + what.payload.size() > step.settings.messages_bytes_max) {
     return errc::would_overflow;
   }
   ++waiting_;
@@ -107,12 +107,12 @@ std::error_code messages::post(const member_row& row, waiting_message what, cons
 }
 
 void messages::poll(stream_table& streams, const step_context& step) {
-  expire(step.now);
+  expire(step);
   for (const node_id& id : busy()) {
     peer_messages& with = *rows_.find(id);
     const member_row* row = step.members.find(id);
     if (row == nullptr || !row->present() || row->standing.boot != with.boot) {
-      give_up(with, errc::unknown_member);
+      give_up(with, errc::unknown_member, step);
     }
     if (with.stream != 0 && streams.find(with.stream) == nullptr) {
       with.stream = 0;
@@ -139,11 +139,11 @@ void messages::on_receipt(stream& by, const receipt& m, stream_table& streams, c
   if (with == nullptr) return streams.close(number, step);
   switch (m.verdict) {
     case verdict::taken:
-      finish(*with, m.number, {});
+      finish(*with, m.number, {}, step);
       // Close an idle stream soon, since the receiver accepts a limited number.
       if (with->waiting.empty()) by.deadline = step.now + step.settings.gossip_interval;
       return;
-    case verdict::not_addressee: deny(*with, m.number); break;
+    case verdict::not_addressee: deny(*with, m.number, step); break;
     case verdict::renumber: renumber(*with, m.highest); break;
     case verdict::unknown_sender: break;
   }
@@ -156,7 +156,7 @@ messages::reception messages::receive(const direct& m, bool by_stream, const ste
   if (!step.self.is_running() || m.addressee != step.self.tag()) return {verdict::not_addressee};
   const member_row* sender = known_sender(m.sender, m.boot, step);
   if (sender == nullptr) return {mutant(mutation::receipts_unseen) ? verdict::taken : verdict::unknown_sender};
-  peer_messages& with = peer(sender->key, m.boot);
+  peer_messages& with = peer(sender->key, m.boot, step);
   seen_numbers& seen = by_stream ? with.frames_seen : with.datagrams_seen;
   const seen_numbers::sight sight = seen.see(m.number);
   if (sight == seen_numbers::sight::out_of_range) {
@@ -189,8 +189,8 @@ const member_row* messages::on_direct(stream& by, const direct& m, stream_table&
   return answered_by;
 }
 
-bool messages::accept_query(const member_row& sender, std::uint64_t number) {
-  seen_numbers& seen = peer(sender.key, sender.standing.boot).queries_seen;
+bool messages::accept_query(const member_row& sender, std::uint64_t number, const step_context& step) {
+  seen_numbers& seen = peer(sender.key, sender.standing.boot, step).queries_seen;
   return seen.see(number - direct_queries_from) == seen_numbers::sight::fresh;
 }
 
@@ -220,7 +220,7 @@ void seen_numbers::hash(detail::state_hash& into) const {
 
 // ---- messages per member ----
 
-peer_messages& messages::peer(const node_id& id, std::uint64_t boot) {
+peer_messages& messages::peer(const node_id& id, std::uint64_t boot, const step_context& step) {
   peer_messages* row = rows_.find(id);
   if (row == nullptr) {
     peer_messages fresh;
@@ -229,7 +229,7 @@ peer_messages& messages::peer(const node_id& id, std::uint64_t boot) {
     return rows_.insert(std::move(fresh));
   }
   if (row->boot != boot) {
-    give_up(*row, errc::unknown_member);
+    give_up(*row, errc::unknown_member, step);
     *row = {};
     row->key = id;
     row->boot = boot;
@@ -243,56 +243,56 @@ peer_messages* messages::on_stream(std::uint64_t stream) noexcept {
   return found == rows_.end() ? nullptr : &*found;
 }
 
-void messages::forget(const node_id& id) {
-  if (peer_messages* row = rows_.find(id)) give_up(*row, errc::unknown_member);
+void messages::forget(const node_id& id, const step_context& step) {
+  if (peer_messages* row = rows_.find(id)) give_up(*row, errc::unknown_member, step);
   rows_.erase(id);
 }
 
-void messages::drop(peer_messages& from, std::size_t position, std::error_code error) {
+void messages::drop(peer_messages& from, std::size_t position, std::error_code error, const step_context& step) {
   const auto at = from.waiting.begin() + static_cast<std::ptrdiff_t>(position);
-  if (at->call != 0) finished_.push_back({at->call, error});
+  if (at->call != 0) step.notices.emplace_back(finished_call{at->call, error});
   --waiting_;
   waiting_bytes_ -= at->payload.size();
   if (position < from.unheard) --from.unheard;
   from.waiting.erase(at);
 }
 
-void messages::finish(peer_messages& with, std::uint64_t number, std::error_code error) {
+void messages::finish(peer_messages& with, std::uint64_t number, std::error_code error, const step_context& step) {
   for (std::size_t i = 0; i < with.waiting.size(); ++i) {
-    if (with.waiting[i].number == number) return drop(with, i, error);
+    if (with.waiting[i].number == number) return drop(with, i, error, step);
   }
 }
 
-void messages::deny(peer_messages& with, std::uint64_t number) {
+void messages::deny(peer_messages& with, std::uint64_t number, const step_context& step) {
   for (const waiting_message& m : with.waiting) {
     if (m.number != number) continue;
-    return finish(with, number, m.said > 1 ? errc::outcome_unknown : errc::unknown_member);
+    return finish(with, number, m.said > 1 ? errc::outcome_unknown : errc::unknown_member, step);
   }
 }
 
-void messages::give_up(peer_messages& with, std::error_code error) {
+void messages::give_up(peer_messages& with, std::error_code error, const step_context& step) {
   while (!with.waiting.empty()) {
-    drop(with, 0, with.waiting.front().said > 0 ? make_error_code(errc::outcome_unknown) : error);
+    drop(with, 0, with.waiting.front().said > 0 ? make_error_code(errc::outcome_unknown) : error, step);
   }
 }
 
-void messages::give_up_all(std::error_code error) {
-  for (peer_messages& c : rows_) give_up(c, error);
+void messages::give_up_all(std::error_code error, const step_context& step) {
+  for (peer_messages& c : rows_) give_up(c, error, step);
 }
 
-void messages::give_up_spoken() {
+void messages::give_up_spoken(const step_context& step) {
   for (peer_messages& c : rows_) {
     for (std::size_t i = c.waiting.size(); i-- > 0;) {
-      if (c.waiting[i].said > 0) drop(c, i, errc::outcome_unknown);
+      if (c.waiting[i].said > 0) drop(c, i, errc::outcome_unknown, step);
     }
   }
 }
 
-void messages::expire(time_point now) {
+void messages::expire(const step_context& step) {
   if (waiting_ == 0) return;
   for (peer_messages& c : rows_) {
     for (std::size_t i = c.waiting.size(); i-- > 0;) {
-      if (c.waiting[i].deadline <= now) drop(c, i, errc::timed_out);
+      if (c.waiting[i].deadline <= step.now) drop(c, i, errc::timed_out, step);
     }
   }
 }
@@ -330,7 +330,7 @@ void messages::postpone(duration by) noexcept {
 }
 
 void messages::hash(detail::state_hash& into, time_point now) const {
-  into.add(rows_.size()).add(finished_.size());
+  into.add(rows_.size());
   for (const peer_messages& c : rows_) {
     into.add(c.key).add(c.boot).add(c.datagrams_sent).add(c.frames_sent).add(c.unheard).add(c.stream);
     into.add(c.retry_at.has_value());

@@ -67,12 +67,6 @@ struct peer_messages {
   seen_numbers queries_seen;
 };
 
-/// A call of the user that has ended.
-struct finished_call {
-  std::uint64_t call = 0;
-  std::error_code error;
-};
-
 /// Messages to one member: best effort by a datagram, reliable by frames with receipts. Each is delivered at most once.
 class messages {
 public:
@@ -89,17 +83,16 @@ public:
   [[nodiscard]] submission submit(std::uint64_t call, const node_id& to, std::string topic, bytes payload,
                                   const send_options& how, datagram_channel& datagrams, const step_context& step);
   /// Queues a message that is sent over a stream.
-  [[nodiscard]] std::error_code post(const member_row& row, waiting_message what, const config& settings);
+  [[nodiscard]] std::error_code post(const member_row& row, waiting_message what, const step_context& step);
   /// Runs after every input: ends the messages that can no longer arrive, and sends those that can be sent.
   void poll(stream_table& streams, const step_context& step);
   /// Handles a receipt for a datagram: its number was out of range, so the next ones continue above `highest`.
   void on_receipt(const endpoint& from, const receipt& m, const step_context& step);
   void on_receipt(stream& by, const receipt& m, stream_table& streams, const step_context& step);
-  void give_up_all(std::error_code error);
+  void give_up_all(std::error_code error, const step_context& step);
   /// Ends all messages that may have arrived. Under a later boot of this node, receivers could not recognise
   /// duplicates.
-  void give_up_spoken();
-  [[nodiscard]] std::vector<finished_call> take_finished() { return std::exchange(finished_, {}); }
+  void give_up_spoken(const step_context& step);
 
   // --- receiving ---
   /// Delivers a message. If it is a new answer to a query, returns its sender instead; otherwise null.
@@ -108,9 +101,9 @@ public:
   [[nodiscard]] const member_row* on_direct(stream& by, const direct& m, stream_table& streams,
                                             const step_context& step);
   /// Records the number of a direct query. Returns false if it has arrived before, or is out of range.
-  [[nodiscard]] bool accept_query(const member_row& sender, std::uint64_t number);
+  [[nodiscard]] bool accept_query(const member_row& sender, std::uint64_t number, const step_context& step);
 
-  void forget(const node_id& id);
+  void forget(const node_id& id, const step_context& step);
   [[nodiscard]] std::size_t waiting() const noexcept { return waiting_; }
   void add_deadlines(earliest_deadline& first) const noexcept;
   void postpone(duration by) noexcept;
@@ -124,27 +117,26 @@ private:
   };
   [[nodiscard]] reception receive(const direct& m, bool by_stream, const step_context& step);
   /// The messages to and from a member's present process. Messages for an earlier process fail.
-  peer_messages& peer(const node_id& id, std::uint64_t boot);
+  peer_messages& peer(const node_id& id, std::uint64_t boot, const step_context& step);
   [[nodiscard]] peer_messages* on_stream(std::uint64_t stream) noexcept;
   /// Ends the message of this number, if it waits.
-  void finish(peer_messages& with, std::uint64_t number, std::error_code error);
+  void finish(peer_messages& with, std::uint64_t number, std::error_code error, const step_context& step);
   /// Ends the message of this number: the receiver says that it is not the addressee.
-  void deny(peer_messages& with, std::uint64_t number);
+  void deny(peer_messages& with, std::uint64_t number, const step_context& step);
   /// Ends all messages that wait for the member: with `outcome_unknown` if they may have arrived, else with `error`.
-  void give_up(peer_messages& with, std::error_code error);
+  void give_up(peer_messages& with, std::error_code error, const step_context& step);
   /// Ends the messages whose deadlines have passed.
-  void expire(time_point now);
+  void expire(const step_context& step);
   /// All waiting messages must be sent again, with numbers above `highest`.
   static void renumber(peer_messages& with, std::uint64_t highest);
   /// Members with waiting messages or an open stream.
   [[nodiscard]] std::vector<node_id> busy();
-  void drop(peer_messages& from, std::size_t position, std::error_code error);
+  void drop(peer_messages& from, std::size_t position, std::error_code error, const step_context& step);
 
   detail::indexed<peer_messages, detail::node_id_hash> rows_;
   std::size_t waiting_ = 0;
   std::size_t waiting_bytes_ = 0;
   bool may_be_busy_ = false;  // false: no message waits and no stream is open, so there is nothing to search
-  std::vector<finished_call> finished_;
 };
 
 }  // namespace artillery::membership

@@ -109,46 +109,47 @@ queries::draft queries::prepare(std::uint64_t call, const query_options& options
   return {std::move(open), std::move(asks)};
 }
 
-void queries::ask(open_query what) {
+void queries::ask(open_query what, const step_context& step) {
   open_.push_back(std::move(what));
-  if (open_.back().asked == 0) end(open_.size() - 1);
+  if (open_.back().asked == 0) end(open_.size() - 1, step);
 }
 
-void queries::ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport, time_point now) {
+void queries::ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport,
+                           const step_context& step) {
   what.number = direct_queries_from + ++direct_queries_;
   what.topic = std::move(topic);
   what.payload = std::move(payload);
   what.lamport = lamport;
-  what.say_at = now;
-  ask(std::move(what));
+  what.say_at = step.now;
+  ask(std::move(what), step);
 }
 
 void queries::on_reply(const endpoint& from, const reply& m, datagram_channel& datagrams, const step_context& step) {
   if (m.addressee != step.self.tag()) return;
   const member_row* sender = known_sender(m.sender, m.boot, step);
   if (sender == nullptr) return;  // the reply will be repeated
-  take(m.question, sender->key, m.answers ? &m.payload : nullptr, step.counted);
+  take(m.question, sender->key, m.answers ? &m.payload : nullptr, step);
   datagrams.send(from, reply_receipt{.question = m.question, .answers = m.answers}, step);
 }
 
-void queries::take(std::uint64_t number, const node_id& from, const bytes* payload, counters& counted) {
-  if (payload != nullptr) ++counted.answers_received;
+void queries::take(std::uint64_t number, const node_id& from, const bytes* payload, const step_context& step) {
+  if (payload != nullptr) ++step.counted.answers_received;
   const auto found = std::find_if(open_.begin(), open_.end(), [&](const open_query& q) { return q.number == number; });
   if (found == open_.end()) return;
   static_cast<void>(note(found->heard, from));
   if (payload == nullptr || !note(found->answered, from)) return;
-  news_.push_back({found->call, answer{from, *payload}});
-  if (found->answered.size() >= found->asked) end(static_cast<std::size_t>(found - open_.begin()));
+  step.notices.emplace_back(query_news{found->call, answer{from, *payload}});
+  if (found->answered.size() >= found->asked) end(static_cast<std::size_t>(found - open_.begin()), step);
 }
 
-void queries::end(std::size_t position) {
+void queries::end(std::size_t position, const step_context& step) {
   const open_query& q = open_[position];
-  news_.push_back({q.call, query_end{q.asked, q.heard.size(), q.answered.size()}});
+  step.notices.emplace_back(query_news{q.call, query_end{q.asked, q.heard.size(), q.answered.size()}});
   open_.erase(open_.begin() + static_cast<std::ptrdiff_t>(position));
 }
 
-void queries::end_all() {
-  while (!open_.empty()) end(0);
+void queries::end_all(const step_context& step) {
+  while (!open_.empty()) end(0, step);
 }
 
 // ---- others' ----
@@ -175,7 +176,7 @@ void queries::on_direct_query(const direct_query& m, messages& direct_messages, 
     ++step.counted.dropped_over_limit;
     return;
   }
-  if (!direct_messages.accept_query(*sender, m.number)) {
+  if (!direct_messages.accept_query(*sender, m.number, step)) {
     ++step.counted.messages_duplicate;
     return;
   }
@@ -212,7 +213,7 @@ std::error_code queries::respond(const node_id& asker_id, std::uint64_t number, 
                                              .payload = std::move(payload),
                                              .deadline = heard->deadline,
                                              .said = 0},
-                                            step.settings);
+                                            step);
     if (error) return error;
     forget(asker_id, number);
   } else {
@@ -252,7 +253,7 @@ void queries::forget(const node_id& asker, std::uint64_t number) {
 // ---- time ----
 
 void queries::poll(datagram_channel& datagrams, const step_context& step) {
-  expire(step.now);
+  expire(step);
   for (open_query& q : open_) {
     if (q.say_at && *q.say_at <= step.now) repeat_direct_query(q, datagrams, step);
   }
@@ -277,11 +278,11 @@ void queries::poll(datagram_channel& datagrams, const step_context& step) {
   }
 }
 
-void queries::expire(time_point now) {
+void queries::expire(const step_context& step) {
   for (std::size_t i = open_.size(); i-- > 0;) {
-    if (open_[i].deadline <= now) end(i);
+    if (open_[i].deadline <= step.now) end(i, step);
   }
-  std::erase_if(heard_, [&](const heard_query& q) { return q.deadline <= now; });
+  std::erase_if(heard_, [&](const heard_query& q) { return q.deadline <= step.now; });
 }
 
 void queries::add_deadlines(earliest_deadline& first) const noexcept {
@@ -307,7 +308,7 @@ void queries::postpone(duration by) noexcept {
 }
 
 void queries::hash(detail::state_hash& into, time_point now) const {
-  into.add(open_.size()).add(heard_.size()).add(news_.size()).add(direct_queries_);
+  into.add(open_.size()).add(heard_.size()).add(direct_queries_);
   for (const open_query& q : open_) {
     into.add(q.number).add(q.deadline, now).add(q.asked).add(q.heard.size()).add(q.answered.size());
     for (const node_id& id : q.heard) into.add(id);

@@ -45,12 +45,6 @@ struct heard_query {
   std::optional<time_point> say_at;  ///< when to send the reply; none: its receipt has arrived
 };
 
-/// Progress of an own query, for its caller.
-struct query_news {
-  std::uint64_t call = 0;
-  query_progress what;
-};
-
 /// Returns true if the filter of a query selects the member with this name and these tags.
 [[nodiscard]] bool is_asked(const question& by, short_name name, const tag_map& tags);
 
@@ -68,12 +62,12 @@ public:
   /// Finds the members that a valid query asks. Pass the result to `ask` or `ask_directly`.
   [[nodiscard]] static draft prepare(std::uint64_t call, const query_options& options, const user_events& events,
                                      const step_context& step);
-  void ask(open_query what);
-  void ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport, time_point now);
+  void ask(open_query what, const step_context& step);
+  void ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport, const step_context& step);
   void on_reply(const endpoint& from, const reply& m, datagram_channel& datagrams, const step_context& step);
   /// Counts a member that has received the query (`payload` is null) or answers it. The query ends when all members
   /// that were asked have answered.
-  void take(std::uint64_t number, const node_id& from, const bytes* payload, counters& counted);
+  void take(std::uint64_t number, const node_id& from, const bytes* payload, const step_context& step);
   /// Stops repeating direct queries. Under a later boot of this node, receivers could not recognise a repeated one.
   void stop_repeating() noexcept {
     for (open_query& q : open_) q.say_at.reset();
@@ -82,8 +76,7 @@ public:
   void drop(std::uint64_t call) {
     std::erase_if(open_, [call](const open_query& q) { return q.call == call; });
   }
-  void end_all();
-  [[nodiscard]] std::vector<query_news> take_news() { return std::exchange(news_, {}); }
+  void end_all(const step_context& step);
 
   // --- others' ---
   /// Returns false if the query is not delivered to the application, because too many already wait for an answer.
@@ -103,17 +96,16 @@ public:
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
-  void end(std::size_t position);
+  void end(std::size_t position, const step_context& step);
   /// Adds a query. Returns false if too many wait.
   bool add(heard_query what);
   [[nodiscard]] heard_query* find(const node_id& asker, std::uint64_t number) noexcept;
   void forget(const node_id& asker, std::uint64_t number);
   /// Ends own queries whose time is over, and drops those of others.
-  void expire(time_point now);
+  void expire(const step_context& step);
 
   std::vector<open_query> open_;
   std::vector<heard_query> heard_;
-  std::vector<query_news> news_;
   std::uint64_t direct_queries_ = 0;  ///< number of own queries that were sent to their receivers only
 };
 

@@ -102,12 +102,15 @@ void seed_list::on_missed(const endpoint& address, datagram_channel& datagrams, 
   datagrams.send_with_own_claim(address, announce{}, step);
   const auto found = std::find_if(seeds_.begin(), seeds_.end(), [&](const seed& s) { return s.at == address; });
   const bool is_silent = found != seeds_.end() && found->wait >= silent_after * step.settings.seed_retry;
-  if (!is_silent || silent_.size() >= seeds_.size()) return;
-  silent_.push_back({address, found->forgotten_at ? seed_kind::advisory : seed_kind::given});
+  if (!is_silent) return;
+  step.notices.emplace_back(silent_seed{address, found->forgotten_at ? seed_kind::advisory : seed_kind::given});
 }
 
-void seed_list::on_foreign(const endpoint& address) {
-  std::erase_if(silent_, [&](const silent_seed& one) { return one.at == address; });
+void seed_list::on_foreign(const endpoint& address, const step_context& step) {
+  std::erase_if(step.notices, [&](const driver_notice& one) {
+    const auto* silent = std::get_if<silent_seed>(&one);
+    return silent != nullptr && silent->at == address;
+  });
 }
 
 std::vector<endpoint> seed_list::contacts(std::size_t max, const member_table& members) const {

@@ -12,18 +12,6 @@
 
 namespace artillery::membership {
 
-/// Whether a seed is used for good.
-enum class seed_kind : std::uint8_t {
-  given,    ///< the user gave this address
-  advisory  ///< found by a look-up, by discovery or in a former run: the member there may have left or moved
-};
-
-/// A seed that missed another attempt, after several others.
-struct silent_seed {
-  endpoint at;
-  seed_kind kind = seed_kind::given;
-};
-
 /// The addresses where this node may find its cluster, and when to try each. An attempt is a push-pull. If that gets no
 /// answer, an `announce` datagram follows.
 class seed_list {
@@ -42,8 +30,7 @@ public:
   /// Handles a seed that did not answer over TCP. Announces this node by a datagram, in case only streams are blocked.
   void on_missed(const endpoint& address, datagram_channel& datagrams, const step_context& step);
   /// Handles a seed of another cluster. It is reported as foreign instead of silent.
-  void on_foreign(const endpoint& address);
-  [[nodiscard]] std::vector<silent_seed> take_silent() { return std::exchange(silent_, {}); }
+  static void on_foreign(const endpoint& address, const step_context& step);
   /// See `core::contacts`.
   [[nodiscard]] std::vector<endpoint> contacts(std::size_t max, const member_table& members) const;
 
@@ -69,7 +56,6 @@ private:
   void drop_outdated(const step_context& step);
 
   std::vector<seed> seeds_;
-  std::vector<silent_seed> silent_;  ///< influences no decision, and is not hashed
 };
 
 /// Answers an `announce` with the own claim and as many others as fit. When many members announce themselves at once,

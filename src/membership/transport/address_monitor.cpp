@@ -7,8 +7,6 @@ namespace {
 constexpr int address_hold_intervals = 8;
 /// Number of new claims after which a member at another one's address counts as running.
 constexpr std::uint8_t shared_claims_max = 3;
-/// Number of pairs that wait to be logged.
-constexpr std::size_t shared_addresses_max = 16;
 
 duration address_hold_min(const config& settings) noexcept {
   return settings.probe_interval * address_hold_intervals;
@@ -56,8 +54,7 @@ void address_monitor::on_alive_claim(member_row& row, const step_context& step) 
   if (row.shares_address || ++row.shared_claims < shared_claims_max) return;
   row.shares_address = true;
   const member with = is_here ? step.self.snapshot() : to_member(*other);
-  ++revision_;
-  if (shared_addresses_.size() < shared_addresses_max) shared_addresses_.push_back({with, to_member(row)});
+  step.notices.emplace_back(shared_address{with, to_member(row)});
   report_conflict(with, to_member(row), step);
 }
 

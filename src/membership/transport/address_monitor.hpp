@@ -44,7 +44,6 @@ public:
   }
   [[nodiscard]] endpoint observed() const { return observed_.most_said(); }
   [[nodiscard]] const endpoint& seen_outside() const noexcept { return own_address_.outside(); }
-  [[nodiscard]] std::vector<conflict> take_shared_addresses() { return std::exchange(shared_addresses_, {}); }
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
   void hash(detail::state_hash& into, time_point now) const {
     observed_.hash(into);
@@ -54,8 +53,7 @@ public:
 private:
   observed_address observed_;
   own_address own_address_;
-  // These influence no decision, and are not hashed.
-  std::vector<conflict> shared_addresses_;
+  // This influences no decision, and is not hashed.
   std::uint64_t revision_ = 0;
 };
 

@@ -13,49 +13,50 @@ constexpr std::uint32_t streams_missed_reported = 5;
 
 // ---- datagrams ----
 
-void path_monitor::on_detour(member_row& row) {
+void path_monitor::on_detour(member_row& row, const step_context& step) {
   const bool was_blocked = row.path.stays_blocked();
   row.path.fails();
   if (was_blocked != row.path.stays_blocked()) ++revision_;
   // If the probes of other members failed as well, the reason is probably at this node.
   const bool is_only_one = ++detours_ <= row.path.unanswered();
   if (is_only_one && row.path.stays_blocked() && !std::exchange(row.path.is_reported, true)) {
-    path_news_.push_back(
-        {.who = to_member(row), .passes = false, .what = row.path.has_stream() ? transport::udp : transport::any});
+    step.notices.emplace_back(path_news{
+        .who = to_member(row), .passes = false, .what = row.path.has_stream() ? transport::udp : transport::any});
   }
   if (!is_only_one && detours_ >= detours_reported && !std::exchange(is_cut_off_, true)) {
-    path_news_.push_back({.who = {}, .passes = false});
+    step.notices.emplace_back(path_news{.who = {}, .passes = false});
   }
 }
 
-void path_monitor::on_ack(const endpoint& from, const ack& m, member_table& members, time_point now) {
+void path_monitor::on_ack(const endpoint& from, const ack& m, member_table& members, const step_context& step) {
   member_row* found = members.present_at(from);
   if (found == nullptr) return;
   member_row& row = *found;
   if (std::exchange(is_cut_off_, false)) {
-    path_news_.push_back({.who = {}, .passes = true});
+    step.notices.emplace_back(path_news{.who = {}, .passes = true});
     for (member_row& other : members) other.path.try_again();
     ++revision_;
   }
-  if (std::exchange(row.path.is_reported, false)) path_news_.push_back({.who = to_member(row), .passes = true});
+  if (std::exchange(row.path.is_reported, false))
+    step.notices.emplace_back(path_news{.who = to_member(row), .passes = true});
   if (row.path.stays_blocked()) ++revision_;
   detours_ = 0;
   row.path.passes();
-  row.path.acked(m.sequence, now);
-  if (row.streams.answers()) report_blocked_streams(row);
+  row.path.acked(m.sequence, step.now);
+  if (row.streams.answers()) report_blocked_streams(row, step);
 }
 
 // ---- streams ----
 
-void path_monitor::on_opened(member_row& row) {
+void path_monitor::on_opened(member_row& row, const step_context& step) {
   row.path.opens_stream();
   row.streams.opens();
   streams_missed_ = 0;
   if (std::exchange(is_cut_off_from_streams_, false)) {
-    path_news_.push_back({.who = {}, .passes = true, .what = transport::tcp});
+    step.notices.emplace_back(path_news{.who = {}, .passes = true, .what = transport::tcp});
   }
   if (std::exchange(row.streams.is_reported, false)) {
-    path_news_.push_back({.who = to_member(row), .passes = true, .what = transport::tcp});
+    step.notices.emplace_back(path_news{.who = to_member(row), .passes = true, .what = transport::tcp});
   }
 }
 
@@ -70,14 +71,14 @@ const member_row* path_monitor::on_unopened(const stream& lost, member_table& me
 }
 
 /// Reports a member to which no streams open, or this node if none open to several members.
-void path_monitor::report_blocked_streams(member_row& row) {
+void path_monitor::report_blocked_streams(member_row& row, const step_context& step) {
   if (row.streams.is_reported) return;  // it says nothing about this node
   const bool is_only_one = ++streams_missed_ <= row.streams.missed();
   if (is_only_one && row.streams.stays_blocked() && !std::exchange(row.streams.is_reported, true)) {
-    path_news_.push_back({.who = to_member(row), .passes = false, .what = transport::tcp});
+    step.notices.emplace_back(path_news{.who = to_member(row), .passes = false, .what = transport::tcp});
   }
   if (!is_only_one && streams_missed_ >= streams_missed_reported && !std::exchange(is_cut_off_from_streams_, true)) {
-    path_news_.push_back({.who = {}, .passes = false, .what = transport::tcp});
+    step.notices.emplace_back(path_news{.who = {}, .passes = false, .what = transport::tcp});
   }
 }
 
@@ -103,14 +104,14 @@ void path_monitor::choose_way(member_row& row, const endpoint& from, member_tabl
     members.reach_at(row, from);
   }
   ++revision_;
-  way_news_.push_back({.who = to_member(row)});
+  step.notices.emplace_back(way_news{.who = to_member(row)});
   step.out.deliver(updated{to_member(row)});
 }
 
-void path_monitor::on_refutation(member_row& row) {
+void path_monitor::on_refutation(member_row& row, const step_context& step) {
   row.other.refute();
   if (!row.other.is_missing() || std::exchange(row.other.is_reported, true)) return;
-  way_news_.push_back({.who = to_member(row), .is_reached = false});
+  step.notices.emplace_back(way_news{.who = to_member(row), .is_reached = false});
 }
 
 }  // namespace artillery::membership

@@ -10,26 +10,6 @@
 
 namespace artillery::membership {
 
-/// What passes on a path between two members, or is blocked.
-enum class transport : std::uint8_t {
-  udp,
-  tcp,
-  any  ///< neither passes, and only other members reach both ends
-};
-
-/// A path that was found blocked, or that is open again.
-struct path_news {
-  std::optional<member> who;  ///< none: the paths to all other members
-  bool passes = false;
-  transport what = transport::udp;
-};
-
-/// A member that this node reaches at another address than the published one, at that one again, or not at all.
-struct way_news {
-  member who;
-  bool is_reached = true;
-};
-
 /// Finds members that no datagrams reach, to which no streams open, or that answer only at another address. If the
 /// paths to several members are blocked, it reports this node as cut off instead. The state of one path is in the
 /// member's row.
@@ -37,13 +17,13 @@ class path_monitor {
 public:
   // --- datagrams ---
   /// Handles the answer of a probed member that arrived over a stream or through another member.
-  void on_detour(member_row& row);
+  void on_detour(member_row& row, const step_context& step);
   /// Handles an ack that arrived as a datagram.
-  void on_ack(const endpoint& from, const ack& m, member_table& members, time_point now);
+  void on_ack(const endpoint& from, const ack& m, member_table& members, const step_context& step);
 
   // --- streams ---
   /// Handles a stream from this node that has opened.
-  void on_opened(member_row& row);
+  void on_opened(member_row& row, const step_context& step);
   /// Handles a stream that did not open. Returns a member to ping, or null. If it answers, only streams are blocked.
   [[nodiscard]] static const member_row* on_unopened(const stream& lost, member_table& members);
   /// After a stream did not open, opens one to each probed member until it is known which paths are blocked.
@@ -55,10 +35,8 @@ public:
   /// preferred.
   void choose_way(member_row& row, const endpoint& from, member_table& members, const step_context& step);
   /// Handles a member that refutes a suspicion. If it never answers this node, the network between the two is at fault.
-  void on_refutation(member_row& row);
+  static void on_refutation(member_row& row, const step_context& step);
 
-  [[nodiscard]] std::vector<path_news> take_path_news() { return std::exchange(path_news_, {}); }
-  [[nodiscard]] std::vector<way_news> take_way_news() { return std::exchange(way_news_, {}); }
   /// Increases when a member's path changes in a way that the application sees.
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
   void hash(detail::state_hash& into) const {
@@ -66,15 +44,13 @@ public:
   }
 
 private:
-  void report_blocked_streams(member_row& row);
+  void report_blocked_streams(member_row& row, const step_context& step);
 
   std::uint32_t detours_ = 0;  ///< probes in a row that were answered, but not by a datagram of the member itself
   bool is_cut_off_ = false;    ///< it was reported that no datagrams pass between this node and the others
   std::uint32_t streams_missed_ = 0;      ///< streams in a row that did not open, although datagrams passed
   bool is_cut_off_from_streams_ = false;  ///< it was reported that no streams open from this node to the others
-  // These influence no decision, and are not hashed.
-  std::vector<path_news> path_news_;
-  std::vector<way_news> way_news_;
+  // This influences no decision, and is not hashed.
   std::uint64_t revision_ = 0;
 };
 

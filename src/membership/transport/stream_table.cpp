@@ -69,9 +69,9 @@ void stream_table::send_buffer(stream& to, std::span<const bytes> payload, const
   step.out.send(connection::stream(to.number, to.peer), buffer_, payload);
 }
 
-bool stream_table::verify_peer(const stream& with, const node_id& who) {
+bool stream_table::verify_peer(const stream& with, const node_id& who, const step_context& step) {
   if (who.is_none() || with.certified.is_none() || with.certified == who) return true;
-  if (misnamed_.size() < streams_.size()) misnamed_.push_back({with.peer, who, with.certified});
+  step.notices.emplace_back(misnamed_node{with.peer, who, with.certified});
   return false;
 }
 

@@ -45,13 +45,6 @@ struct stream {
   bool introduces = false;           ///< of a push-pull: this node knew no other member when it began
 };
 
-/// A node whose certificate has another id than the member that it claims to be, or that has its address.
-struct misnamed_node {
-  endpoint at;
-  node_id who;
-  node_id certified;
-};
-
 /// The open streams: their numbers, limits, timeouts and frames. Opening or closing one invalidates pointers to all.
 class stream_table {
 public:
@@ -88,8 +81,7 @@ public:
 
   // --- certificates ---
   /// Returns false, and reports the peer, if it cannot be `who` by its certificate. An unknown `who` passes.
-  [[nodiscard]] bool verify_peer(const stream& with, const node_id& who);
-  [[nodiscard]] std::vector<misnamed_node> take_misnamed() { return std::exchange(misnamed_, {}); }
+  [[nodiscard]] static bool verify_peer(const stream& with, const node_id& who, const step_context& step);
 
   // --- the first view of a new member ---
   /// True while this node receives its first view. Until then, reports of other members change its start positions for
@@ -118,9 +110,8 @@ private:
   std::uint32_t cluster_;
   std::vector<stream> streams_;
   std::uint64_t next_stream_ = 1;
-  std::uint64_t introducer_ = 0;         ///< the stream over which this new node receives its first view; 0: none yet
-  std::vector<misnamed_node> misnamed_;  ///< influences no decision, and is not hashed
-  std::vector<std::byte> buffer_;        ///< every frame is built here
+  std::uint64_t introducer_ = 0;   ///< the stream over which this new node receives its first view; 0: none yet
+  std::vector<std::byte> buffer_;  ///< every frame is built here
 };
 
 }  // namespace artillery::membership

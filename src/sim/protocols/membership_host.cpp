@@ -70,8 +70,11 @@ void membership_host::run(const call& what, time_point now, network_effects& out
 }
 
 void membership_host::tell_observer(time_point now) {
-  for (const membership::finished_call& one : core_.take_finished()) observer_.ended(process_, one, now);
-  for (const membership::query_news& one : core_.take_news()) observer_.came(process_, one, now);
+  for (const membership::driver_notice& one : core_.take_notices()) {
+    if (const auto* call_end = std::get_if<membership::finished_call>(&one)) observer_.ended(process_, *call_end, now);
+    if (const auto* progress = std::get_if<membership::query_news>(&one)) observer_.came(process_, *progress, now);
+    if (const auto* path = std::get_if<membership::path_news>(&one)) observer_.path_changed(process_, *path);
+  }
   // A call alone may be enough: a node without other members has left at once.
   if (!told_gone_ && core_.has_left()) {
     told_gone_ = true;

@@ -21,6 +21,8 @@ public:
   virtual void ended(std::size_t /*process*/, const membership::finished_call& /*what*/, time_point /*now*/) {}
   /// An own query was answered or has ended.
   virtual void came(std::size_t /*process*/, const membership::query_news& /*what*/, time_point /*now*/) {}
+  /// A path was found blocked, or is open again.
+  virtual void path_changed(std::size_t /*process*/, const membership::path_news& /*what*/) {}
   /// The node has left. Called once.
   virtual void gone(std::size_t /*process*/, time_point /*now*/) {}
   /// Called after every few inputs, to check what must hold at any time.

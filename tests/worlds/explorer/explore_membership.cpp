@@ -63,6 +63,7 @@ std::optional<std::string> cluster_setup::run(state& at, std::size_t node, Call 
   const auto actor = std::make_shared<member_actor>(*at.members[node]);
   sink effects{at, node, actor->checkers};
   call(actor->core, effects);
+  static_cast<void>(actor->core.take_notices());
   actor->core.check_invariants();
   at.members[node] = actor;
   if (actor->checkers.violations().empty()) return std::nullopt;

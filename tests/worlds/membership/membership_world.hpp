@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "artillery/sim.hpp"
@@ -85,6 +86,10 @@ public:
   [[nodiscard]] std::uint64_t sent_on(std::size_t process, const std::string& topic) const;
   [[nodiscard]] endpoint at(host which) const { return address_of(which, is_ipv6_); }
   [[nodiscard]] static endpoint address_of(host which, bool is_ipv6 = false);
+  /// Returns what the process on a host has reported about its paths since the last call.
+  [[nodiscard]] std::vector<membership::path_news> take_path_news(host which) {
+    return std::exchange(path_news_[process(which)], {});
+  }
 
 private:
   struct node {
@@ -107,6 +112,9 @@ private:
   void gone(std::size_t process, time_point now) override;
   void ended(std::size_t process, const membership::finished_call& what, time_point now) override;
   void came(std::size_t process, const membership::query_news& what, time_point now) override;
+  void path_changed(std::size_t process, const membership::path_news& what) override {
+    path_news_[process].push_back(what);
+  }
   void answer(host by, std::size_t process, const membership::query& asked);
   void complain(time_point now, const std::string& what);
   void look_at(std::size_t process, const membership::core& core, time_point now) override {
@@ -136,7 +144,8 @@ private:
   std::uint64_t left_ = 0;  // number of processes that have left
   time_point network_disturbed_until_;
   duration longest_stop_{};
-  std::uint32_t drift_max_ = 0;  // in millionths
+  std::uint32_t drift_max_ = 0;                                          // in millionths
+  std::map<std::size_t, std::vector<membership::path_news>> path_news_;  // by process
 };
 
 }  // namespace artillery::sim

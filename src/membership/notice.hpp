@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <system_error>
+#include <variant>
+
+#include "artillery/membership/types.hpp"
+
+namespace artillery::membership {
+
+/// A call of the user that has ended.
+struct finished_call {
+  std::uint64_t call = 0;
+  std::error_code error;
+};
+
+/// Progress of an own query, for its caller.
+struct query_news {
+  std::uint64_t call = 0;
+  query_progress what;
+};
+
+/// Whether a seed is used for good.
+enum class seed_kind : std::uint8_t {
+  given,    ///< the user gave this address
+  advisory  ///< found by a look-up, by discovery or in a former run: the member there may have left or moved
+};
+
+/// A seed that missed another attempt, after several others.
+struct silent_seed {
+  endpoint at;
+  seed_kind kind = seed_kind::given;
+};
+
+/// A node of another cluster that has sent something.
+struct foreign_node {
+  endpoint at;
+};
+
+/// A node whose certificate has another id than the member that it claims to be, or that has its address.
+struct misnamed_node {
+  endpoint at;
+  node_id who;
+  node_id certified;
+};
+
+/// What passes on a path between two members, or is blocked.
+enum class transport : std::uint8_t {
+  udp,
+  tcp,
+  any  ///< neither passes, and only other members reach both ends
+};
+
+/// A path that was found blocked, or that is open again.
+struct path_news {
+  std::optional<member> who;  ///< none: the paths to all other members
+  bool passes = false;
+  transport what = transport::udp;
+};
+
+/// A member that this node reaches at another address than the published one, at that one again, or not at all.
+struct way_news {
+  member who;
+  bool is_reached = true;
+};
+
+/// Two members with one address. `second` advertises it.
+struct shared_address {
+  member first;
+  member second;
+};
+
+/// What the core reports to its driver: the results of calls, and problems for the log. An `event` goes to the
+/// application instead.
+using driver_notice = std::variant<finished_call, query_news, silent_seed, foreign_node, misnamed_node, path_news,
+                                   way_news, shared_address>;
+
+}  // namespace artillery::membership
