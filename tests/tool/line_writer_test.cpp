@@ -1,4 +1,4 @@
-#include "agent/line_writer.hpp"
+#include "agent/events/line_writer.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "agent/send_batch.hpp"
+#include "redis/server/send_batch.hpp"
 
 #include <sys/socket.h>
 

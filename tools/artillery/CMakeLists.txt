@@ -128,47 +128,47 @@ set_target_properties(artillery_command PROPERTIES UNITY_BUILD ON CXX_EXTENSIONS
 artillery_program(artillery
   SOURCES
     agent/agent.cpp
-    agent/agent_log.cpp
-    agent/backup_request.cpp
-    agent/chain_request.cpp
     agent/client_limits.cpp
     agent/config_check.cpp
     agent/configuration.cpp
-    agent/control_server.cpp
     agent/event_loops.cpp
-    agent/event_report.cpp
-    agent/feed.cpp
-    agent/key_request.cpp
-    agent/line_printer.cpp
-    agent/line_writer.cpp
-    agent/lock_request.cpp
-    agent/long_request.cpp
-    agent/member_lookup.cpp
-    agent/object_replies.cpp
-    agent/object_request.cpp
+    agent/events/agent_log.cpp
+    agent/events/event_report.cpp
+    agent/events/feed.cpp
+    agent/events/line_printer.cpp
+    agent/events/line_writer.cpp
+    agent/events/report.cpp
+    agent/events/state_times.cpp
     agent/own_tags.cpp
-    agent/question.cpp
-    agent/redis_server.cpp
-    agent/redis_service.cpp
-    agent/redis_session.cpp
     agent/reloader.cpp
-    agent/report.cpp
-    agent/request_fields.cpp
-    agent/request_handler.cpp
     agent/script_process.cpp
     agent/script_runner.cpp
-    agent/session.cpp
-    agent/state_times.cpp
     agent/tag_file.cpp
-    agent/talk_request.cpp
+    control/server/backup_request.cpp
+    control/server/chain_request.cpp
+    control/server/control_server.cpp
+    control/server/key_request.cpp
+    control/server/lock_request.cpp
+    control/server/long_request.cpp
+    control/server/member_lookup.cpp
+    control/server/object_replies.cpp
+    control/server/object_request.cpp
+    control/server/question.cpp
+    control/server/request_fields.cpp
+    control/server/request_handler.cpp
+    control/server/session.cpp
+    control/server/talk_request.cpp
     main.cpp
+    redis/server/redis_server.cpp
+    redis/server/redis_service.cpp
+    redis/server/redis_session.cpp
   LINKS artillery_command node)
 set_target_properties(artillery PROPERTIES UNITY_BUILD ON)
 add_subdirectory(http)
 target_link_libraries(artillery PRIVATE artillery_http artillery_send_batch)
 
 # A library of its own, since liburing's header defines many macros.
-add_library(artillery_send_batch STATIC agent/send_batch.cpp)
+add_library(artillery_send_batch STATIC redis/server/send_batch.cpp)
 target_compile_features(artillery_send_batch PUBLIC cxx_std_20)
 target_include_directories(artillery_send_batch PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(artillery_send_batch PRIVATE artillery_warnings)

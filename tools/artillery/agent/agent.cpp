@@ -16,30 +16,30 @@
 #include <variant>
 #include <vector>
 
-#include "agent/agent_log.hpp"
 #include "agent/client_limits.hpp"
 #include "agent/configuration.hpp"
-#include "agent/control_server.hpp"
 #include "agent/event_loops.hpp"
-#include "agent/feed.hpp"
-#include "agent/line_printer.hpp"
+#include "agent/events/agent_log.hpp"
+#include "agent/events/feed.hpp"
+#include "agent/events/line_printer.hpp"
+#include "agent/events/report.hpp"
+#include "agent/events/state_times.hpp"
 #include "agent/own_tags.hpp"
-#include "agent/redis_server.hpp"
 #include "agent/reloader.hpp"
-#include "agent/report.hpp"
-#include "agent/request_handler.hpp"
 #include "agent/script_runner.hpp"
-#include "agent/state_times.hpp"
 #include "artillery/interfaces.hpp"
 #include "artillery/node.hpp"
 #include "byte_json.hpp"
 #include "control/listener.hpp"
+#include "control/server/control_server.hpp"
+#include "control/server/request_handler.hpp"
 #include "control/socket_path.hpp"
 #include "http/server.hpp"
 #include "key_support.hpp"
 #include "local_address.hpp"
 #include "notation.hpp"
 #include "output/print.hpp"
+#include "redis/server/redis_server.hpp"
 
 namespace tool {
 

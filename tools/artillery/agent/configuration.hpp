@@ -3,7 +3,7 @@
 #include <memory>
 #include <system_error>
 
-#include "agent/agent_log.hpp"
+#include "agent/events/agent_log.hpp"
 #include "artillery/node.hpp"
 #include "exit_code.hpp"
 #include "options.hpp"

@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/agent_log.hpp"
+#include "agent/events/agent_log.hpp"
 #include "support/file_descriptor.hpp"
 
 namespace tool::agent {

@@ -7,7 +7,7 @@
 #include <string>
 #include <system_error>
 
-#include "agent/agent_log.hpp"
+#include "agent/events/agent_log.hpp"
 #include "agent/tag_file.hpp"
 #include "artillery/node.hpp"
 #include "options.hpp"

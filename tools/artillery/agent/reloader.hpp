@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/agent_log.hpp"
+#include "agent/events/agent_log.hpp"
 #include "agent/own_tags.hpp"
 #include "agent/script_runner.hpp"
 #include "artillery/node.hpp"

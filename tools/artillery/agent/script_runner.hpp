@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "agent/agent_log.hpp"
-#include "agent/report.hpp"
+#include "agent/events/agent_log.hpp"
+#include "agent/events/report.hpp"
 #include "options.hpp"
 
 namespace tool::agent {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/report.hpp"
+#include "agent/events/report.hpp"
 #include "artillery/prometheus.hpp"
 #include "artillery/version.hpp"
 #include "http/latency.hpp"

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "agent/report.hpp"
+#include "agent/events/report.hpp"
 #include "artillery/node.hpp"
 #include "http/node_facts.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <memory>
 
-#include "agent/agent_log.hpp"
-#include "agent/report.hpp"
+#include "agent/events/agent_log.hpp"
+#include "agent/events/report.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/node.hpp"
 

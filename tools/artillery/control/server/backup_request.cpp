@@ -1,0 +1,43 @@
+#include <utility>
+
+#include "artillery/node/backup.hpp"
+#include "backup_json.hpp"
+#include "control/reply.hpp"
+#include "control/server/request_handler.hpp"
+
+// A backup of the chain, which a session sends piece by piece.
+
+namespace tool::agent {
+
+namespace {
+
+/// The reply when there is no complete backup: why, and what to do.
+nlohmann::json backup_refusal(std::error_code error, const artillery::node& node) {
+  using artillery::errc;
+  if (error == errc::already_running)
+    return control::error_reply("already_running", "this agent already makes a backup: wait for its end");
+  if (error == errc::would_overflow)
+    return control::error_reply("would_overflow",
+                                "the chain is written faster than the backup: write the file to a faster disk, or try "
+                                "again when there are fewer writes");
+  if (error != errc::not_serving) return control::error_reply(error);
+  const std::string remark = node.status().chain_remark;
+  return control::error_reply("not_serving", "this agent has no replica of the chain in force" +
+                                                 (remark.empty() ? std::string{} : ": " + remark) +
+                                                 "; run the command at another one (`artillery chain status` shows "
+                                                 "where the replicas are)");
+}
+
+}  // namespace
+
+void request_handler::back_up(artillery::replication::backup_sink to, const answer& done) {
+  artillery::async_back_up(of_.node, std::move(to),
+                           [this, done](std::error_code error, const artillery::replication::backup_info& backup) {
+                             if (error) return done(backup_refusal(error, of_.node), std::nullopt);
+                             nlohmann::json reply = to_json(backup);
+                             reply["ok"] = true;
+                             done(std::move(reply), std::nullopt);
+                           });
+}
+
+}  // namespace tool::agent

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <asio/local/stream_protocol.hpp>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "agent/connection_acceptor.hpp"
+#include "agent/events/agent_log.hpp"
+#include "control/server/session.hpp"
+
+namespace tool::agent {
+
+/// Accepts connections at the agent's socket, only from processes of the same user or of root.
+///
+/// Connections beyond the limit go into a small reserve. There they can request only `status` and `leave`.
+class control_server {
+public:
+  /// Size of the reserve. If it is full, a new connection replaces the oldest one.
+  static constexpr std::size_t reserve_max = 64;
+
+  struct limits {
+    std::size_t value_size_max = 0;
+    std::size_t sessions_max = 0;
+    bool lacks_files = false;  ///< the limit on open files has made `sessions_max` lower than the user's setting
+  };
+
+  /// `listening` is the descriptor of a listening Unix socket. The server takes ownership. `log` receives warnings.
+  control_server(const asio::any_io_executor& executor, int listening, request_handler& handler, feed& events,
+                 const limits& allowed, agent_log& log);
+
+  control_server(const control_server&) = delete;
+  control_server& operator=(const control_server&) = delete;
+  /// Closes all connections.
+  ~control_server();
+
+  void start() { acceptor_.start(); }
+
+private:
+  void welcome(session::socket_type socket);
+  [[nodiscard]] bool has_room();
+  [[nodiscard]] std::string admit(const std::shared_ptr<session>& waiting);
+
+  connection_acceptor<asio::local::stream_protocol> acceptor_;
+  request_handler& handler_;
+  feed& events_;
+  limits allowed_;
+  std::string refusal_;
+  std::vector<std::weak_ptr<session>> sessions_;
+  std::vector<std::weak_ptr<session>> reserve_;  ///< oldest first
+  bool is_full_ = false;                         ///< logged once for as long as it lasts
+};
+
+}  // namespace tool::agent

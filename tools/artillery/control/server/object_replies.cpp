@@ -1,0 +1,42 @@
+#include "control/server/object_replies.hpp"
+
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "control/message.hpp"
+#include "control/reply.hpp"
+#include "notation.hpp"
+#include "output/table.hpp"
+
+namespace tool::agent {
+
+nlohmann::json version_json(const artillery::replication::version& version) {
+  return version.is_none() ? nlohmann::json(nullptr) : nlohmann::json(to_text(version));
+}
+
+nlohmann::json object_refusal(const artillery::node& node, std::error_code error, const std::string& problem) {
+  nlohmann::json reply = control::error_reply(error);
+  const artillery::node_status status = node.status();
+  if (!problem.empty()) {
+    reply["error"]["message"] = output::printable(problem);  // it may contain a key
+  } else if (error == artillery::errc::unsupported_version) {
+    reply["error"]["message"] =
+        "a replica of the chain runs an older release, which cannot do this: upgrade all replicas";
+  } else if (status.chain != artillery::chain_state::formed && !status.chain_remark.empty()) {
+    reply["error"]["message"] = error.message() + ": " + status.chain_remark;
+  }
+  return reply;
+}
+
+std::string encode_part(nlohmann::json head, const std::optional<artillery::bytes>& value) {
+  head["ok"] = true;
+  head["more"] = true;
+  if (!value) return control::encode(std::move(head));
+  const auto large_size = artillery::replication::large_value_size(*value);
+  head["size"] = large_size.value_or(value->size());
+  if (!large_size) return control::encode(std::move(head), value->text());
+  head["large"] = true;
+  return control::encode(std::move(head));
+}
+
+}  // namespace tool::agent

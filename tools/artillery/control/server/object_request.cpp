@@ -1,0 +1,213 @@
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <utility>
+
+#include "byte_json.hpp"
+#include "control/reply.hpp"
+#include "control/server/object_replies.hpp"
+#include "control/server/request_fields.hpp"
+#include "control/server/request_handler.hpp"
+#include "notation.hpp"
+#include "transaction_words.hpp"
+
+// Reads, scans and transactions.
+
+namespace tool::agent {
+
+namespace {
+
+using artillery::bytes;
+using artillery::replication::entry;
+using artillery::replication::objects_result;
+using artillery::replication::transaction;
+using nlohmann::json;
+
+/// The messages in the body of a request.
+std::vector<control::message> items_of(const control::message& request, std::size_t count_max) {
+  if (request.body_dropped)
+    throw bad_field{"the keys and values of the request are too large: " + std::to_string(request.body_size) +
+                    " bytes (artillery agent --value-size-max)"};
+  try {
+    return control::decode_list(request.body, count_max);
+  } catch (const control::malformed& wrong) {
+    throw bad_field{wrong.what()};
+  }
+}
+
+void add_lifetime(json& to, const entry& object) {
+  if (object.expires_in) to["expires_in_ms"] = std::chrono::ceil<std::chrono::milliseconds>(*object.expires_in).count();
+  if (object.session != artillery::replication::session_id::none)
+    to["session"] = std::to_string(static_cast<std::uint64_t>(object.session));
+}
+
+/// Completes and sends the reply to `get`. The descriptor of a large value is never sent.
+void answer_get(json reply, const entry& object, bool knows_large, const request_handler::answer& done) {
+  reply["found"] = object.found();
+  reply["version"] = version_json(object.version);
+  add_lifetime(reply, object);
+  const auto large_size = object.value ? artillery::replication::large_value_size(*object.value) : std::nullopt;
+  if (!large_size) return done(std::move(reply), object.value);
+  if (!knows_large) {
+    return done(control::error_reply("too_large", "the object has a large value of " + std::to_string(*large_size) +
+                                                      " bytes: read it with the command of the agent's release, or "
+                                                      "with the request get_stream"),
+                std::nullopt);
+  }
+  reply["large"] = true;
+  reply["size"] = *large_size;
+  done(std::move(reply), std::nullopt);
+}
+
+void add_test(transaction& to, const json& item) {
+  const std::string word = text_field(item, "if");
+  bytes key{bytes_field(item, "key")};
+  if (word == "absent") {
+    to.if_absent(std::move(key));
+  } else if (word == "present") {
+    to.if_present(std::move(key));
+  } else if (word == "version") {
+    const auto version = parse_version(text_field(item, "expected"));
+    if (!version) throw bad_field{"'expected' must be a version such as \"1.42\""};
+    to.if_version(std::move(key), *version);
+  } else {
+    throw bad_field{"'if' must be absent, present or version"};
+  }
+}
+
+void add_operation(transaction& to, const control::message& item) {
+  using kind = transaction::operation::kind;
+  const auto words_end = change_words.begin() + static_cast<std::ptrdiff_t>(kind::set_lifetime) + 1;
+  const auto word = std::find(change_words.begin(), words_end, text_field(item.head, "do"));
+  if (word == words_end) throw bad_field{"'do' must be put, del, add, append or set_expiry"};
+  transaction::operation next{static_cast<kind>(word - change_words.begin()), bytes_field(item.head, "key")};
+  if (next.what == kind::put || next.what == kind::append) next.value = item.body;
+  if (next.what == kind::put || next.what == kind::set_lifetime) next.lifetime = lifetime_field(item.head);
+  if (next.what == kind::add) {
+    const auto amount = item.head.find("amount");
+    const bool is_amount =
+        amount != item.head.end() && amount->is_number_integer() &&
+        (!amount->is_number_unsigned() ||
+         std::cmp_less_equal(amount->get<std::uint64_t>(), std::numeric_limits<std::int64_t>::max()));
+    if (!is_amount) throw bad_field{"'amount' must be a signed 64-bit number"};
+    next.amount = amount->get<std::int64_t>();
+  }
+  to.with(std::move(next));
+}
+
+transaction transaction_of(const control::message& request) {
+  // Far above the library's limits, whose errors explain more.
+  constexpr std::size_t items_max = 4 * transaction::operations_max;
+  transaction made;
+  for (const control::message& item : items_of(request, items_max)) {
+    if (item.head.contains("if")) {
+      add_test(made, item.head);
+    } else if (item.head.contains("do")) {
+      add_operation(made, item);
+    } else if (flag_field(item.head, "else")) {
+      made.otherwise();
+    } else {
+      throw bad_field{"an item of a transaction must have 'if', 'do' or 'else'"};
+    }
+  }
+  return made;
+}
+
+artillery::replication::scan_options page_of(const json& head) {
+  artillery::replication::scan_options page;
+  page.reverse(flag_field(head, "reverse")).keys_only(flag_field(head, "keys_only"));
+  if (const auto limit = number_field(head, "limit", 1, artillery::replication::scan_options::limit_max))
+    page.limit(*limit);
+  if (head.contains("cursor")) {
+    const auto cursor = from_base64(text_field(head, "cursor"));
+    if (!cursor) throw bad_field{"'cursor' must be the cursor of an earlier reply"};
+    page.cursor(*cursor);
+  }
+  return page;
+}
+
+std::string encode_objects(const objects_result& result, bool has_values) {
+  std::string messages;
+  for (const entry& object : result.objects) {
+    json head{{"key", bytes_to_json(object.key.text())}, {"version", version_json(object.version)}};
+    add_lifetime(head, object);
+    messages += encode_part(std::move(head), has_values ? object.value : std::nullopt);
+  }
+  json last{{"ok", true}, {"as_of", to_text(result.as_of)}};
+  if (!result.cursor.empty()) last["cursor"] = to_base64(result.cursor.text());
+  return messages + control::encode(std::move(last));
+}
+
+}  // namespace
+
+void request_handler::get(const control::message& request, const answer& done) {
+  const bytes key{bytes_field(request.head, "key")};
+  const auto level = consistency_field(request.head);
+  const artillery::call_options options = call_fields(request.head);
+  const bool wants_expiry = flag_field(request.head, "expiry");
+  const bool knows_large = flag_field(request.head, "large");
+  json reply{{"ok", true}};
+  if (request.head.contains("route")) reply["routed"] = true;
+  auto take = [=, this](std::error_code error, const artillery::replication::read_result& result) mutable {
+    if (error) return done(object_refusal(of_.node, error), std::nullopt);
+    reply["as_of"] = version_json(result.as_of);
+    reply["local"] = result.local;
+    const entry first{key, result.value, result.version};
+    if (!wants_expiry || !first.found()) return answer_get(std::move(reply), first, knows_large, done);
+    // Only a read of a list of keys returns the lifetime, and only a read of one key works with all releases.
+    of_.node.async_read(std::vector<bytes>{key}, level, options,
+                        [=, this](std::error_code failed, const objects_result& again) mutable {
+                          if (failed == artillery::errc::unsupported_version)
+                            return answer_get(std::move(reply), first, knows_large, done);
+                          if (failed) return done(object_refusal(of_.node, failed), std::nullopt);
+                          reply["as_of"] = version_json(again.as_of);
+                          answer_get(std::move(reply), again.objects.at(0), knows_large, done);
+                        });
+  };
+  of_.node.async_read(key, level, options, std::move(take));
+}
+
+void request_handler::list(const control::message& request, const std::function<void(std::string)>& done) {
+  try {
+    const auto level = consistency_field(request.head);
+    const artillery::call_options options = call_fields(request.head);
+    const bool is_scan = text_field(request.head, "op") == "scan";
+    auto take = [this, done, has_values = !flag_field(request.head, "keys_only")](std::error_code error,
+                                                                                  const objects_result& result) {
+      if (error == artillery::errc::too_large)
+        return done(control::encode(
+            control::error_reply("too_large", "the values together are too large for one read: ask for fewer keys")));
+      done(error ? control::encode(object_refusal(of_.node, error)) : encode_objects(result, has_values));
+    };
+    if (is_scan)
+      return of_.node.async_scan(range_field(request.head), level, page_of(request.head), options, std::move(take));
+    std::vector<bytes> keys;
+    for (const control::message& item : items_of(request, artillery::replication::keys_per_read_max))
+      keys.emplace_back(bytes_field(item.head, "key"));
+    of_.node.async_read(std::move(keys), level, options, std::move(take));
+  } catch (const bad_field& wrong) {
+    done(control::encode(control::error_reply(control::bad_request, wrong.what())));
+  }
+}
+
+void request_handler::transact(const control::message& request, const answer& done) {
+  const artillery::call_options options = call_fields(request.head);
+  of_.node.async_transact(
+      transaction_of(request), options,
+      [this, done](std::error_code error, const artillery::replication::transaction_result& result) {
+        if (error) return done(object_refusal(of_.node, error, result.problem), std::nullopt);
+        done({{"ok", true},
+              {"succeeded", result.succeeded},
+              {"version", version_json(result.version)},
+              {"numbers", result.numbers}},
+             std::nullopt);
+      });
+}
+
+void request_handler::limits(const control::message&, const answer& done) {
+  const std::size_t of_chain = of_.node.status().replica.value_size_max;  // 0: unknown
+  done({{"ok", true}, {"value_size_max", of_chain == 0 ? of_.value_size_max : std::min(of_chain, of_.value_size_max)}},
+       std::nullopt);
+}
+
+}  // namespace tool::agent

@@ -1,0 +1,167 @@
+#include "redis/server/redis_service.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <asio/bind_executor.hpp>
+#include <asio/steady_timer.hpp>
+#include <chrono>
+#include <fstream>
+#include <utility>
+
+#include "agent/events/report.hpp"
+#include "artillery/version.hpp"
+#include "http/latency.hpp"
+
+namespace tool::agent {
+
+namespace {
+
+/// Returns a handler that runs on `executor`, and counts the time until then.
+template <class Handler>
+auto timed_on(const asio::any_io_executor& executor, http::operation_kind kind, Handler done) {
+  return asio::bind_executor(executor, http::stopwatch{kind}.stop_before(std::move(done)));
+}
+
+/// Returns 0 without /proc.
+std::uint64_t resident_bytes() {
+  std::uint64_t all_pages = 0;
+  std::uint64_t resident_pages = 0;
+  std::ifstream figures{"/proc/self/statm"};
+  figures >> all_pages >> resident_pages;
+  return resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+}  // namespace
+
+artillery::replication::local_read redis_service::try_read(std::string_view key) const {
+  const http::stopwatch timed{http::operation_kind::read};
+  artillery::replication::local_read result = node_.try_read(key);
+  if (result.found() || result.absent()) timed.stop();
+  return result;
+}
+
+void redis_service::read(artillery::bytes key, read_done done) {
+  node_.async_read(std::move(key), artillery::replication::strong,
+                   timed_on(executor_, http::operation_kind::read, std::move(done)));
+}
+
+void redis_service::write(artillery::replication::write what, write_done done) {
+  node_.async_write(std::move(what), {}, timed_on(executor_, http::operation_kind::write, std::move(done)));
+}
+
+void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
+  node_.async_read(std::move(keys), artillery::replication::strong,
+                   timed_on(executor_, http::operation_kind::read, std::move(done)));
+}
+
+void redis_service::transact(artillery::replication::transaction what, transaction_done done) {
+  node_.async_transact(std::move(what), timed_on(executor_, http::operation_kind::write, std::move(done)));
+}
+
+void redis_service::scan(artillery::replication::key_range range, artillery::replication::scan_options page,
+                         objects_done done) {
+  node_.async_scan(std::move(range), artillery::replication::strong, std::move(page),
+                   timed_on(executor_, http::operation_kind::read, std::move(done)));
+}
+
+void redis_service::count_objects(handler<artillery::replication::count_result> done) {
+  node_.async_count({}, artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::erase_objects(handler<artillery::replication::erase_result> done) {
+  node_.async_erase_range({}, asio::bind_executor(executor_, std::move(done)));
+}
+
+void redis_service::begin_watch(handler<artillery::replication::change_batch> changed) {
+  watch_ = std::make_shared<running_watch>(running_watch{.changed = std::move(changed)});
+  const auto begun = [this, weak = std::weak_ptr{watch_}](std::error_code error, artillery::replication::watch made) {
+    if (const auto running = weak.lock()) running->changes = std::move(made);
+    report(weak, error, {});
+  };
+  node_.async_watch({}, asio::bind_executor(executor_, begun));
+}
+
+void redis_service::end_watch() {
+  watch_.reset();
+}
+
+/// Passes a batch on, and waits for the next one.
+void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_code error,
+                           const artillery::replication::change_batch& batch) {
+  const auto running = of.lock();
+  if (running == nullptr) return;
+  if (error) watch_.reset();
+  is_notifying_ = true;
+  running->changed(error, batch);
+  is_notifying_ = false;
+  batch_.send();
+  if (running != watch_) return;
+  const auto arrived = [this, of](std::error_code failed, const artillery::replication::change_batch& next) {
+    // After a timeout the watch can go on without a gap.
+    report(of, failed == artillery::errc::timed_out ? std::error_code{} : failed, next);
+  };
+  running->changes.async_next(asio::bind_executor(executor_, arrived));
+}
+
+std::size_t redis_service::further_copies() const {
+  const auto view = node_.chain();
+  return view && !view->replicas.empty() ? view->replicas.size() - 1 : 0;
+}
+
+/// Programs look for the names that Redis uses. `redis_version` tells them which commands and replies to expect.
+std::string redis_service::info() const {
+  const artillery::node_status status = node_.status();
+  const auto line = [](std::string_view name, std::string_view value) {
+    return std::string{name} + ':' + std::string{value} + "\r\n";
+  };
+  const auto number = [](auto value) { return std::to_string(value); };
+  const auto uptime =
+      std::chrono::duration_cast<std::chrono::seconds>(artillery::clock::now() - facts_.started).count();
+  const redis::client_table::totals served = shared().clients.since_start();
+  const std::uint64_t memory = resident_bytes();
+  std::string text = "# Server\r\n" + line("redis_version", "7.0.0") +
+                     line("artillery_version", artillery::version_text) + line("redis_mode", "standalone") +
+                     line("process_id", number(::getpid())) + line("tcp_port", number(facts_.port)) +
+                     line("run_id", artillery::to_string(status.id)) + line("uptime_in_seconds", number(uptime)) +
+                     line("uptime_in_days", number(uptime / 86'400));
+  text += "\r\n# Clients\r\n" + line("connected_clients", number(clients_.load())) +
+          line("maxclients", number(facts_.clients_max)) + line("blocked_clients", "0");
+  text += "\r\n# Memory\r\n" + line("used_memory", number(memory)) + line("used_memory_rss", number(memory)) +
+          line("used_memory_dataset", number(status.replica.memory_bytes)) +
+          line("maxmemory", number(facts_.memory_max)) + line("maxmemory_policy", "noeviction");
+  text += "\r\n# Persistence\r\n" + line("loading", status.running ? "0" : "1");
+  text += "\r\n# Stats\r\n" + line("total_connections_received", number(served.connections)) +
+          line("total_commands_processed", number(served.commands));
+  text += "\r\n# Replication\r\n" + line("role", "master") + line("connected_slaves", number(further_copies()));
+  return text + "\r\n# Artillery\r\n" + line("chain_state", artillery::to_string(status.chain)) +
+         line("chain_role", role_report(status.replica.role)) + line("chain_epoch", number(status.replica.view.epoch)) +
+         line("members", number(status.members)) +
+         (batch_.obstacle().empty() ? "" : line("notifications_not_batched", batch_.obstacle()));
+}
+
+/// Libraries send INFO whenever they connect. So it waits only briefly, and a large chain is counted only now and then.
+void redis_service::keyspace_info(std::function<void(const std::string&)> done) {
+  constexpr std::chrono::seconds wait_max{1};
+  static constexpr int pause_per_count = 20;
+  const artillery::time_point begun = artillery::clock::now();
+  if (begun < next_count_at_) return done(keyspace_line());
+  next_count_at_ = artillery::time_point::max();
+  const auto timer = std::make_shared<asio::steady_timer>(executor_, wait_max);
+  timer->async_wait([this, timer, done = std::move(done)](std::error_code) { done(keyspace_line()); });
+  count_objects([this, timer, begun](std::error_code error, const artillery::replication::count_result& result) {
+    if (!error) keys_ = result.count;
+    next_count_at_ = artillery::clock::now();
+    if (!error && !result.is_atomic) next_count_at_ += pause_per_count * (next_count_at_ - begun);
+    timer->cancel();
+  });
+}
+
+/// As in Redis, an empty database has no line. Only a replica knows how many objects expire.
+std::string redis_service::keyspace_line() const {
+  if (keys_ == 0) return {};
+  const std::uint64_t expiring = std::min<std::uint64_t>(node_.status().replica.expiring_objects, keys_);
+  return "db0:keys=" + std::to_string(keys_) + ",expires=" + std::to_string(expiring) + ",avg_ttl=0\r\n";
+}
+
+}  // namespace tool::agent

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "artillery/node.hpp"
+#include "redis/server/send_batch.hpp"
+#include "redis/service.hpp"
+
+namespace tool::agent {
+
+/// Lets the clients of Redis that one thread serves use the chain of this node.
+class redis_service final : public redis::service {
+public:
+  /// What INFO shows of the agent's start.
+  struct agent_facts {
+    std::uint16_t port;
+    std::size_t clients_max;
+    std::size_t memory_max;  ///< 0: no limit
+    artillery::time_point started;
+  };
+
+  /// `clients`: the number of clients of all threads.
+  redis_service(artillery::node& node, asio::any_io_executor executor, const agent_facts& facts,
+                std::atomic<std::size_t>& clients, redis::shared_state& of_agent)
+      : service{of_agent}, node_{node}, executor_{std::move(executor)}, facts_{facts}, clients_{clients} {}
+
+  [[nodiscard]] artillery::replication::local_read try_read(std::string_view key) const override;
+  void read(artillery::bytes key, read_done done) override;
+  void write(artillery::replication::write what, write_done done) override;
+  void read_together(std::vector<artillery::bytes> keys, objects_done done) override;
+  void transact(artillery::replication::transaction what, transaction_done done) override;
+  void scan(artillery::replication::key_range range, artillery::replication::scan_options page,
+            objects_done done) override;
+  void count_objects(handler<artillery::replication::count_result> done) override;
+  void erase_objects(handler<artillery::replication::erase_result> done) override;
+  void begin_watch(handler<artillery::replication::change_batch> changed) override;
+  void end_watch() override;
+  [[nodiscard]] std::size_t further_copies() const override;
+  [[nodiscard]] std::string info() const override;
+  void keyspace_info(std::function<void(const std::string&)> done) override;
+
+  [[nodiscard]] const asio::any_io_executor& executor() const noexcept { return executor_; }
+  void client_ended() noexcept { --clients_; }
+  /// Returns null unless notifications are being passed to their connections.
+  [[nodiscard]] send_batch* open_batch() noexcept { return is_notifying_ ? &batch_ : nullptr; }
+
+private:
+  struct running_watch {
+    handler<artillery::replication::change_batch> changed;
+    artillery::replication::watch changes{};
+  };
+
+  void report(const std::weak_ptr<running_watch>& of, std::error_code error,
+              const artillery::replication::change_batch& batch);
+  [[nodiscard]] std::string keyspace_line() const;
+
+  artillery::node& node_;
+  asio::any_io_executor executor_;
+  agent_facts facts_;
+  std::atomic<std::size_t>& clients_;
+  std::shared_ptr<running_watch> watch_;  ///< null: there is none
+  std::uint64_t keys_ = 0;                ///< as last counted
+  artillery::time_point next_count_at_{};
+  send_batch batch_;
+  bool is_notifying_ = false;
+};
+
+}  // namespace tool::agent
