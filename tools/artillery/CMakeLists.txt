@@ -144,18 +144,20 @@ artillery_program(artillery
     agent/script_process.cpp
     agent/script_runner.cpp
     agent/tag_file.cpp
+    control/server/agent_request.cpp
     control/server/backup_request.cpp
     control/server/chain_request.cpp
     control/server/control_server.cpp
+    control/server/dispatcher.cpp
     control/server/key_request.cpp
     control/server/lock_request.cpp
     control/server/long_request.cpp
     control/server/member_lookup.cpp
+    control/server/member_request.cpp
     control/server/object_replies.cpp
     control/server/object_request.cpp
     control/server/question.cpp
     control/server/request_fields.cpp
-    control/server/request_handler.cpp
     control/server/session.cpp
     control/server/talk_request.cpp
     main.cpp

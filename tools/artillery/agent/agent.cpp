@@ -32,7 +32,8 @@
 #include "byte_json.hpp"
 #include "control/listener.hpp"
 #include "control/server/control_server.hpp"
-#include "control/server/request_handler.hpp"
+#include "control/server/dispatcher.hpp"
+#include "control/server/handlers.hpp"
 #include "control/socket_path.hpp"
 #include "http/server.hpp"
 #include "key_support.hpp"
@@ -75,16 +76,16 @@ public:
               options.threads > 1 ? loops_.executors() : std::vector<asio::any_io_executor>{}},
         socket_path_{prepared_socket_path(options.common)},
         listener_{socket_path_, options.start_timeout},
-        handler_{{node_, feed_, *log_, times_, tags_, keys_, socket_path_, options.value_size_max,
-                  [this](std::string reason, bool force) { leave(std::move(reason), force); },
-                  [this] { return leaving_; }, [this] { return reloader_.reload(); }}},
         server_{io_.get_executor(),
                 listener_.release(),
-                handler_,
-                feed_,
-                {options.value_size_max, clients_.of_commands, clients_.of_commands < options.commands_max},
+                [this](agent::session::socket_type socket) {
+                  return std::make_shared<agent::session>(std::move(socket), dispatcher_, node_, feed_, *log_,
+                                                          options_.value_size_max);
+                },
+                {clients_.of_commands, clients_.of_commands < options.commands_max},
                 *log_},
         printer_{options.common.format} {
+    add_handlers();
     agent::add_seeds(options, node_);
     if (options.redis) redis_.emplace(loops_.executors(), options, node_, clients_.of_redis, *log_);
     if (options.http) http_.emplace(*options.http, options.start_timeout, node_, *log_);
@@ -97,6 +98,7 @@ public:
 
 private:
   artillery::node_config node_configuration();
+  void add_handlers();
   void wait_for_signal();
   void reload();
   void leave(std::string reason, bool force);
@@ -124,7 +126,7 @@ private:
   }};
   agent::reloader reloader_{options_, keys_, node_, *log_, scripts_, tags_};
   agent::state_times times_;
-  agent::request_handler handler_;
+  agent::dispatcher dispatcher_;
   agent::control_server server_;
   std::optional<agent::redis_server> redis_;
   std::optional<http::server> http_;
@@ -144,6 +146,18 @@ artillery::node_config agent_process::node_configuration() {
   config.clients_max = clients_.of_replica;
   config.tags = tags_.current();
   return config;
+}
+
+void agent_process::add_handlers() {
+  const agent::life_cycle process{.leave = [this](std::string reason, bool force) { leave(std::move(reason), force); },
+                                  .is_leaving = [this] { return leaving_; },
+                                  .reload = [this] { return reloader_.reload(); }};
+  agent::add_object_handlers(dispatcher_, node_, options_.value_size_max);
+  agent::add_agent_handlers(dispatcher_, node_, socket_path_, process);
+  agent::add_member_handlers(dispatcher_, node_, times_, tags_, keys_ != nullptr);
+  agent::add_talk_handlers(dispatcher_, node_, feed_, options_.value_size_max);
+  agent::add_chain_handlers(dispatcher_, node_);
+  agent::add_key_handlers(dispatcher_, node_, keys_);
 }
 
 exit_code agent_process::run() {
@@ -192,7 +206,7 @@ void agent_process::wait_for_signal() {
 
 /// The reloader logs its result.
 void agent_process::reload() {
-  if (!handler_.takes("reload")) return handler_.wait_for_start([this] { reload(); });
+  if (!dispatcher_.accepts("reload")) return dispatcher_.wait_for_start([this] { reload(); });
   static_cast<void>(reloader_.reload());
 }
 
@@ -228,7 +242,7 @@ void agent_process::next_event() {
     if (std::holds_alternative<artillery::node_started>(event)) {
       tags_.node_started();
       report_ready();
-      handler_.node_started();
+      dispatcher_.node_started();
       progress_timer_.cancel();
       serve();
     }

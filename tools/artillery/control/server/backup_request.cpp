@@ -1,9 +1,11 @@
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "artillery/node/backup.hpp"
 #include "backup_json.hpp"
 #include "control/reply.hpp"
-#include "control/server/request_handler.hpp"
+#include "control/server/handlers.hpp"
 
 // A backup of the chain, which a session sends piece by piece.
 
@@ -30,10 +32,10 @@ nlohmann::json backup_refusal(std::error_code error, const artillery::node& node
 
 }  // namespace
 
-void request_handler::back_up(artillery::replication::backup_sink to, const answer& done) {
-  artillery::async_back_up(of_.node, std::move(to),
-                           [this, done](std::error_code error, const artillery::replication::backup_info& backup) {
-                             if (error) return done(backup_refusal(error, of_.node), std::nullopt);
+void handle_backup(artillery::node& node, artillery::replication::backup_sink to, const reply_handler& done) {
+  artillery::async_back_up(node, std::move(to),
+                           [&node, done](std::error_code error, const artillery::replication::backup_info& backup) {
+                             if (error) return done(backup_refusal(error, node), std::nullopt);
                              nlohmann::json reply = to_json(backup);
                              reply["ok"] = true;
                              done(std::move(reply), std::nullopt);

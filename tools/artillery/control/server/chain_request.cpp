@@ -1,14 +1,13 @@
+#include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "artillery/node/keys.hpp"
 #include "control/reply.hpp"
+#include "control/server/handlers.hpp"
 #include "control/server/member_lookup.hpp"
 #include "control/server/request_fields.hpp"
-#include "control/server/request_handler.hpp"
 
 // Requests that change the chain.
 
@@ -142,56 +141,22 @@ nlohmann::json change_refusal(std::error_code error, const view_change& what, co
   return control::error_reply(error);
 }
 
-}  // namespace
-
-void request_handler::chain(const control::message& request, const answer& done) {
-  const std::string change = text_field(request.head, "change");
-  view_change what;
-  std::string of;
-  if (request.head.value("other_clusters", false)) artillery::disregard_other_keys(of_.node);
-  if (change == "force") return force_chain(request, done);
-  if (change == "replace") return replace_node(request, done);
-  if (change == "repair") {
-    what = view_change::repair();
-  } else if (change == "restart") {
-    what = view_change::restart();
-  } else {
-    of = text_field(request.head, "node");
-    const node_id who = node_called(of, of_.node.members());
-    if (change == "add") {
-      what = view_change::add(who);
-    } else if (change == "remove") {
-      what = view_change::remove(who);
-    } else if (change == "promote") {
-      what = view_change::promote(who);
-    } else {
-      throw bad_field{"'change' must be one of add, remove, replace, promote, repair, restart and force"};
-    }
-  }
-  const artillery::call_options options{timeout_field(request.head)};
-  of_.node.async_change_chain(what, options, [done, what, of, &node = of_.node](std::error_code error) {
-    if (!error) return done({{"ok", true}}, std::nullopt);
-    done(change_refusal(error, what, of, node), std::nullopt);
-  });
-}
-
-void request_handler::replace_node(const control::message& request, const answer& done) {
+void replace_node(artillery::node& node, const control::message& request, const reply_handler& done) {
   const std::string gone = text_field(request.head, "node");
   const std::string by = text_field(request.head, "by");
-  const auto members = with_voters(of_.node.members(), of_.node.chain());
+  const auto members = with_voters(node.members(), node.chain());
   // Both may have the same name: an agent that lost its directory returns as another node.
   const node_id old = gone_node_called(gone, members);
-  of_.node.async_replace_node(old, node_called(by, present(members)),
-                              artillery::call_options{timeout_field(request.head)},
-                              [done, gone, by, &node = of_.node](std::error_code error) {
-                                if (!error) return done({{"ok", true}}, std::nullopt);
-                                done(replace_refusal(error, gone, by, node), std::nullopt);
-                              });
+  node.async_replace_node(old, node_called(by, present(members)), artillery::call_options{timeout_field(request.head)},
+                          [done, gone, by, &node](std::error_code error) {
+                            if (!error) return done({{"ok", true}}, std::nullopt);
+                            done(replace_refusal(error, gone, by, node), std::nullopt);
+                          });
 }
 
-void request_handler::force_chain(const control::message& request, const answer& done) {
+void force_chain(artillery::node& node, const control::message& request, const reply_handler& done) {
   const auto how = artillery::force_options{}.older_copy(request.head.value("older_copy", false));
-  of_.node.async_force_chain(how, [done](std::error_code error, const artillery::forced_chain& made) {
+  node.async_force_chain(how, [done](std::error_code error, const artillery::forced_chain& made) {
     using artillery::errc;
     if (!error)
       return done({{"ok", true}, {"epoch", made.view.epoch}, {"former_vote", made.former_vote}}, std::nullopt);
@@ -219,6 +184,43 @@ void request_handler::force_chain(const control::message& request, const answer&
       reply["error"]["message"] = "the disk is full: free space in this agent's directory, and repeat the command";
     done(std::move(reply), std::nullopt);
   });
+}
+
+void handle_chain(artillery::node& node, const control::message& request, const reply_handler& done) {
+  const std::string change = text_field(request.head, "change");
+  view_change what;
+  std::string of;
+  if (request.head.value("other_clusters", false)) artillery::disregard_other_keys(node);
+  if (change == "force") return force_chain(node, request, done);
+  if (change == "replace") return replace_node(node, request, done);
+  if (change == "repair") {
+    what = view_change::repair();
+  } else if (change == "restart") {
+    what = view_change::restart();
+  } else {
+    of = text_field(request.head, "node");
+    const node_id who = node_called(of, node.members());
+    if (change == "add") {
+      what = view_change::add(who);
+    } else if (change == "remove") {
+      what = view_change::remove(who);
+    } else if (change == "promote") {
+      what = view_change::promote(who);
+    } else {
+      throw bad_field{"'change' must be one of add, remove, replace, promote, repair, restart and force"};
+    }
+  }
+  const artillery::call_options options{timeout_field(request.head)};
+  node.async_change_chain(what, options, [done, what, of, &node](std::error_code error) {
+    if (!error) return done({{"ok", true}}, std::nullopt);
+    done(change_refusal(error, what, of, node), std::nullopt);
+  });
+}
+
+}  // namespace
+
+void add_chain_handlers(dispatcher& to, artillery::node& node) {
+  to.add("chain", std::bind_front(handle_chain, std::ref(node)));
 }
 
 }  // namespace tool::agent

@@ -21,14 +21,13 @@ std::string explain_full(const control_server::limits& allowed) {
 
 }  // namespace
 
-control_server::control_server(const asio::any_io_executor& executor, int listening, request_handler& handler,
-                               feed& events, const limits& allowed, agent_log& log)
+control_server::control_server(const asio::any_io_executor& executor, int listening, session_factory make_session,
+                               const limits& allowed, agent_log& log)
     : acceptor_{{executor, asio::local::stream_protocol{}, listening},
                 "commands",
                 log,
                 [this](session::socket_type socket) { welcome(std::move(socket)); }},
-      handler_{handler},
-      events_{events},
+      make_session_{std::move(make_session)},
       allowed_{allowed},
       refusal_{"the request was refused, and nothing was changed: " + explain_full(allowed)} {}
 
@@ -43,7 +42,7 @@ control_server::~control_server() {
 void control_server::welcome(session::socket_type socket) {
   const auto peer = control::peer_of(socket.native_handle());
   if (!peer || (peer->uid != ::geteuid() && peer->uid != 0)) return;
-  const auto made = std::make_shared<session>(std::move(socket), handler_, events_, allowed_.value_size_max);
+  const auto made = make_session_(std::move(socket));
   if (has_room()) {
     is_full_ = false;
     sessions_.push_back(made);

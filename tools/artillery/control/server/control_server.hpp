@@ -3,6 +3,7 @@
 #include <asio/any_io_executor.hpp>
 #include <asio/local/stream_protocol.hpp>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,14 +22,15 @@ public:
   /// Size of the reserve. If it is full, a new connection replaces the oldest one.
   static constexpr std::size_t reserve_max = 64;
 
+  using session_factory = std::function<std::shared_ptr<session>(session::socket_type)>;
+
   struct limits {
-    std::size_t value_size_max = 0;
     std::size_t sessions_max = 0;
     bool lacks_files = false;  ///< the limit on open files has made `sessions_max` lower than the user's setting
   };
 
   /// `listening` is the descriptor of a listening Unix socket. The server takes ownership. `log` receives warnings.
-  control_server(const asio::any_io_executor& executor, int listening, request_handler& handler, feed& events,
+  control_server(const asio::any_io_executor& executor, int listening, session_factory make_session,
                  const limits& allowed, agent_log& log);
 
   control_server(const control_server&) = delete;
@@ -44,8 +46,7 @@ private:
   [[nodiscard]] std::string admit(const std::shared_ptr<session>& waiting);
 
   connection_acceptor<asio::local::stream_protocol> acceptor_;
-  request_handler& handler_;
-  feed& events_;
+  session_factory make_session_;
   limits allowed_;
   std::string refusal_;
   std::vector<std::weak_ptr<session>> sessions_;

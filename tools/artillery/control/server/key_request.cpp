@@ -1,14 +1,17 @@
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/events/report.hpp"
 #include "artillery/node/keys.hpp"
 #include "byte_json.hpp"
 #include "control/reply.hpp"
+#include "control/server/handlers.hpp"
 #include "control/server/member_lookup.hpp"
 #include "control/server/request_fields.hpp"
-#include "control/server/request_handler.hpp"
 #include "notation.hpp"
 #include "output/table.hpp"
 
@@ -82,10 +85,8 @@ std::string next_step(const std::vector<std::uint8_t>& installed, const artiller
   return ". When all members have it, run at one of them: artillery key use " + key_id_text(installed.front());
 }
 
-}  // namespace
-
 /// Carries out a change. Returns what was done.
-std::string request_handler::change_keys(const control::message& request, artillery::cluster_keys& keys) {
+std::string change_keys(artillery::node& node, artillery::cluster_keys& keys, const control::message& request) {
   const std::string change = text_field(request.head, "change");
   const auto force = request.head.find("force");
   const bool is_forced = force != request.head.end() && *force == true;
@@ -94,24 +95,25 @@ std::string request_handler::change_keys(const control::message& request, artill
     const std::vector<std::uint8_t> ids = keys.install(request.body);
     std::string text;
     for (const std::uint8_t id : ids) text += (text.empty() ? "" : ", ") + key_id_text(id);
-    return "installed the key " + text + next_step(ids, keys, of_.node.members());
+    return "installed the key " + text + next_step(ids, keys, node.members());
   }
   const std::uint8_t id = key_field(request.head);
   if (change == "use") {
     require_key_here(keys, id);
-    artillery::use_key(of_.node, id, how);
+    artillery::use_key(node, id, how);
     return "the members that have the key " + key_id_text(id) + " will use it: see `artillery key list`";
   }
   if (change != "retire") throw bad_field{"'change' must be one of install, use and retire"};
   const bool was_here = is_key_here(keys, id);
   // Also without the key: this writes the key file again, which may have failed before.
-  artillery::retire_key(of_.node, id, how);
+  artillery::retire_key(node, id, how);
   if (!was_here) return "this agent does not have the key " + key_id_text(id) + ": see `artillery key list`";
   return "this agent does not accept the key " + key_id_text(id) + " any more. Run the same command at each agent";
 }
 
-void request_handler::key(const control::message& request, const answer& done) {
-  if (!of_.keys)
+void handle_key(artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
+                const control::message& request, const reply_handler& done) {
+  if (!keys)
     return done(
         control::error_reply("not_serving",
                              "this agent has no keys. Make one with `artillery key generate FILE`, and start all "
@@ -119,26 +121,32 @@ void request_handler::key(const control::message& request, const answer& done) {
         std::nullopt);
   json reply{{"ok", true}};
   try {
-    if (request.head.contains("change")) reply["explanation"] = change_keys(request, *of_.keys);
+    if (request.head.contains("change")) reply["explanation"] = change_keys(node, *keys, request);
   } catch (const artillery::members_cut_off& refused) {
     std::string text = "this would cut off members, so nothing was changed:";
     for (const artillery::cut_off_member& one : refused.members())
-      text += "\n- " + output::printable(problem_of(one, of_.keys->choice().id));
+      text += "\n- " + output::printable(problem_of(one, keys->choice().id));
     json refusal = control::error_reply("invalid_argument", text + "\nTo do it all the same, add --force");
     refusal["error"]["has_lines"] = true;
     return done(std::move(refusal), std::nullopt);
   } catch (const artillery::key_error& refused) {
     return done(control::error_reply("invalid_argument", refused.what()), std::nullopt);
   }
-  reply["file_problem"] = of_.keys->file_problem();
+  reply["file_problem"] = keys->file_problem();
   reply["keys"] = json::array();
-  for (const artillery::key_status& one : of_.keys->list())
+  for (const artillery::key_status& one : keys->list())
     reply["keys"].push_back({{"id", key_id_text(one.id)}, {"used", one.is_used}});
   reply["members"] = json::array();
-  for (const member& one : of_.node.members()) {
+  for (const member& one : node.members()) {
     if (artillery::needs_keys(one)) reply["members"].push_back(member_row(one));
   }
   done(std::move(reply), std::nullopt);
+}
+
+}  // namespace
+
+void add_key_handlers(dispatcher& to, artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys) {
+  to.add("key", std::bind_front(handle_key, std::ref(node), keys));
 }
 
 }  // namespace tool::agent

@@ -1,17 +1,22 @@
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "byte_json.hpp"
 #include "control/reply.hpp"
+#include "control/server/handlers.hpp"
 #include "control/server/object_replies.hpp"
 #include "control/server/request_fields.hpp"
-#include "control/server/request_handler.hpp"
 #include "notation.hpp"
 #include "transaction_words.hpp"
 
-// Reads, scans and transactions.
+// Reads, scans, writes and transactions.
 
 namespace tool::agent {
 
@@ -42,7 +47,7 @@ void add_lifetime(json& to, const entry& object) {
 }
 
 /// Completes and sends the reply to `get`. The descriptor of a large value is never sent.
-void answer_get(json reply, const entry& object, bool knows_large, const request_handler::answer& done) {
+void answer_get(json reply, const entry& object, bool knows_large, const reply_handler& done) {
   reply["found"] = object.found();
   reply["version"] = version_json(object.version);
   add_lifetime(reply, object);
@@ -138,9 +143,33 @@ std::string encode_objects(const objects_result& result, bool has_values) {
   return messages + control::encode(std::move(last));
 }
 
-}  // namespace
+/// The reply to a value that is too large. Names the limit, unlike the library's error.
+json too_large_reply(std::size_t size, std::size_t limit, std::string_view where) {
+  return control::error_reply("too_large", "the value has " + std::to_string(size) + " bytes; at most " +
+                                               std::to_string(limit) + " are allowed " + std::string{where} +
+                                               " (artillery agent --value-size-max)");
+}
 
-void request_handler::get(const control::message& request, const answer& done) {
+/// The reply when the chain refused a value: the replica with the smallest limit decides.
+json refused_by_chain(std::size_t size, const artillery::replication::replica_status& replica) {
+  const std::size_t limit = replica.value_size_max;
+  if (limit != 0 && size > limit) return too_large_reply(size, limit, "at a replica of the chain");
+  return control::error_reply("too_large", "a replica of the chain does not accept a value of " + std::to_string(size) +
+                                               " bytes; `artillery status -o json` at the head shows the limit");
+}
+
+template <class Call>
+void write_object(artillery::node& node, std::size_t value_size_max, std::size_t size, const reply_handler& done,
+                  Call call) {
+  if (size > value_size_max) return done(too_large_reply(size, value_size_max, "at this agent"), std::nullopt);
+  call([&node, done, size](std::error_code error, const artillery::replication::write_result& result) {
+    if (error == artillery::errc::too_large) return done(refused_by_chain(size, node.status().replica), std::nullopt);
+    if (error) return done(object_refusal(node, error), std::nullopt);
+    done({{"ok", true}, {"applied", result.applied}, {"version", version_json(result.version)}}, std::nullopt);
+  });
+}
+
+void handle_get(artillery::node& node, const control::message& request, const reply_handler& done) {
   const bytes key{bytes_field(request.head, "key")};
   const auto level = consistency_field(request.head);
   const artillery::call_options options = call_fields(request.head);
@@ -148,66 +177,111 @@ void request_handler::get(const control::message& request, const answer& done) {
   const bool knows_large = flag_field(request.head, "large");
   json reply{{"ok", true}};
   if (request.head.contains("route")) reply["routed"] = true;
-  auto take = [=, this](std::error_code error, const artillery::replication::read_result& result) mutable {
-    if (error) return done(object_refusal(of_.node, error), std::nullopt);
+  auto take = [=, &node](std::error_code error, const artillery::replication::read_result& result) mutable {
+    if (error) return done(object_refusal(node, error), std::nullopt);
     reply["as_of"] = version_json(result.as_of);
     reply["local"] = result.local;
     const entry first{key, result.value, result.version};
     if (!wants_expiry || !first.found()) return answer_get(std::move(reply), first, knows_large, done);
     // Only a read of a list of keys returns the lifetime, and only a read of one key works with all releases.
-    of_.node.async_read(std::vector<bytes>{key}, level, options,
-                        [=, this](std::error_code failed, const objects_result& again) mutable {
-                          if (failed == artillery::errc::unsupported_version)
-                            return answer_get(std::move(reply), first, knows_large, done);
-                          if (failed) return done(object_refusal(of_.node, failed), std::nullopt);
-                          reply["as_of"] = version_json(again.as_of);
-                          answer_get(std::move(reply), again.objects.at(0), knows_large, done);
-                        });
+    node.async_read(std::vector<bytes>{key}, level, options,
+                    [=, &node](std::error_code failed, const objects_result& again) mutable {
+                      if (failed == artillery::errc::unsupported_version)
+                        return answer_get(std::move(reply), first, knows_large, done);
+                      if (failed) return done(object_refusal(node, failed), std::nullopt);
+                      reply["as_of"] = version_json(again.as_of);
+                      answer_get(std::move(reply), again.objects.at(0), knows_large, done);
+                    });
   };
-  of_.node.async_read(key, level, options, std::move(take));
+  node.async_read(key, level, options, std::move(take));
 }
 
-void request_handler::list(const control::message& request, const std::function<void(std::string)>& done) {
+void handle_put(artillery::node& node, std::size_t value_size_max, const control::message& request,
+                const reply_handler& done) {
+  bytes key{bytes_field(request.head, "key")};
+  const artillery::call_options options{timeout_field(request.head)};
+  write_object(node, value_size_max, request.body_size, done,
+               [&](auto handler) { node.async_put(std::move(key), bytes{request.body}, options, std::move(handler)); });
+}
+
+void handle_cas(artillery::node& node, std::size_t value_size_max, const control::message& request,
+                const reply_handler& done) {
+  bytes key{bytes_field(request.head, "key")};
+  const artillery::call_options options{timeout_field(request.head)};
+  artillery::replication::version expected;
+  const auto found = request.head.find("expected");
+  if (found == request.head.end()) throw bad_field{"'expected' must be a version such as \"1.42\", or null for absent"};
+  if (!found->is_null()) {
+    const auto version = parse_version(text_field(request.head, "expected"));
+    if (!version) throw bad_field{"'expected' must be a version such as \"1.42\", or null for absent"};
+    expected = *version;
+  }
+  write_object(node, value_size_max, request.body_size, done, [&](auto handler) {
+    node.async_compare_and_swap(std::move(key), expected, bytes{request.body}, options, std::move(handler));
+  });
+}
+
+void handle_del(artillery::node& node, std::size_t value_size_max, const control::message& request,
+                const reply_handler& done) {
+  bytes key{bytes_field(request.head, "key")};
+  const artillery::call_options options{timeout_field(request.head)};
+  write_object(node, value_size_max, 0, done,
+               [&](auto handler) { node.async_erase(std::move(key), options, std::move(handler)); });
+}
+
+void handle_txn(artillery::node& node, const control::message& request, const reply_handler& done) {
+  const artillery::call_options options = call_fields(request.head);
+  node.async_transact(transaction_of(request), options,
+                      [&node, done](std::error_code error, const artillery::replication::transaction_result& result) {
+                        if (error) return done(object_refusal(node, error, result.problem), std::nullopt);
+                        done({{"ok", true},
+                              {"succeeded", result.succeeded},
+                              {"version", version_json(result.version)},
+                              {"numbers", result.numbers}},
+                             std::nullopt);
+                      });
+}
+
+void handle_limits(artillery::node& node, std::size_t value_size_max, const control::message&,
+                   const reply_handler& done) {
+  const std::size_t of_chain = node.status().replica.value_size_max;  // 0: unknown
+  done({{"ok", true}, {"value_size_max", of_chain == 0 ? value_size_max : std::min(of_chain, value_size_max)}},
+       std::nullopt);
+}
+
+}  // namespace
+
+void add_object_handlers(dispatcher& to, artillery::node& node, std::size_t value_size_max) {
+  to.add("get", std::bind_front(handle_get, std::ref(node)));
+  to.add("put", std::bind_front(handle_put, std::ref(node), value_size_max));
+  to.add("cas", std::bind_front(handle_cas, std::ref(node), value_size_max));
+  to.add("del", std::bind_front(handle_del, std::ref(node), value_size_max));
+  to.add("txn", std::bind_front(handle_txn, std::ref(node)));
+  to.add("limits", std::bind_front(handle_limits, std::ref(node), value_size_max));
+}
+
+void handle_read_or_scan(artillery::node& node, const control::message& request,
+                         const std::function<void(std::string)>& done) {
   try {
     const auto level = consistency_field(request.head);
     const artillery::call_options options = call_fields(request.head);
     const bool is_scan = text_field(request.head, "op") == "scan";
-    auto take = [this, done, has_values = !flag_field(request.head, "keys_only")](std::error_code error,
-                                                                                  const objects_result& result) {
+    auto take = [&node, done, has_values = !flag_field(request.head, "keys_only")](std::error_code error,
+                                                                                   const objects_result& result) {
       if (error == artillery::errc::too_large)
         return done(control::encode(
             control::error_reply("too_large", "the values together are too large for one read: ask for fewer keys")));
-      done(error ? control::encode(object_refusal(of_.node, error)) : encode_objects(result, has_values));
+      done(error ? control::encode(object_refusal(node, error)) : encode_objects(result, has_values));
     };
     if (is_scan)
-      return of_.node.async_scan(range_field(request.head), level, page_of(request.head), options, std::move(take));
+      return node.async_scan(range_field(request.head), level, page_of(request.head), options, std::move(take));
     std::vector<bytes> keys;
     for (const control::message& item : items_of(request, artillery::replication::keys_per_read_max))
       keys.emplace_back(bytes_field(item.head, "key"));
-    of_.node.async_read(std::move(keys), level, options, std::move(take));
+    node.async_read(std::move(keys), level, options, std::move(take));
   } catch (const bad_field& wrong) {
     done(control::encode(control::error_reply(control::bad_request, wrong.what())));
   }
-}
-
-void request_handler::transact(const control::message& request, const answer& done) {
-  const artillery::call_options options = call_fields(request.head);
-  of_.node.async_transact(
-      transaction_of(request), options,
-      [this, done](std::error_code error, const artillery::replication::transaction_result& result) {
-        if (error) return done(object_refusal(of_.node, error, result.problem), std::nullopt);
-        done({{"ok", true},
-              {"succeeded", result.succeeded},
-              {"version", version_json(result.version)},
-              {"numbers", result.numbers}},
-             std::nullopt);
-      });
-}
-
-void request_handler::limits(const control::message&, const answer& done) {
-  const std::size_t of_chain = of_.node.status().replica.value_size_max;  // 0: unknown
-  done({{"ok", true}, {"value_size_max", of_chain == 0 ? of_.value_size_max : std::min(of_chain, of_.value_size_max)}},
-       std::nullopt);
 }
 
 }  // namespace tool::agent

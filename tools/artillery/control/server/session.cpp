@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "control/reply.hpp"
+#include "control/server/handlers.hpp"
 #include "control/server/long_request.hpp"
 #include "control/server/request_fields.hpp"
 #include "http/latency.hpp"
@@ -33,10 +34,14 @@ control::decoder::limits request_limits(std::size_t value_size_max) {
 
 }  // namespace
 
-session::session(socket_type socket, request_handler& handler, feed& events, std::size_t value_size_max)
+session::session(socket_type socket, dispatcher& requests, artillery::node& node, feed& events, agent_log& log,
+                 std::size_t value_size_max)
     : socket_{std::move(socket)},
-      handler_{handler},
+      dispatcher_{requests},
+      node_{node},
       events_{events},
+      log_{log},
+      value_size_max_{value_size_max},
       decoder_{request_limits(value_size_max)},
       piece_(read_size_min) {}
 
@@ -88,7 +93,7 @@ void session::receive(std::function<void(const control::message&)> take) {
 
 void session::begin_long(const control::message& request) {
   try {
-    const auto begun = make_long_request(request.head, shared_from_this(), handler_.node());
+    const auto begun = make_long_request(request.head, shared_from_this(), node_);
     long_request_ = begun;
     begun->start(request);
   } catch (const bad_field& wrong) {
@@ -130,11 +135,11 @@ void session::handle(const control::message& request) {
     if (const std::string refusal = admit_(shared_from_this()); !refusal.empty()) return turn_away(refusal);
     admit_ = nullptr;
   }
-  if (is_named && !handler_.takes(op->get_ref<const std::string&>())) {
-    return handler_.wait_for_start([self = shared_from_this(), request] { self->handle(request); });
+  if (is_named && !dispatcher_.accepts(op->get_ref<const std::string&>())) {
+    return dispatcher_.wait_for_start([self = shared_from_this(), request] { self->handle(request); });
   }
-  if (is_named && handler_.log().wants(artillery::log_level::debug))
-    handler_.log().write(artillery::log_level::debug, "control", "request " + op->get<std::string>());
+  if (is_named && log_.wants(artillery::log_level::debug))
+    log_.write(artillery::log_level::debug, "control", "request " + op->get<std::string>());
   if (op != request.head.end() && *op == "monitor") return monitor(request);
   if (op != request.head.end() && *op == "watch") return watch(request);
   if (op != request.head.end() && *op == "query") return ask(request);
@@ -142,16 +147,16 @@ void session::handle(const control::message& request) {
   if (is_named && is_long_request(op->get_ref<const std::string&>())) return begin_long(request);
   const auto timed = is_named ? http::stopwatch::of_request(op->get_ref<const std::string&>()) : http::stopwatch{};
   if (is_named && (*op == "read" || *op == "scan")) {
-    return handler_.list(request, [self = shared_from_this(), timed](std::string messages) {
+    return handle_read_or_scan(node_, request, [self = shared_from_this(), timed](std::string messages) {
       timed.stop();
       self->send(std::move(messages), [self] { self->proceed(); });
     });
   }
-  handler_.handle(request,
-                  [self = shared_from_this(), timed](nlohmann::json reply, std::optional<artillery::bytes> body) {
-                    timed.stop();
-                    self->answer(std::move(reply), std::move(body));
-                  });
+  dispatcher_.handle(request,
+                     [self = shared_from_this(), timed](nlohmann::json reply, std::optional<artillery::bytes> body) {
+                       timed.stop();
+                       self->answer(std::move(reply), std::move(body));
+                     });
 }
 
 void session::answer(nlohmann::json reply, std::optional<artillery::bytes> body) {
@@ -176,7 +181,8 @@ void session::write(nlohmann::json reply, std::optional<artillery::bytes> body,
 }
 
 void session::back_up() {
-  handler_.back_up(
+  handle_backup(
+      node_,
       [self = shared_from_this()](const artillery::bytes& piece, const std::function<void(std::error_code)>& taken) {
         self->send_backup(piece, taken);
       },
@@ -213,7 +219,7 @@ void session::monitor(const control::message& request) {
   const nlohmann::json name = request.head.value("level", nlohmann::json("info"));
   const auto level = name.is_string() ? parse_log_level(name.get<std::string>()) : std::nullopt;
   if (!level) return finish_with(control::bad_request, "'level' must be one of debug, info, warning and error");
-  subscription_ = handler_.log().monitor(*level, [weak = weak_from_this(), executor = socket_.get_executor()] {
+  subscription_ = log_.monitor(*level, [weak = weak_from_this(), executor = socket_.get_executor()] {
     asio::post(executor, [weak] {
       if (const auto self = weak.lock()) self->send_events();
     });
@@ -233,16 +239,18 @@ void session::begin_events() {
 }
 
 void session::ask(const control::message& request) {
-  handler_.query(request, [self = shared_from_this()](nlohmann::json reply, std::shared_ptr<question> asked) {
-    if (asked == nullptr) return self->answer(std::move(reply), std::nullopt);
-    self->question_ = std::move(asked);
-    self->outgoing_ = control::encode(std::move(reply));
-    asio::async_write(self->socket_, asio::buffer(self->outgoing_), [self](std::error_code error, std::size_t) {
-      if (error) return self->stop();
-      self->send_answer();
-    });
-    self->listen_for_end();
-  });
+  handle_query(node_, value_size_max_, request,
+               [self = shared_from_this()](nlohmann::json reply, std::shared_ptr<question> asked) {
+                 if (asked == nullptr) return self->answer(std::move(reply), std::nullopt);
+                 self->question_ = std::move(asked);
+                 self->outgoing_ = control::encode(std::move(reply));
+                 asio::async_write(self->socket_, asio::buffer(self->outgoing_),
+                                   [self](std::error_code error, std::size_t) {
+                                     if (error) return self->stop();
+                                     self->send_answer();
+                                   });
+                 self->listen_for_end();
+               });
 }
 
 void session::send_answer() {

@@ -9,9 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include "agent/events/agent_log.hpp"
 #include "agent/events/feed.hpp"
+#include "artillery/node.hpp"
 #include "control/message.hpp"
-#include "control/server/request_handler.hpp"
+#include "control/server/dispatcher.hpp"
+#include "control/server/question.hpp"
 
 namespace tool::agent {
 
@@ -26,7 +29,8 @@ public:
   /// Asks for a place within the limit of connections. Returns the reason for a refusal, or an empty text.
   using admission = std::function<std::string(const std::shared_ptr<session>&)>;
 
-  session(socket_type socket, request_handler& handler, feed& events, std::size_t value_size_max);
+  session(socket_type socket, dispatcher& requests, artillery::node& node, feed& events, agent_log& log,
+          std::size_t value_size_max);
 
   /// If `admit` is set, it must succeed before any request other than `status` and `leave` is handled.
   void start(admission admit);
@@ -61,8 +65,11 @@ private:
   void finish_with(std::string_view code, const std::string& text);
 
   socket_type socket_;
-  request_handler& handler_;
+  dispatcher& dispatcher_;
+  artillery::node& node_;
   feed& events_;
+  agent_log& log_;
+  std::size_t value_size_max_;
   control::decoder decoder_;
   admission admit_;
   std::vector<char> piece_;  ///< small until a read fills it, since thousands of sessions may be idle

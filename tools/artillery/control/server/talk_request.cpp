@@ -1,15 +1,17 @@
 #include <algorithm>
-#include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "agent/events/feed.hpp"
 #include "byte_json.hpp"
 #include "control/reply.hpp"
+#include "control/server/handlers.hpp"
 #include "control/server/member_lookup.hpp"
+#include "control/server/question.hpp"
 #include "control/server/request_fields.hpp"
-#include "control/server/request_handler.hpp"
 #include "notation.hpp"
 
 // Requests that exchange data with other members: events, messages, queries and answers.
@@ -117,65 +119,46 @@ artillery::membership::query_options options_of(const json& head, const std::vec
   return options;
 }
 
-}  // namespace
-
-void request_handler::event(const control::message& request, const answer& done) {
+void handle_event(artillery::node& node, feed& events, std::size_t value_size_max, const control::message& request,
+                  const reply_handler& done) {
   std::string topic = topic_field(request.head);
   bytes payload{request.body};
-  json large = too_large(request, event_allowed, of_.value_size_max);
+  json large = too_large(request, event_allowed, value_size_max);
   if (request.body_dropped) return done(std::move(large), std::nullopt);
   // The node reports only events of other members; programs that listen here also receive its own.
   report own{"user",
              {{"event", "user"},
-              {"origin", artillery::to_string(of_.node.self().id)},
+              {"origin", artillery::to_string(node.self().id)},
               {"topic", bytes_to_json(topic)},
               {"payload", bytes_to_json(payload.text())},
               {"time", time_text()}}};
-  of_.node.async_broadcast(
-      std::move(topic), std::move(payload),
-      [done, own = std::move(own), large = std::move(large), &events = of_.events](std::error_code error) {
-        if (error == errc::too_large) return done(large, std::nullopt);
-        if (error) return done(control::error_reply(error), std::nullopt);
-        events.publish(own);
-        done({{"ok", true}}, std::nullopt);
-      });
+  node.async_broadcast(std::move(topic), std::move(payload),
+                       [done, own = std::move(own), large = std::move(large), &events](std::error_code error) {
+                         if (error == errc::too_large) return done(large, std::nullopt);
+                         if (error) return done(control::error_reply(error), std::nullopt);
+                         events.publish(own);
+                         done({{"ok", true}}, std::nullopt);
+                       });
 }
 
-void request_handler::send(const control::message& request, const answer& done) {
+void handle_send(artillery::node& node, std::size_t value_size_max, const control::message& request,
+                 const reply_handler& done) {
   const std::string to = text_field(request.head, "to");
   std::string topic = topic_field(request.head);
   const artillery::membership::send_options how{delivery_field(request.head), timeout_field(request.head)};
-  const node_id whom = node_called(to, present(of_.node.members()));
-  if (whom == of_.node.self().id)
-    throw bad_field{"'" + to + "' is this agent itself; a message goes to another member"};
-  json large = too_large(request, message_allowed, of_.value_size_max);
+  const node_id whom = node_called(to, present(node.members()));
+  if (whom == node.self().id) throw bad_field{"'" + to + "' is this agent itself; a message goes to another member"};
+  json large = too_large(request, message_allowed, value_size_max);
   if (request.body_dropped) return done(std::move(large), std::nullopt);
-  of_.node.async_send(whom, std::move(topic), bytes{request.body}, how,
-                      [done, to, large = std::move(large)](std::error_code error) {
-                        if (error == errc::too_large) return done(large, std::nullopt);
-                        done(error ? send_refusal(error, to) : json{{"ok", true}}, std::nullopt);
-                      });
+  node.async_send(whom, std::move(topic), bytes{request.body}, how,
+                  [done, to, large = std::move(large)](std::error_code error) {
+                    if (error == errc::too_large) return done(large, std::nullopt);
+                    done(error ? send_refusal(error, to) : json{{"ok", true}}, std::nullopt);
+                  });
 }
 
-void request_handler::query(const control::message& request, const asked& done) {
-  try {
-    std::string topic = topic_field(request.head, true);
-    auto options = options_of(request.head, present(of_.node.members()), of_.node.self().id);
-    json large = too_large(request, question_allowed, of_.value_size_max);
-    if (request.body_dropped) return done(std::move(large), nullptr);
-    of_.node.async_query(
-        std::move(topic), bytes{request.body}, std::move(options),
-        [done, &node = of_.node, large = std::move(large)](std::error_code error, std::uint64_t number) {
-          if (error == errc::too_large) return done(large, nullptr);
-          if (error) return done(control::error_reply(error), nullptr);
-          done({{"ok", true}}, std::make_shared<question>(node, number));
-        });
-  } catch (const bad_field& wrong) {
-    done(control::error_reply(control::bad_request, wrong.what()), nullptr);
-  }
-}
-
-void request_handler::answer_query(const control::message& request, const answer& done) {
+void handle_answer(artillery::node& node, std::size_t value_size_max, const control::message& request,
+                   const reply_handler& done) {
   artillery::membership::query heard;
   const auto origin = artillery::parse_node_id(text_field(request.head, "origin"));
   if (!origin) throw bad_field{"'origin' must be the id of a member, 32 hexadecimal digits"};
@@ -184,9 +167,9 @@ void request_handler::answer_query(const control::message& request, const answer
     throw bad_field{"'number' must be the number of a query that this agent reported"};
   heard.origin = *origin;
   heard.number = number->get<std::uint64_t>();
-  json large = too_large(request, answer_allowed, of_.value_size_max);
+  json large = too_large(request, answer_allowed, value_size_max);
   if (request.body_dropped) return done(std::move(large), std::nullopt);
-  of_.node.async_answer(std::move(heard), bytes{request.body}, [done, large = std::move(large)](std::error_code error) {
+  node.async_answer(std::move(heard), bytes{request.body}, [done, large = std::move(large)](std::error_code error) {
     if (error == errc::too_large) return done(large, std::nullopt);
     if (error == errc::timed_out)
       return done(control::error_reply("timed_out", "the query has expired, was answered already, or does not exist"),
@@ -195,6 +178,32 @@ void request_handler::answer_query(const control::message& request, const answer
       return done(control::error_reply("invalid_argument", "the query was answered already"), std::nullopt);
     done(error ? control::error_reply(error) : json{{"ok", true}}, std::nullopt);
   });
+}
+
+}  // namespace
+
+void add_talk_handlers(dispatcher& to, artillery::node& node, feed& events, std::size_t value_size_max) {
+  to.add("event", std::bind_front(handle_event, std::ref(node), std::ref(events), value_size_max));
+  to.add("send", std::bind_front(handle_send, std::ref(node), value_size_max));
+  to.add("answer", std::bind_front(handle_answer, std::ref(node), value_size_max));
+}
+
+void handle_query(artillery::node& node, std::size_t value_size_max, const control::message& request,
+                  const query_handler& done) {
+  try {
+    std::string topic = topic_field(request.head, true);
+    auto options = options_of(request.head, present(node.members()), node.self().id);
+    json large = too_large(request, question_allowed, value_size_max);
+    if (request.body_dropped) return done(std::move(large), nullptr);
+    node.async_query(std::move(topic), bytes{request.body}, std::move(options),
+                     [done, &node, large = std::move(large)](std::error_code error, std::uint64_t number) {
+                       if (error == errc::too_large) return done(large, nullptr);
+                       if (error) return done(control::error_reply(error), nullptr);
+                       done({{"ok", true}}, std::make_shared<question>(node, number));
+                     });
+  } catch (const bad_field& wrong) {
+    done(control::error_reply(control::bad_request, wrong.what()), nullptr);
+  }
 }
 
 }  // namespace tool::agent

@@ -1,0 +1,79 @@
+#include <unistd.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "agent/events/report.hpp"
+#include "artillery/version.hpp"
+#include "byte_json.hpp"
+#include "control/reply.hpp"
+#include "control/server/handlers.hpp"
+#include "control/server/request_fields.hpp"
+
+// Requests that show the agent's state, reload its configuration, or end it.
+
+namespace tool::agent {
+
+namespace {
+
+using nlohmann::json;
+
+void handle_status(artillery::node& node, const std::string& socket, const std::function<bool()>& is_leaving,
+                   const control::message& request, const reply_handler& done) {
+  json reply = status_report(node);
+  reply["ok"] = true;
+  reply["pid"] = ::getpid();
+  reply["version"] = artillery::version_text;
+  reply["socket"] = socket;
+  reply["leaving"] = is_leaving();
+  const auto counters = request.head.find("counters");
+  if (counters != request.head.end() && *counters == true) reply["counters"] = counters_report(node);
+  done(std::move(reply), std::nullopt);
+}
+
+void handle_metrics(artillery::node& node, const control::message&, const reply_handler& done) {
+  const artillery::node_status status = node.status();
+  done({{"ok", true},
+        {"cluster", bytes_to_json(status.cluster)},
+        {"name", bytes_to_json(status.name)},
+        {"metrics", metrics_report(node)}},
+       std::nullopt);
+}
+
+void handle_can_stop(artillery::node& node, const control::message& request, const reply_handler& done) {
+  node.async_can_stop(timeout_field(request.head), [done](std::error_code error, const std::string& missing) {
+    if (error) return done(control::error_reply(error), std::nullopt);
+    done({{"ok", true}, {"can_stop", missing.empty()}, {"missing", missing}}, std::nullopt);
+  });
+}
+
+void handle_reload(const std::function<json()>& reload, const control::message&, const reply_handler& done) {
+  done(reload(), std::nullopt);
+}
+
+/// Replies at once, then begins to leave. The end of the agent shows that it is done.
+void handle_leave(const std::function<void(std::string, bool)>& leave, const control::message& request,
+                  const reply_handler& done) {
+  std::string reason = request.head.contains("reason") ? bytes_field(request.head, "reason") : std::string{};
+  if (reason.size() > artillery::membership::leave_reason_size_max) {
+    throw bad_field{"'reason' must have at most " + std::to_string(artillery::membership::leave_reason_size_max) +
+                    " bytes"};
+  }
+  const bool force = flag_field(request.head, "force");
+  done({{"ok", true}}, std::nullopt);
+  leave(std::move(reason), force);
+}
+
+}  // namespace
+
+void add_agent_handlers(dispatcher& to, artillery::node& node, const std::string& socket, const life_cycle& process) {
+  to.add("status", std::bind_front(handle_status, std::ref(node), socket, process.is_leaving));
+  to.add("metrics", std::bind_front(handle_metrics, std::ref(node)));
+  to.add("can_stop", std::bind_front(handle_can_stop, std::ref(node)));
+  to.add("reload", std::bind_front(handle_reload, process.reload));
+  to.add("leave", std::bind_front(handle_leave, process.leave));
+}
+
+}  // namespace tool::agent
