@@ -2,14 +2,18 @@
 
 #include <sys/socket.h>
 
+#include <asio/buffer.hpp>
 #include <asio/socket_base.hpp>
 #include <asio/steady_timer.hpp>
 #include <cerrno>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "agent/events/agent_log.hpp"
 #include "support/file_descriptor.hpp"
@@ -41,12 +45,6 @@ public:
       start();  // first, since `welcome_` may throw
       if (accepted.is_open()) welcome_(std::move(accepted));
     });
-  }
-  /// Stops accepting connections.
-  void stop() {
-    std::error_code ignored;
-    listening_.close(ignored);
-    pause_.cancel();
   }
   [[nodiscard]] typename Protocol::endpoint bound() const { return listening_.local_endpoint(); }
   void warn(const std::string& what) { log_.announce(artillery::log_level::warning, "agent", what); }
@@ -84,5 +82,21 @@ private:
   std::function<void(socket)> welcome_;
   bool is_short_ = false;  ///< logged once for as long as it lasts
 };
+
+/// Sends as much of `text` as the socket takes at once, and ignores errors. Use it to refuse a client.
+template <class Socket>
+void send_without_waiting(Socket& socket, std::string_view text) {
+  std::error_code ignored;
+  socket.non_blocking(true, ignored);
+  socket.write_some(asio::buffer(text), ignored);
+}
+
+/// Stops the sessions that still exist.
+template <class Session>
+void stop_sessions(const std::vector<std::weak_ptr<Session>>& sessions) {
+  for (const auto& one : sessions) {
+    if (const auto alive = one.lock()) alive->stop();
+  }
+}
 
 }  // namespace tool::agent

@@ -32,11 +32,8 @@ control_server::control_server(const asio::any_io_executor& executor, int listen
       refusal_{"the request was refused, and nothing was changed: " + explain_full(allowed)} {}
 
 control_server::~control_server() {
-  for (const auto* all : {&sessions_, &reserve_}) {
-    for (const auto& one : *all) {
-      if (const auto alive = one.lock()) alive->stop();
-    }
-  }
+  stop_sessions(sessions_);
+  stop_sessions(reserve_);
 }
 
 void control_server::welcome(session::socket_type socket) {

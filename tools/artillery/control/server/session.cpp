@@ -6,6 +6,7 @@
 #include <asio/write.hpp>
 #include <utility>
 
+#include "agent/connection_acceptor.hpp"
 #include "control/reply.hpp"
 #include "control/server/handlers.hpp"
 #include "control/server/long_request.hpp"
@@ -51,10 +52,7 @@ void session::start(admission admit) {
 }
 
 void session::turn_away(const std::string& reason) {
-  const std::string refusal = control::encode(control::error_reply(control::too_many_connections, reason));
-  std::error_code ignored;
-  socket_.non_blocking(true, ignored);
-  socket_.write_some(asio::buffer(refusal), ignored);
+  send_without_waiting(socket_, control::encode(control::error_reply(control::too_many_connections, reason)));
   stop();
 }
 
@@ -229,12 +227,7 @@ void session::monitor(const control::message& request) {
 
 void session::begin_events() {
   outgoing_ = control::encode({{"ok", true}});
-  sending_ = true;
-  asio::async_write(socket_, asio::buffer(outgoing_), [self = shared_from_this()](std::error_code error, std::size_t) {
-    self->sending_ = false;
-    if (error) return self->stop();
-    self->send_events();
-  });
+  write_events();
   listen_for_end();
 }
 
@@ -243,12 +236,7 @@ void session::ask(const control::message& request) {
                [self = shared_from_this()](nlohmann::json reply, std::shared_ptr<question> asked) {
                  if (asked == nullptr) return self->answer(std::move(reply), std::nullopt);
                  self->question_ = std::move(asked);
-                 self->outgoing_ = control::encode(std::move(reply));
-                 asio::async_write(self->socket_, asio::buffer(self->outgoing_),
-                                   [self](std::error_code error, std::size_t) {
-                                     if (error) return self->stop();
-                                     self->send_answer();
-                                   });
+                 self->write_answer(control::encode(std::move(reply)), false);
                  self->listen_for_end();
                });
 }
@@ -257,13 +245,17 @@ void session::send_answer() {
   if (question_ == nullptr) return;
   question_->next([self = shared_from_this()](std::optional<std::string> line, bool is_last) {
     if (!line) return self->stop();
-    self->outgoing_ = std::move(*line);
-    asio::async_write(self->socket_, asio::buffer(self->outgoing_),
-                      [self, is_last](std::error_code error, std::size_t) {
-                        if (error || is_last) return self->stop();
-                        self->send_answer();
-                      });
+    self->write_answer(std::move(*line), is_last);
   });
+}
+
+void session::write_answer(std::string line, bool is_last) {
+  outgoing_ = std::move(line);
+  asio::async_write(socket_, asio::buffer(outgoing_),
+                    [self = shared_from_this(), is_last](std::error_code error, std::size_t) {
+                      if (error || is_last) return self->stop();
+                      self->send_answer();
+                    });
 }
 
 void session::listen_for_end() {
@@ -284,6 +276,11 @@ void session::send_events() {
     outgoing_ += *line;
   }
   if (outgoing_.empty()) return;
+  write_events();
+}
+
+/// Sends `outgoing_`, and then the events that were queued meanwhile.
+void session::write_events() {
   sending_ = true;
   asio::async_write(socket_, asio::buffer(outgoing_), [self = shared_from_this()](std::error_code error, std::size_t) {
     self->sending_ = false;

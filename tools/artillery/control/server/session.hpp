@@ -59,9 +59,11 @@ private:
   void begin_events();
   void ask(const control::message& request);
   void send_answer();
+  void write_answer(std::string line, bool is_last);
   void begin_long(const control::message& request);
   void send_queued();
   void send_events();
+  void write_events();
   void finish_with(std::string_view code, const std::string& text);
 
   socket_type socket_;

@@ -1,10 +1,8 @@
 #include "redis/server/redis_server.hpp"
 
 #include <algorithm>
-#include <asio/buffer.hpp>
 #include <asio/dispatch.hpp>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "agent/client_limits.hpp"
@@ -31,11 +29,7 @@ redis_server::redis_server(const std::vector<asio::any_io_executor>& threads, co
 }
 
 redis_server::~redis_server() {
-  for (const thread& each : threads_) {
-    for (const auto& one : each.sessions) {
-      if (const auto alive = one.lock()) alive->stop();
-    }
-  }
+  for (const thread& each : threads_) stop_sessions(each.sessions);
 }
 
 void redis_server::welcome(tcp::socket socket) {
@@ -46,13 +40,7 @@ void redis_server::welcome(tcp::socket socket) {
         " clients of Redis are connected; further ones are refused until some of them end" +
         (clients_max_ < client_limits::wanted ? ". For more, raise the limit on open files (ulimit -Hn)" : ""));
   is_full_ = is_full;
-  if (is_full) {
-    constexpr std::string_view refusal = "-ERR max number of clients reached\r\n";
-    std::error_code ignored;
-    socket.non_blocking(true, ignored);
-    socket.write_some(asio::buffer(refusal), ignored);
-    return;
-  }
+  if (is_full) return send_without_waiting(socket, "-ERR max number of clients reached\r\n");
   std::error_code error;
   support::file_descriptor opened{socket.release(error)};
   if (error) return;
