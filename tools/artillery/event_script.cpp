@@ -13,7 +13,7 @@ namespace tool {
 
 namespace {
 
-/// The kinds, then the events. agent/event_report.cpp and discovery_json.cpp make them.
+/// The kinds, then the events. agent/events/event_report.cpp and discovery_json.cpp make them.
 constexpr std::string_view filter_names =
     "member,user,discovery,chain,agent,"
     "joined,suspected,recovered,failed,left,updated,conflict,message,query,gap,"
