@@ -1,0 +1,1 @@
+artillery_test(support_tests SOURCES support_test.cpp)
