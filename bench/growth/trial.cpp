@@ -1,12 +1,9 @@
 #include "growth/trial.hpp"
 
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
 #include <asio/detached.hpp>
-#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -14,6 +11,9 @@
 #include <exception>
 #include <filesystem>
 #include <stdexcept>
+
+#include "support/child_process.hpp"
+#include "support/scratch_directory.hpp"
 
 #ifdef ARTILLERY_BENCH_ROCKSDB
 #include "artillery/rocksdb_store.hpp"
@@ -42,17 +42,18 @@ bytes fill_command(replication::command_context& objects, const bytes& count) {
   return {};
 }
 
-[[noreturn]] void run_as_child(const operation& what, std::size_t size, const std::string& directory, int output) {
+int run_as_child(const operation& what, std::size_t size, const std::string& directory, int output) {
   ::alarm(run_seconds_max);  // RLIMIT_CPU would make the clock of the process as coarse as the kernel's tick
   try {
     trial one{what.kept_in, directory};
     what.run(one, size);
     const cost measured = one.cost_so_far();
+    // Exits here, since the time to destroy the trial is of no interest.
     ::_exit(::write(output, &measured, sizeof measured) < 0 ? 1 : 0);
   } catch (const std::exception& error) {
     std::fprintf(stderr, "%s (%zu): %s\n", what.name.c_str(), size, error.what());
   }
-  ::_exit(1);
+  return 1;
 }
 
 }  // namespace
@@ -113,23 +114,17 @@ std::size_t trial::metric(std::string_view name) const {
 }
 
 std::optional<cost> measure(const operation& what, std::size_t size) {
-  std::string directory = std::filesystem::temp_directory_path() / "artillery-growth-XXXXXX";
-  std::array<int, 2> ends{};
-  const bool is_prepared = ::mkdtemp(directory.data()) != nullptr && ::pipe(ends.data()) == 0;
-  const pid_t child = is_prepared ? ::fork() : -1;
-  if (child < 0) throw std::system_error{errno, std::generic_category(), "cannot start a process in " + directory};
-  if (child == 0) run_as_child(what, size, directory, ends[1]);
-  ::close(ends[1]);
+  const support::scratch_directory directory{std::filesystem::temp_directory_path().string()};
+  support::pipe_ends ends = support::make_pipe();
+  auto child =
+      support::child_process::fork([&] { return run_as_child(what, size, directory.path(), ends.writer.number()); });
+  ends.writer.reset();
   cost measured;
-  const bool has_result = ::read(ends[0], &measured, sizeof measured) == sizeof measured;
-  ::close(ends[0]);
-  int status = 0;
-  ::waitpid(child, &status, 0);
-  if (WIFSIGNALED(status)) {
-    std::fprintf(stderr, "%s (%zu): ended by signal %d; a run may take %u s\n", what.name.c_str(), size,
-                 WTERMSIG(status), run_seconds_max);
+  const bool has_result = ::read(ends.reader.number(), &measured, sizeof measured) == sizeof measured;
+  if (const int number = child.wait().signal; number != 0) {
+    std::fprintf(stderr, "%s (%zu): ended by signal %d; a run may take %u s\n", what.name.c_str(), size, number,
+                 run_seconds_max);
   }
-  std::filesystem::remove_all(directory);
   return has_result ? std::optional{measured} : std::nullopt;
 }
 

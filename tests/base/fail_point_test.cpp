@@ -11,6 +11,7 @@
 #include <string>
 
 #include "catch.hpp"
+#include "support/child_process.hpp"
 
 namespace fail_points = artillery::fail_points;
 
@@ -55,14 +56,11 @@ std::string start_with(const std::string& variable, int& code) {
 /// Runs a function in a process of its own. Returns the signal that ended it, or 0.
 template <class Function>
 int signal_of(const Function& function) {
-  const pid_t child = ::fork();
-  if (child == 0) {
+  auto child = support::child_process::fork([&] {
     function();
-    ::_exit(0);
-  }
-  int status = 0;
-  REQUIRE(::waitpid(child, &status, 0) == child);
-  return WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    return 0;
+  });
+  return child.wait().signal;
 }
 
 std::string refusal(const std::string& text) {

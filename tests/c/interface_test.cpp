@@ -1,5 +1,4 @@
 #include <poll.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -15,6 +14,7 @@
 
 #include "artillery.h"
 #include "catch.hpp"
+#include "support/child_process.hpp"
 
 // The tests in Python cover the meaning of the calls. These cover what only a C program can do.
 
@@ -324,15 +324,12 @@ TEST_CASE("a forked child cannot use or harm the node of its parent") {
   const test_node node;
   const artillery_options options = defaults();
   CHECK(node.wait(artillery_put(node.at, key, key, &options))->applied == 1);
-  const pid_t child = ::fork();
-  if (child == 0) {
+  auto child = support::child_process::fork([&] {
     const bool is_refused = artillery_get(node.at, key, nullptr) == ARTILLERY_FORKED &&
                             artillery_wait(node.at, 1, -1)->status == ARTILLERY_FORKED;
     artillery_node_destroy(node.at);
-    ::_exit(is_refused ? 0 : 1);
-  }
-  int status = -1;
-  REQUIRE(::waitpid(child, &status, 0) == child);
-  CHECK(status == 0);
+    return is_refused ? 0 : 1;
+  });
+  CHECK(child.wait().code == 0);
   CHECK(node.wait(artillery_get(node.at, key, &options))->found == 1);
 }

@@ -1,11 +1,7 @@
-#include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <asio/posix/stream_descriptor.hpp>
 #include <asio/read_until.hpp>
 #include <asio/streambuf.hpp>
@@ -14,6 +10,7 @@
 
 #include "catch.hpp"
 #include "discovery/meeting.hpp"
+#include "support/child_process.hpp"
 
 using namespace meeting;
 
@@ -23,42 +20,21 @@ namespace {
 class peer {
 public:
   peer(asio::io_context& context, std::uint16_t port, const std::string& name) : output_{context} {
-    std::array<int, 2> to{};
-    std::array<int, 2> from{};
-    REQUIRE(::pipe2(to.data(), O_CLOEXEC) == 0);
-    REQUIRE(::pipe2(from.data(), O_CLOEXEC) == 0);
-    posix_spawn_file_actions_t actions{};
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, to[0], STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&actions, from[1], STDOUT_FILENO);
-    std::vector<std::string> words{DISCOVERY_PEER, "processes-" + std::to_string(::getpid()), std::to_string(port),
-                                   "lo", name};
-    std::vector<char*> arguments;
-    for (auto& word : words) arguments.push_back(word.data());
-    arguments.push_back(nullptr);
-    REQUIRE(::posix_spawn(&pid_, DISCOVERY_PEER, &actions, nullptr, arguments.data(), environ) == 0);
-    posix_spawn_file_actions_destroy(&actions);
-    ::close(to[0]);
-    ::close(from[1]);
-    input_ = to[1];
-    output_.assign(from[0]);
+    support::pipe_ends from = support::make_pipe();
+    process_ = support::child_process::spawn(
+        {DISCOVERY_PEER, "processes-" + std::to_string(::getpid()), std::to_string(port), "lo", name},
+        {.input = input_.reader.number(), .output = from.writer.number()});
+    output_.assign(from.reader.release());
     read();
   }
   peer(const peer&) = delete;
   peer& operator=(const peer&) = delete;
-  ~peer() {
-    ::close(input_);
-    if (pid_ > 0) {
-      ::kill(pid_, SIGKILL);
-      ::waitpid(pid_, nullptr, 0);
-    }
-  }
 
   [[nodiscard]] bool said(const std::string& line) const {
     return std::find(lines_.begin(), lines_.end(), line) != lines_.end();
   }
-  void leave() { REQUIRE(::write(input_, "q", 1) == 1); }
-  void kill() { ::kill(pid_, SIGKILL); }
+  void leave() { REQUIRE(::write(input_.writer.number(), "q", 1) == 1); }
+  void kill() { process_.signal(SIGKILL); }
 
 private:
   void read() {
@@ -72,8 +48,8 @@ private:
     });
   }
 
-  pid_t pid_ = 0;
-  int input_ = -1;
+  support::child_process process_;
+  support::pipe_ends input_ = support::make_pipe();
   asio::posix::stream_descriptor output_;
   asio::streambuf buffer_;
   std::vector<std::string> lines_;

@@ -2,15 +2,15 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
 #include <filesystem>
+#include <functional>
 #include <optional>
 
 #include "catch.hpp"
 #include "net/file/linux_file.hpp"
+#include "support/child_process.hpp"
 #include "tool/scratch_directory.hpp"
 
 using artillery::net::locked_directory;
@@ -18,43 +18,18 @@ using artillery::net::open_file;
 
 namespace {
 
-/// A child process without a program of its own. It has copies of all descriptors of the test.
-class forked_child {
-public:
-  /// The child calls `first`, then waits until this object is destroyed.
-  template <class Function>
-  explicit forked_child(Function first) {
-    std::array<int, 2> ready{};
-    REQUIRE(::pipe2(ready.data(), O_CLOEXEC) == 0);
-    REQUIRE(::pipe2(end_.data(), O_CLOEXEC) == 0);
-    process_ = ::fork();
-    if (process_ == 0) {
-      ::close(end_[1]);
-      first();
-      char one = 0;
-      static_cast<void>(::write(ready[1], &one, 1));
-      static_cast<void>(::read(end_[0], &one, 1));
-      ::_exit(0);
-    }
-    REQUIRE(process_ > 0);
-    ::close(ready[1]);
-    char one = 0;
-    const bool is_ready = ::read(ready[0], &one, 1) == 1;
-    ::close(ready[0]);
-    REQUIRE(is_ready);
-  }
-  forked_child(const forked_child&) = delete;
-  forked_child& operator=(const forked_child&) = delete;
-  ~forked_child() {
-    ::close(end_[1]);
-    ::close(end_[0]);
-    ::waitpid(process_, nullptr, 0);
-  }
-
-private:
-  std::array<int, 2> end_{};
-  pid_t process_ = -1;
-};
+/// Returns a child process that has called `first`, and now waits. It has copies of all descriptors of the test.
+support::child_process forked_child(const std::function<void()>& first) {
+  support::pipe_ends ready = support::make_pipe();
+  char one = 0;
+  auto child = support::child_process::fork([&] {
+    first();
+    return ::write(ready.writer.number(), &one, 1) == 1 ? ::pause() : 1;
+  });
+  ready.writer.reset();
+  REQUIRE(::read(ready.reader.number(), &one, 1) == 1);
+  return child;
+}
 
 struct place {
   tests::scratch_directory scratch;
@@ -73,7 +48,7 @@ TEST_CASE("a directory is free again after its owner ended, although a child pro
   const place at;
   std::optional<locked_directory> owner{std::in_place};
   REQUIRE_FALSE(owner->open(at.path));
-  const forked_child child{[] {}};
+  const auto child = forked_child([] {});
   CHECK(at.open() == std::errc::device_or_resource_busy);
   owner.reset();
   CHECK_FALSE(at.open());
@@ -83,7 +58,7 @@ TEST_CASE("a child process that destroys its copy of a locked directory leaves t
   const place at;
   std::optional<locked_directory> owner{std::in_place};
   REQUIRE_FALSE(owner->open(at.path));
-  const forked_child child{[&] { owner.reset(); }};
+  const auto child = forked_child([&] { owner.reset(); });
   CHECK(at.open() == std::errc::device_or_resource_busy);
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "support/child_process.hpp"
 #include "support/file_descriptor.hpp"
 
 namespace demo {
@@ -22,15 +23,12 @@ public:
   };
 
   child(const std::vector<std::string>& words, const std::string& remarks_file, input reads = input::nothing);
-  child(const child&) = delete;
-  child& operator=(const child&) = delete;
-  ~child();
 
-  [[nodiscard]] pid_t pid() const noexcept { return pid_; }
-  [[nodiscard]] bool running();
-  void signal(int number) const;
+  [[nodiscard]] pid_t pid() const noexcept { return process_.pid(); }
+  [[nodiscard]] bool running() { return !process_.try_wait(); }
+  void signal(int number) const { process_.signal(number); }
   /// Waits until the process ends. Returns its exit code, or 128 plus the number of the signal that ended it.
-  int wait();
+  int wait() { return process_.wait().code; }
 
   /// Writes a line to its standard input, which must be `input::lines`. Fails if the pipe is full.
   void tell(const std::string& line) const;
@@ -44,16 +42,14 @@ public:
   [[nodiscard]] std::optional<std::string> take_line();
 
 private:
-  void keep_status(int status) noexcept;
   /// Returns the child's end of its standard input, and keeps the other end.
   [[nodiscard]] support::file_descriptor input_of(input reads);
 
-  pid_t pid_ = -1;
-  std::optional<int> result_;
   support::file_descriptor input_;
   support::file_descriptor output_;
   support::file_descriptor end_;
   std::string partial_;
+  support::child_process process_;  ///< last, so that it is killed before its pipes close
 };
 
 }  // namespace demo

@@ -18,7 +18,7 @@ target_include_directories(artillery_simulator_command PUBLIC
   "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(artillery_simulator_command
   PUBLIC artillery_sim CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads
-  PRIVATE artillery_warnings)
+  PRIVATE artillery_support artillery_warnings)
 set_target_properties(artillery_simulator_command PROPERTIES EXCLUDE_FROM_ALL ON)
 artillery_build_rules(artillery_simulator_command)
 

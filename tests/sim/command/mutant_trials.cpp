@@ -15,6 +15,7 @@
 #include <new>
 #include <system_error>
 
+#include "support/child_process.hpp"
 #include "totals.hpp"
 
 namespace simulator {
@@ -61,18 +62,11 @@ bool try_seed(const mutant_trial& trial, std::uint64_t seed, shared_slot& slot) 
   return true;
 }
 
-[[noreturn]] void run_trial(const mutant_trial& trial, std::uint64_t seeds_max, shared_slot& slot) {
+int run_trial(const mutant_trial& trial, std::uint64_t seeds_max, shared_slot& slot) {
   trial.where->plant(trial.mutant);
   bool found = trial.known && *trial.known <= seeds_max && try_seed(trial, *trial.known, slot);
   for (std::uint64_t seed = 1; seed <= seeds_max && !found; ++seed) found = try_seed(trial, seed, slot);
-  ::_exit(0);
-}
-
-pid_t start(const mutant_trial& trial, std::uint64_t seeds_max, shared_slot& slot) {
-  const pid_t child = ::fork();
-  if (child < 0) throw std::system_error{errno, std::generic_category(), "fork"};
-  if (child == 0) run_trial(trial, seeds_max, slot);
-  return child;
+  return 0;
 }
 
 void take_result(mutant_trial& trial, const shared_slot& slot, int status, const rusage& used) {
@@ -96,8 +90,8 @@ void run_mutant_trials(std::vector<mutant_trial>& trials, std::uint64_t seeds_ma
   std::size_t next = 0;
   while (next < trials.size() || !running.empty()) {
     if (next < trials.size() && running.size() < jobs) {
-      const pid_t child = start(trials[next], seeds_max, slots[next]);
-      running.emplace(child, next++);
+      auto child = support::child_process::fork([&] { return run_trial(trials[next], seeds_max, slots[next]); });
+      running.emplace(child.release(), next++);
       continue;
     }
     int status = 0;

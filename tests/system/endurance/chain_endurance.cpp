@@ -3,8 +3,6 @@
 //   ./dev endurance chain [operations] [--faults] [--history <file>]
 // With --faults the replicas are stopped for a while (SIGSTOP), one after the other. During each stop a client ends
 // while its operations are pending. --history records what the clients saw, for `./dev sim judge`.
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <asio/io_context.hpp>
@@ -21,6 +19,7 @@
 #include "artillery/node.hpp"
 #include "history_file.hpp"
 #include "judgement.hpp"
+#include "support/child_process.hpp"
 #include "workload.hpp"
 
 namespace {
@@ -35,8 +34,7 @@ artillery::node_config configuration(const std::string& cluster, std::size_t exp
 }
 
 /// The process of a replica. Runs until it is killed.
-[[noreturn]] void run_replica(const std::string& cluster) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+int run_replica(const std::string& cluster) {
   asio::io_context context{1};
   artillery::node node{context.get_executor(), configuration(cluster, 3)};
   node.async_run([](std::error_code error) {
@@ -44,30 +42,21 @@ artillery::node_config configuration(const std::string& cluster, std::size_t exp
     std::_Exit(1);
   });
   context.run();
-  std::_Exit(1);
+  return 1;
 }
 
 class replicas {
 public:
   explicit replicas(const std::string& cluster) {
-    for (int i = 0; i < 3; ++i) {
-      const pid_t child = ::fork();
-      if (child == 0) run_replica(cluster);
-      processes_.push_back(child);
-    }
+    for (int i = 0; i < 3; ++i)
+      processes_.push_back(support::child_process::fork([&] { return run_replica(cluster); }));
   }
-  ~replicas() {
-    for (pid_t process : processes_) ::kill(process, SIGKILL);
-    for (pid_t process : processes_) ::waitpid(process, nullptr, 0);
-  }
-  replicas(const replicas&) = delete;
-  replicas& operator=(const replicas&) = delete;
 
   /// Resident memory of the largest replica, in bytes.
   [[nodiscard]] std::size_t resident() const {
     std::size_t largest = 0;
-    for (pid_t process : processes_) {
-      std::ifstream in{"/proc/" + std::to_string(process) + "/statm"};
+    for (const support::child_process& process : processes_) {
+      std::ifstream in{"/proc/" + std::to_string(process.pid()) + "/statm"};
       std::size_t total = 0;
       std::size_t resident = 0;
       in >> total >> resident;
@@ -79,14 +68,14 @@ public:
   /// Stops the next replica, or resumes the stopped one. Returns whether a replica is stopped now.
   bool pause_or_resume() {
     const bool stops = turns_ % 2 == 0;
-    ::kill(processes_[turns_ / 2 % processes_.size()], stops ? SIGSTOP : SIGCONT);
+    processes_[turns_ / 2 % processes_.size()].signal(stops ? SIGSTOP : SIGCONT);
     ++turns_;
     return stops;
   }
   [[nodiscard]] std::size_t pauses() const noexcept { return (turns_ + 1) / 2; }
 
 private:
-  std::vector<pid_t> processes_;
+  std::vector<support::child_process> processes_;
   std::size_t turns_ = 0;
 };
 

@@ -1,12 +1,11 @@
 #pragma once
 
-#include <sys/types.h>
-
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "artillery/clock.hpp"
+#include "support/child_process.hpp"
 #include "support/file_descriptor.hpp"
 
 namespace tool::agent {
@@ -39,7 +38,7 @@ private:
   [[nodiscard]] bool has_ended() const;
   void read_output();
 
-  pid_t pid_ = 0;                 ///< 0: reaped
+  support::child_process process_;
   support::file_descriptor end_;  ///< readable when the process has ended; none before Linux 5.3
   support::file_descriptor pipe_;
   std::string output_;

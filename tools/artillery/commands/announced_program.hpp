@@ -1,12 +1,12 @@
 #pragma once
 
-#include <sys/types.h>
-
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <functional>
 #include <string>
 #include <vector>
+
+#include "support/child_process.hpp"
 
 namespace tool {
 
@@ -31,7 +31,7 @@ private:
 
   asio::signal_set ends_;
   std::function<void(int)> ended_;
-  pid_t pid_ = -1;
+  support::child_process process_;
 };
 
 }  // namespace tool

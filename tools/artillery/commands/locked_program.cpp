@@ -11,6 +11,7 @@
 
 #include "exit_code.hpp"
 #include "output/print.hpp"
+#include "support/child_process.hpp"
 
 namespace tool {
 
@@ -23,20 +24,16 @@ std::vector<pid_t> own_children() {
   return children;
 }
 
-[[noreturn]] void become_program(const std::vector<std::string>& words, const sigset_t& mask, pid_t parent) {
+/// Returns an exit code if the program cannot be started.
+int become_program(const std::vector<std::string>& words, const sigset_t& mask) {
   constexpr int not_found = 127;
   constexpr int not_started = 126;
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) ::_exit(not_started);
   ::sigprocmask(SIG_SETMASK, &mask, nullptr);
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (const std::string& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
-  arguments.push_back(nullptr);
+  const std::vector<char*> arguments = support::argument_vector(words);
   ::execvp(arguments[0], arguments.data());
   const int error = errno;
   output::print_message("cannot run '" + words.front() + "': " + std::generic_category().message(error));
-  ::_exit(error == ENOENT ? not_found : not_started);
+  return error == ENOENT ? not_found : not_started;
 }
 
 }  // namespace
@@ -46,10 +43,12 @@ locked_program::locked_program(const std::vector<std::string>& words, const sigs
   // Orphans of the program become children of this process, so that `kill_descendants` finds them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the kernel discards the exit code
-  const pid_t parent = ::getpid();
-  pid_ = ::fork();
-  if (pid_ == 0) become_program(words, mask, parent);
-  if (pid_ < 0) throw failure{exit_code::failed, "cannot start a process: " + std::generic_category().message(errno)};
+  try {
+    // Released, since `result` reaps the program together with its orphans.
+    pid_ = support::child_process::fork([&] { return become_program(words, mask); }).release();
+  } catch (const std::system_error& error) {
+    throw failure{exit_code::failed, error.what()};
+  }
 }
 
 locked_program::~locked_program() {
@@ -57,13 +56,12 @@ locked_program::~locked_program() {
 }
 
 std::optional<int> locked_program::result() {
-  constexpr int signal_base = 128;
   int status = 0;
   for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
     std::erase(terminated_, ended);
     if (ended != pid_) continue;
     was_signalled_ = !WIFEXITED(status);
-    result_ = was_signalled_ ? signal_base + WTERMSIG(status) : WEXITSTATUS(status);
+    result_ = support::process_result::of(status).code;
   }
   if (!was_signalled_) return result_;
   for (const pid_t orphan : children()) {
