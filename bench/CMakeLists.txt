@@ -25,12 +25,10 @@ endif()
 
 # This benchmark runs the artillery command, as the demo does.
 if(TARGET artillery_demo)
-  set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
   artillery_bench(failover
     SOURCES failover.cpp failover/pulse.cpp failover/report.cpp failover/trials.cpp
-      "${demo}/agents.cpp" "${demo}/child.cpp" "${demo}/scratch.cpp" "${demo}/told_views.cpp"
-    LINKS artillery_command replication base)
-  target_include_directories(bench_failover PRIVATE . failover "${demo}")
+    LINKS artillery_demo_parts replication base)
+  target_include_directories(bench_failover PRIVATE . failover)
   target_compile_definitions(bench_failover PRIVATE "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"")
   add_dependencies(bench_failover artillery)
   add_subdirectory(peers/discovery)

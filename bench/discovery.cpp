@@ -13,7 +13,8 @@
 #include "bench_row.hpp"
 #include "figures.hpp"
 #include "own_network.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 #include "trials.hpp"
 
 namespace {
@@ -34,7 +35,7 @@ int run(const settings& wanted, const std::string& format) {
     }
   }
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   trials trials{wanted, scratch.path(), interrupt.number()};
   trials.run();
   const auto rows = rows_of(trials.samples());

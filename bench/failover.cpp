@@ -13,7 +13,8 @@
 #include "bench_row.hpp"
 #include "exit_code.hpp"
 #include "report.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 #include "trials.hpp"
 
 namespace {
@@ -27,7 +28,7 @@ constexpr artillery::duration gate = 500ms + 5ms;
 
 int run(int times, const std::string& format, const std::string& columns) {
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   failover::trials trials{ARTILLERY_COMMAND, scratch.path(), interrupt.number()};
   std::vector<failover::sample> samples;
   try {

@@ -18,8 +18,9 @@
 #include "exit_code.hpp"
 #include "library.hpp"
 #include "own_network.hpp"
+#include "run_resources.hpp"
 #include "samples.hpp"
-#include "scratch.hpp"
+#include "support/scratch_directory.hpp"
 #include "trials.hpp"
 
 namespace {
@@ -49,7 +50,7 @@ int run(const peers::settings& wanted, std::size_t busy, const std::string& form
     return 1;
   }
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto competitors = busy_threads(busy);  // after interrupts(), so that they inherit the signal mask
   peers::trials trials{wanted, scratch.path(), interrupt.number()};
   trials.run();

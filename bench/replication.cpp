@@ -19,7 +19,8 @@
 #include "load.hpp"
 #include "own_network.hpp"
 #include "report.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 #include "trials.hpp"
 
 namespace {
@@ -62,7 +63,7 @@ int run(const settings& wanted, bool as_json, const std::string& columns) {
     return 1;
   }
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const peers::own_network network{scratch.path() + "/network.log"};
   trials all{wanted, {REDIS_PROGRAMS, scratch.path(), interrupt.number()}};
   const auto competitors = peers::storage::busy_threads(wanted.busy);

@@ -15,7 +15,8 @@
 #include "busy_threads.hpp"
 #include "own_network.hpp"
 #include "report.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 #include "trials.hpp"
 
 namespace {
@@ -32,7 +33,7 @@ int run(const settings& wanted, bool as_json) {
     return 1;
   }
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const peers::own_network network{scratch.path() + "/network.log"};
   trials trials{wanted, {STORAGE_PEERS, scratch.path(), interrupt.number()}};
   const auto competitors = busy_threads(wanted.busy);

@@ -6,7 +6,6 @@
 //   bench_storage_log [rounds] [groups per round] [objects]
 
 #include <fcntl.h>
-#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,9 +14,11 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <mutex>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
@@ -25,6 +26,7 @@
 #include "bench_row.hpp"
 #include "counts.hpp"
 #include "replication/storage/io/chain_disk.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -42,19 +44,13 @@ constexpr chain_disk::meaning meant{1, {1, 1}};
   std::exit(1);
 }
 
-class scratch {
-public:
-  scratch() : path_{(std::filesystem::temp_directory_path() / "artillery-bench-XXXXXX").string()} {
-    if (::mkdtemp(path_.data()) == nullptr) give_up("cannot create a directory like " + path_);
+support::scratch_directory directory_on_measured_disk() {
+  try {
+    return support::scratch_directory{std::filesystem::temp_directory_path().string()};
+  } catch (const std::system_error& error) {
+    give_up(error.what());
   }
-  scratch(const scratch&) = delete;
-  scratch& operator=(const scratch&) = delete;
-  ~scratch() { std::filesystem::remove_all(path_); }
-  [[nodiscard]] std::string file(const char* name) const { return path_ + "/" + name; }
-
-private:
-  std::string path_;
-};
+}
 
 double median(std::vector<double> all) {
   std::nth_element(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(all.size() / 2), all.end());
@@ -101,7 +97,7 @@ cost measure(std::size_t records, Work work) {
 }
 
 /// Appends and syncs groups without any format.
-cost append_plainly(const scratch& at, std::size_t groups) {
+cost append_plainly(const support::scratch_directory& at, std::size_t groups) {
   const int file = ::open(at.file("plain").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   const std::string group((key_size + value_size) * group_size, 'v');
   const cost spent = measure(groups * group_size, [&] {
@@ -190,7 +186,7 @@ int main(int argc, char** argv) {
   const auto [rounds, groups, objects] =
       bench::counts_of(argc, argv, "bench_storage_log",
                        std::array<bench::count, 3>{{{"rounds", 9}, {"groups per round", 200}, {"objects", 1'000'000}}});
-  const scratch at;
+  const auto at = directory_on_measured_disk();
   std::vector<double> our_time;
   std::vector<double> our_processor;
   std::vector<double> floor_time;

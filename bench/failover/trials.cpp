@@ -13,7 +13,7 @@
 #include "exit_code.hpp"
 #include "longest_gap.hpp"
 #include "output/event_text.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
 #include "told_views.hpp"
 
 namespace failover {

@@ -1,35 +1,15 @@
-#include <filesystem>
 #include <fstream>
 
 #include "fuzz/targets.hpp"
 #include "node/io/node_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace fuzz {
 namespace {
 
-/// A directory that contains only the file with the node's id.
-class directory_of_node {
-public:
-  explicit directory_of_node(bytes_view contents) {
-    std::filesystem::create_directory(path_);
-    std::ofstream{path_ / "node", std::ios::binary} << artillery::as_text(contents);
-  }
-  directory_of_node(const directory_of_node&) = delete;
-  directory_of_node& operator=(const directory_of_node&) = delete;
-  ~directory_of_node() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-
-  [[nodiscard]] std::string path() const { return path_.string(); }
-
-private:
-  std::filesystem::path path_ =
-      std::filesystem::temp_directory_path() / ("artillery-fuzz-" + to_string(artillery::detail::draw_node_id()));
-};
-
 void run_node_id_file(bytes_view data) {
-  const directory_of_node directory{data};
+  const support::scratch_directory directory;
+  std::ofstream{directory.file("node"), std::ios::binary} << artillery::as_text(data);
   const artillery::detail::node_directory node{directory.path(), {}};
   check(node.problem().empty() != node.id().is_none(), "a node has an id, or a problem");
 }

@@ -8,29 +8,11 @@
 #include "membership/io/member_snapshot.hpp"
 #include "membership/io/named_seeds.hpp"
 #include "running_cluster.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace running;
 
 namespace {
-
-/// A directory for one test. The destructor removes it.
-class scratch {
-public:
-  scratch() : path_{std::filesystem::temp_directory_path() / ("artillery-members-" + std::to_string(::getpid()))} {
-    std::filesystem::remove_all(path_);
-    std::filesystem::create_directories(path_);
-  }
-  ~scratch() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-  scratch(const scratch&) = delete;
-  scratch& operator=(const scratch&) = delete;
-  [[nodiscard]] std::string file(const std::string& name) const { return (path_ / name).string(); }
-
-private:
-  std::filesystem::path path_;
-};
 
 std::string content(const std::string& path) {
   std::ifstream in{path, std::ios::binary};
@@ -106,7 +88,7 @@ TEST_CASE("a seed name at whose address no node answers is logged", "[membership
 TEST_CASE("a restarted node rejoins its cluster from the member snapshot of its last run",
           "[membership][socket][seed_addresses]") {
   asio::io_context context;
-  const scratch place;
+  const support::scratch_directory place;
   const std::string file = place.file("members");
   node first{context, at_loopback("first")};
   await_listening(context, first);
@@ -136,7 +118,7 @@ TEST_CASE("a snapshot written by commit 27cdf93 can still be read", "[membership
 TEST_CASE("an unusable snapshot is renamed with the suffix .unread, and the node starts without it",
           "[membership][socket][seed_addresses]") {
   asio::io_context context;
-  const scratch place;
+  const support::scratch_directory place;
   const std::string file = place.file("members");
   REQUIRE_FALSE(membership::write_snapshot(file, "default", {endpoint::v4(10, 0, 0, 1, 7946)}));
   std::string text = content(file);

@@ -10,15 +10,12 @@ artillery_test(tool_tests
   LINKS artillery_command artillery_send_batch
   LABELS tool)
 
-# Tests real agents and the demo as processes. The class that starts processes belongs to the demo.
-set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
+# Tests real agents and the demo as processes.
 artillery_test(tool_process_tests
   SOURCES agent_test.cpp bench_test.cpp demo_test.cpp discovery_test.cpp lock_test.cpp objects_test.cpp processes.cpp
     talk_test.cpp
-    "${demo}/child.cpp" "${demo}/files.cpp"
-  LINKS artillery_command base
+  LINKS artillery_demo_parts base
   LABELS tool WAITS)
-target_include_directories(tool_process_tests PRIVATE "${demo}")
 target_compile_definitions(tool_process_tests PRIVATE
   "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"" "ARTILLERY_DEMO=\"$<TARGET_FILE:artillery_demo>\"")
 add_dependencies(tool_process_tests artillery artillery_demo)

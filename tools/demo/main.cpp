@@ -15,8 +15,9 @@
 #include "exit_code.hpp"
 #include "files.hpp"
 #include "notation.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
 #include "steps.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -41,7 +42,7 @@ void run(const std::string& directory, const std::string& program) {
     throw failure{exit_code::wrong_use,
                   "--artillery: cannot run '" + program + "': expected the path of the artillery command"};
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   demo::account told;
   demo::agents crowd{program, scratch.path(), interrupt.number()};
   told.title("artillery demo: three agents replicate the files below " + directory);

@@ -10,7 +10,7 @@
 #include "exit_code.hpp"
 #include "notation.hpp"
 #include "output/event_text.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
 #include "steps.hpp"
 
 namespace demo {

@@ -21,13 +21,12 @@ if(avahi_libraries AND EXISTS "${avahi}/usr/include/avahi-client")
   list(APPEND programs avahi_finder)
 endif()
 
-set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_bench(discovery
   SOURCES
     "${PROJECT_SOURCE_DIR}/bench/discovery.cpp" figures.cpp product.cpp site.cpp trials.cpp
-    ../own_network.cpp ../patience.cpp ../peer.cpp "${demo}/child.cpp" "${demo}/scratch.cpp"
-  LINKS artillery_command base)
-target_include_directories(bench_discovery PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" .. ../.. "${demo}")
+    ../own_network.cpp ../patience.cpp ../peer.cpp
+  LINKS artillery_demo_parts base)
+target_include_directories(bench_discovery PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" .. ../..)
 target_compile_definitions(bench_discovery PRIVATE
   "AVAHI_FOLDER=\"${avahi}\""
   "FINDER_PROGRAMS=\"${CMAKE_CURRENT_BINARY_DIR}\"" "FINDER_SCRIPTS=\"${CMAKE_CURRENT_SOURCE_DIR}\"")

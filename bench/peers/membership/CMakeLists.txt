@@ -29,14 +29,12 @@ foreach(peer IN ITEMS memberlist serf)
   list(APPEND peer_programs ${peer}_peer_program)
 endforeach()
 
-set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_bench(membership
   SOURCES
     "${PROJECT_SOURCE_DIR}/bench/membership.cpp" ../cpu_quota.cpp crowd.cpp library.cpp samples.cpp trials.cpp
     trials_events.cpp trials_faults.cpp ../own_network.cpp ../patience.cpp ../peer.cpp
-    "${demo}/child.cpp" "${demo}/process_usage.cpp" "${demo}/scratch.cpp"
-  LINKS artillery_command base)
-target_include_directories(bench_membership PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" .. ../.. "${demo}")
+  LINKS artillery_demo_parts base)
+target_include_directories(bench_membership PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" .. ../..)
 target_compile_definitions(bench_membership PRIVATE "PEER_PROGRAMS=\"${CMAKE_CURRENT_BINARY_DIR}\"")
 # The directory of the other benchmarks, where `./dev bench` looks.
 set_target_properties(bench_membership PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bench")

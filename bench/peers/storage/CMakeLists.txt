@@ -1,14 +1,12 @@
 # README.md describes the benchmark. `./dev bench storage --peers` unpacks Redis and etcd here, since installing them
 # would start daemons.
-set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 
 # Servers, clients and reports that this benchmark shares with bench_replication.
 add_library(storage_peers STATIC EXCLUDE_FROM_ALL
   etcd_servers.cpp etcd_writer.cpp grpc_line.cpp line.cpp load.cpp processor_time.cpp redis_servers.cpp redis_writer.cpp
-  report.cpp report_json.cpp ../own_network.cpp "${demo}/agents.cpp" "${demo}/child.cpp" "${demo}/process_usage.cpp"
-  "${demo}/scratch.cpp")
-target_include_directories(storage_peers PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" .. ../.. "${demo}")
-target_link_libraries(storage_peers PUBLIC artillery_command PRIVATE artillery_warnings)
+  report.cpp report_json.cpp ../own_network.cpp)
+target_include_directories(storage_peers PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" .. ../..)
+target_link_libraries(storage_peers PUBLIC artillery_demo_parts PRIVATE artillery_warnings)
 target_compile_options(storage_peers PRIVATE -O2)
 artillery_build_rules(storage_peers)
 

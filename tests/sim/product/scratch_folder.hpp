@@ -1,33 +1,24 @@
 #pragma once
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <stdexcept>
 #include <string>
+
+#include "support/scratch_directory.hpp"
 
 namespace sim_product {
 
-/// A new directory, which is removed with this object.
+/// Reads and writes whole files in a scratch directory.
 struct scratch_folder {
-  scratch_folder() {
-    if (::mkdtemp(path.data()) == nullptr) throw std::runtime_error{"cannot create " + path};
-  }
-  scratch_folder(const scratch_folder&) = delete;
-  scratch_folder& operator=(const scratch_folder&) = delete;
-  ~scratch_folder() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path, ignored);
-  }
-
   [[nodiscard]] std::string read(const std::string& name) const {
-    std::ifstream in{path + "/" + name};
+    std::ifstream in{directory.file(name)};
     return {std::istreambuf_iterator<char>{in}, {}};
   }
-  void write(const std::string& name, const std::string& text) const { std::ofstream{path + "/" + name} << text; }
+  void write(const std::string& name, const std::string& text) const { std::ofstream{directory.file(name)} << text; }
 
-  std::string path = (std::filesystem::temp_directory_path() / "artillery-sim-XXXXXX").string();
+  support::scratch_directory directory;
+  std::string path = directory.path();
 };
 
 }  // namespace sim_product

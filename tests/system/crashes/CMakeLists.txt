@@ -15,11 +15,10 @@ if(NOT ARTILLERY_FAIL_POINTS)
 endif()
 
 set(chaos "${PROJECT_SOURCE_DIR}/tests/system/endurance/chaos")
-set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
 artillery_test(crash_tests
-  SOURCES crash_test.cpp "${chaos}/synced_copy.cpp" "${chaos}/synced_folder.cpp" "${demo}/child.cpp"
-  LINKS artillery_command replication)
-target_include_directories(crash_tests PRIVATE "${chaos}" "${demo}")
+  SOURCES crash_test.cpp "${chaos}/synced_copy.cpp" "${chaos}/synced_folder.cpp"
+  LINKS artillery_demo_parts replication)
+target_include_directories(crash_tests PRIVATE "${chaos}")
 target_compile_definitions(crash_tests PRIVATE
   "CRASH_VICTIM=\"$<TARGET_FILE:crash_victim>\"" "PRELOADED_DISK=\"$<TARGET_FILE:preloaded_disk>\"")
 add_dependencies(crash_tests crash_victim preloaded_disk)

@@ -7,36 +7,29 @@ if(artillery_has_json)
 endif()
 
 if(TARGET artillery_demo)
-  set(demo "${PROJECT_SOURCE_DIR}/tools/demo")
   artillery_program(member_endurance
-    SOURCES member_endurance.cpp "${demo}/agents.cpp" "${demo}/child.cpp" "${demo}/process_usage.cpp" "${demo}/scratch.cpp"
-    LINKS artillery_command base)
-  target_include_directories(member_endurance PRIVATE "${demo}")
+    SOURCES member_endurance.cpp
+    LINKS artillery_demo_parts base)
   target_compile_definitions(member_endurance PRIVATE "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"")
   add_dependencies(member_endurance artillery)
   set_target_properties(member_endurance PROPERTIES EXCLUDE_FROM_ALL ON)
-endif()
 
-if(TARGET artillery_demo)
   artillery_program(failover_endurance
     SOURCES
       failover/agent_reader.cpp failover/chain_watch.cpp failover/failover_endurance.cpp failover/faults.cpp
       failover/freshness.cpp failover/late_clients.cpp failover/network.cpp failover/read_record.cpp
       failover/rehearsal.cpp failover/report.cpp failover/stage.cpp failover/traffic.cpp failover/verdict.cpp values.cpp
-      workload.cpp "${demo}/agents.cpp" "${demo}/child.cpp"
-      "${demo}/scratch.cpp"
-    LINKS artillery_command artillery_histories node)
-  target_include_directories(failover_endurance PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${demo}")
+      workload.cpp
+    LINKS artillery_demo_parts artillery_histories node)
+  target_include_directories(failover_endurance PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
   target_compile_definitions(failover_endurance PRIVATE "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"")
   add_dependencies(failover_endurance artillery)
   set_target_properties(failover_endurance PROPERTIES EXCLUDE_FROM_ALL ON)
-endif()
 
-if(TARGET artillery_demo)
   artillery_program(split_endurance
-    SOURCES split_endurance.cpp failover/network.cpp "${demo}/agents.cpp" "${demo}/child.cpp" "${demo}/scratch.cpp"
-    LINKS artillery_command base)
-  target_include_directories(split_endurance PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/failover" "${demo}")
+    SOURCES split_endurance.cpp failover/network.cpp
+    LINKS artillery_demo_parts base)
+  target_include_directories(split_endurance PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/failover")
   target_compile_definitions(split_endurance PRIVATE "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"")
   add_dependencies(split_endurance artillery)
   set_target_properties(split_endurance PROPERTIES EXCLUDE_FROM_ALL ON)
@@ -53,9 +46,9 @@ if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
       chaos/chaos.cpp chaos/disk.cpp chaos/mishaps.cpp chaos/ordeal.cpp chaos/synced_copy.cpp chaos/synced_folder.cpp chaos/summary.cpp
       failover/agent_reader.cpp failover/chain_watch.cpp failover/freshness.cpp failover/late_clients.cpp
       failover/network.cpp failover/read_record.cpp failover/stage.cpp failover/traffic.cpp failover/verdict.cpp
-      values.cpp workload.cpp "${demo}/agents.cpp" "${demo}/child.cpp" "${demo}/scratch.cpp"
-    LINKS artillery_command artillery_histories node)
-  target_include_directories(artillery_chaos PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/failover" "${demo}")
+      values.cpp workload.cpp
+    LINKS artillery_demo_parts artillery_histories node)
+  target_include_directories(artillery_chaos PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/failover")
   target_compile_definitions(artillery_chaos PRIVATE
     "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"" "PRELOADED_DISK=\"$<TARGET_FILE:preloaded_disk>\"")
   add_dependencies(artillery_chaos artillery preloaded_disk)
@@ -64,9 +57,9 @@ if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
   artillery_test(chaos_tests
     SOURCES
       chaos/advice.cpp chaos/chaos_test.cpp chaos/disk.cpp chaos/mishaps.cpp chaos/summary.cpp chaos/synced_copy.cpp chaos/synced_folder.cpp failover/freshness.cpp
-      failover/verdict.cpp "${demo}/child.cpp" "${demo}/scratch.cpp"
-    LINKS artillery_command artillery_histories base)
-  target_include_directories(chaos_tests PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/failover" "${demo}")
+      failover/verdict.cpp
+    LINKS artillery_demo_parts artillery_histories base)
+  target_include_directories(chaos_tests PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/failover")
   target_compile_definitions(chaos_tests PRIVATE "PRELOADED_DISK=\"$<TARGET_FILE:preloaded_disk>\"")
   add_dependencies(chaos_tests preloaded_disk)
 endif()
@@ -81,9 +74,8 @@ if(TARGET artillery_demo AND NOT ARTILLERY_SANITIZE)
   artillery_program(model_endurance
     SOURCES
       model/check_crowd.cpp model/check_failovers.cpp model/model_endurance.cpp model/recorded_traffic.cpp
-      model/replica_process.cpp model/rude_client.cpp "${demo}/child.cpp" "${demo}/scratch.cpp"
-    LINKS artillery_sim_chain node)
-  target_include_directories(model_endurance PRIVATE "${demo}" "${PROJECT_SOURCE_DIR}/tools/artillery")
+      model/replica_process.cpp model/rude_client.cpp
+    LINKS artillery_demo_parts artillery_sim_chain node)
   set(of_failovers "model: transactions, scans, expiry, commands and watches stay correct while replicas are killed")
   set(of_crowd "model: watches, expiring objects and rude clients take bounded memory and hardly delay others")
   add_test(NAME "${of_failovers}" COMMAND model_endurance failovers 10)

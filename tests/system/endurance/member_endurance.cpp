@@ -15,7 +15,8 @@
 #include "exit_code.hpp"
 #include "output/event_text.hpp"
 #include "process_usage.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -130,7 +131,7 @@ void stop_all(demo::agents& crowd) {
 
 int run(std::size_t agents, artillery::duration idle) {
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   demo::agents crowd{ARTILLERY_COMMAND, scratch.path(), interrupt.number()};
   start_all(crowd, agents);
   const std::size_t false_reports = stay_idle(crowd, idle);

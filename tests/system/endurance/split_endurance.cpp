@@ -15,7 +15,8 @@
 #include "exit_code.hpp"
 #include "network.hpp"
 #include "output/event_text.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -162,7 +163,7 @@ int run(std::size_t agents, artillery::duration length) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < agents; ++i) names.push_back("n" + std::to_string(i));
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const failover::network net{names, scratch.path() + "/commands.log"};
   demo::agents crowd{ARTILLERY_COMMAND, scratch.path(), interrupt.number()};
   try {

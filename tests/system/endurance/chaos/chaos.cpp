@@ -22,8 +22,9 @@
 #include "command_line.hpp"
 #include "exit_code.hpp"
 #include "ordeal.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
 #include "summary.hpp"
+#include "support/scratch_directory.hpp"
 #include "system_failure.hpp"
 
 namespace {
@@ -63,7 +64,7 @@ std::vector<std::string> fail_points_of(const std::string& program) {
 }
 
 /// Keeps the logs, the events, the disks and the history of the run.
-void keep(demo::scratch_directory& scratch, demo::agents& crowd,
+void keep(support::scratch_directory& scratch, demo::agents& crowd,
           const std::vector<std::unique_ptr<chaos::disk>>& disks) {
   scratch.keep();
   const auto names = stage::names(disks.size());
@@ -119,7 +120,7 @@ int run(const arguments& given) {
   const artillery::detail::random random{seed};
   const auto interrupt = demo::interrupts();
   enter_mount_namespace();
-  demo::scratch_directory scratch;
+  support::scratch_directory scratch;
   const network net{stage::names(given.agents), scratch.path() + "/commands.log"};
   net.enter_as_client();
   std::vector<std::unique_ptr<chaos::disk>> disks;

@@ -15,8 +15,8 @@
 #include "failover/verdict.hpp"
 #include "mishaps.hpp"
 #include "replication/made_up_history.hpp"
-#include "scratch.hpp"
 #include "summary.hpp"
+#include "support/scratch_directory.hpp"
 
 using dice = artillery::detail::random;
 using artillery::sim::history;
@@ -26,7 +26,7 @@ using made_up_history::read;
 namespace {
 
 failover::verdict judged(history during, const history& final_reads) {
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   failover::outcome seen;
   seen.operations = std::move(during);
   seen.operations.insert(seen.operations.end(), final_reads.begin(), final_reads.end());
@@ -138,7 +138,7 @@ TEST_CASE("a process finds what it had synced after a power cut, and perhaps mor
     WARN("skipped: this machine lets this user mount nothing");
     return;
   }
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string folder = scratch.path() + "/disk";
   const chaos::disk disk{folder, scratch.path() + "/copies"};
   std::vector<std::string> words{"/usr/bin/env"};

@@ -15,7 +15,8 @@
 #include "exit_code.hpp"
 #include "rehearsal.hpp"
 #include "report.hpp"
-#include "scratch.hpp"
+#include "run_resources.hpp"
+#include "support/scratch_directory.hpp"
 #include "verdict.hpp"
 
 namespace {
@@ -70,7 +71,7 @@ int run(const arguments& given) {
   if (const std::string missing = network::missing(); !missing.empty())
     throw failure{exit_code::wrong_use, "network namespaces need " + missing};
   const auto interrupt = demo::interrupts();
-  const demo::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const network net{stage::names(), scratch.path() + "/commands.log"};
   net.enter_as_client();
   demo::agents crowd{given.program, scratch.path(), interrupt.number()};

@@ -9,7 +9,7 @@
 
 #include "checks.hpp"
 #include "replica_process.hpp"
-#include "scratch.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -20,7 +20,7 @@ int run_check(const std::vector<std::string>& words) {
     std::fputs("usage: model_endurance failovers [count, default 100] | crowd\n", stderr);
     return 2;
   }
-  demo::scratch_directory scratch;
+  support::scratch_directory scratch;
   try {
     const std::string& at = scratch.path();
     return (is_crowd ? endurance::model::check_crowd(at) : endurance::model::check_failovers(at, failovers)) ? 0 : 1;

@@ -1,4 +1,4 @@
-#include "scratch.hpp"
+#include "run_resources.hpp"
 
 #include <netinet/in.h>
 #include <signal.h>
@@ -6,37 +6,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
-#include <string_view>
-#include <system_error>
 
 #include "system_failure.hpp"
 
 namespace demo {
-
-namespace {
-
-/// $TMPDIR, or /tmp if $TMPDIR is too long for the paths of sockets below it.
-std::string temporary_directory() {
-  constexpr std::size_t path_max = 64;
-  const char* told = std::getenv("TMPDIR");
-  return told != nullptr && told[0] == '/' && std::string_view{told}.size() <= path_max ? told : "/tmp";
-}
-
-}  // namespace
-
-scratch_directory::scratch_directory() {
-  std::string pattern = temporary_directory() + "/artillery-demo-XXXXXX";
-  if (::mkdtemp(pattern.data()) == nullptr) throw_system_error("cannot create the directory " + pattern);
-  path_ = pattern;
-}
-
-scratch_directory::~scratch_directory() {
-  if (is_kept_) return;
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
 
 support::file_descriptor interrupts() {
   sigset_t wanted;

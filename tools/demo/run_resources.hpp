@@ -8,21 +8,6 @@
 /// Resources of the system for one run.
 namespace demo {
 
-/// A temporary directory. The destructor removes it, unless `keep` was called.
-class scratch_directory {
-public:
-  scratch_directory();
-  scratch_directory(const scratch_directory&) = delete;
-  scratch_directory& operator=(const scratch_directory&) = delete;
-  ~scratch_directory();
-  [[nodiscard]] const std::string& path() const noexcept { return path_; }
-  void keep() noexcept { is_kept_ = true; }
-
-private:
-  std::string path_;
-  bool is_kept_ = false;
-};
-
 /// Blocks SIGINT, SIGTERM and SIGHUP. Returns a descriptor that becomes readable when one of them arrives.
 [[nodiscard]] support::file_descriptor interrupts();
 
