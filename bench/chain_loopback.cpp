@@ -31,6 +31,7 @@
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
 #include "counts.hpp"
+#include "support/percentile.hpp"
 
 namespace {
 
@@ -329,8 +330,7 @@ double median(const std::vector<cost>& of, double cost::* figure) {
   std::vector<double> figures;
   figures.reserve(of.size());
   for (const cost& each : of) figures.push_back(each.*figure);
-  std::sort(figures.begin(), figures.end());
-  return figures[figures.size() / 2];
+  return support::median(figures);
 }
 
 }  // namespace

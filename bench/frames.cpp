@@ -20,6 +20,7 @@
 
 #include "counts.hpp"
 #include "net/stream/stream_hub.hpp"
+#include "support/percentile.hpp"
 
 namespace {
 
@@ -163,11 +164,6 @@ double our_round(std::size_t frames) {
   return per_second(frames, elapsed);
 }
 
-double median(std::vector<double> values) {
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -179,8 +175,8 @@ int main(int argc, char** argv) {
     floors.push_back(floor_round(frames));
     ours.push_back(our_round(frames));
   }
-  const double our_median = median(ours);
-  const double floor_median = median(floors);
+  const double our_median = support::median(ours);
+  const double floor_median = support::median(floors);
   std::printf("frames of %zu bytes, %zu deep, there and back, median of %zu rounds of %zu\n", frame_size, depth, rounds,
               frames);
   std::printf("  ours   %9.0f frames/s\n", our_median);

@@ -29,6 +29,7 @@
 #include "artillery/replication.hpp"
 #include "artillery/tls.hpp"
 #include "counts.hpp"
+#include "support/percentile.hpp"
 
 namespace {
 
@@ -77,11 +78,6 @@ private:
   asio::executor_work_guard<asio::io_context::executor_type> work_{io.get_executor()};
   std::thread thread_;
 };
-
-double percentile(std::vector<double> of, double share) {
-  std::sort(of.begin(), of.end());
-  return of[static_cast<std::size_t>(share * static_cast<double>(of.size() - 1))];
-}
 
 // ---- strong reads over TCP ----
 
@@ -293,7 +289,7 @@ int main(int argc, char** argv) {
     const flood from_outside{three.at(0), tls::make_keys(tls::generate_key())};
     disturbed = three.send(2'000);
   }
-  is_met &= print("messages during a flood at another member: 99th percentile", "ms", percentile(disturbed, 0.99),
-                  "quiet", percentile(quiet, 0.99), 3.0);
+  is_met &= print("messages during a flood at another member: 99th percentile", "ms",
+                  support::percentile(disturbed, 0.99), "quiet", support::percentile(quiet, 0.99), 3.0);
   return is_met ? 0 : 1;
 }

@@ -29,6 +29,7 @@
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
 #include "counts.hpp"
+#include "support/percentile.hpp"
 
 namespace {
 
@@ -182,20 +183,15 @@ double timed(std::size_t reads, std::size_t threads, Read read) {
   return static_cast<double>(all.count()) / static_cast<double>(reads);
 }
 
-double median(std::vector<double> of) {
-  std::sort(of.begin(), of.end());
-  return of[of.size() / 2];
-}
-
 /// Prints the medians, their ratio, and the range of the ratios of single pairs.
 void report(const char* what, const std::vector<double>& ours, const std::vector<double>& floor,
             std::optional<double> target) {
   std::vector<double> ratios(ours.size());
   std::transform(ours.begin(), ours.end(), floor.begin(), ratios.begin(), std::divides{});
   const auto [least, most] = std::minmax_element(ratios.begin(), ratios.end());
-  const double ratio = median(ours) / median(floor);
-  std::printf("%-44s ours %7.1f ns   floor %7.1f ns   ratio %.2f (%.2f to %.2f)", what, median(ours), median(floor),
-              ratio, *least, *most);
+  const double ratio = support::median(ours) / support::median(floor);
+  std::printf("%-44s ours %7.1f ns   floor %7.1f ns   ratio %.2f (%.2f to %.2f)", what, support::median(ours),
+              support::median(floor), ratio, *least, *most);
   if (target) std::printf("   target <= %.2f   %s", *target, ratio <= *target ? "met" : "MISSED");
   std::printf("\n");
 }
@@ -244,8 +240,8 @@ int main(int argc, char** argv) {
   report("one key, the floor shares the value", ours, floor, 1.3);
   report("one key, the floor borrows the value", ours, borrowed, std::nullopt);
   report("16 keys in a call, the floor shares them", batched, floor_batched, 1.3);
-  const double gain = 2 * median(ours) / median(ours_two);
-  const double floor_gain = 2 * median(floor) / median(floor_two);
+  const double gain = 2 * support::median(ours) / support::median(ours_two);
+  const double floor_gain = 2 * support::median(floor) / support::median(floor_two);
   std::printf("%-44s ours %7.2f x    floor %7.2f x    ratio %.2f   target >= 0.90   %s\n", "gain of two threads", gain,
               floor_gain, gain / floor_gain, gain / floor_gain >= 0.9 ? "met" : "MISSED");
   return 0;

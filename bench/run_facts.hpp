@@ -12,20 +12,19 @@
 #include <thread>
 #include <vector>
 
+#include "support/percentile.hpp"
+
 /// What a reader needs besides a figure, in order to judge it and to repeat it. Every JSON row has these facts.
 namespace bench {
 
 /// Returns the number of samples and their percentiles, by nearest rank. A median alone hides results of two kinds.
-[[nodiscard]] inline nlohmann::json distribution_of(std::vector<double> samples) {
+[[nodiscard]] inline nlohmann::json distribution_of(const std::vector<double>& samples) {
   nlohmann::json made{{"count", samples.size()}};
   if (samples.empty()) return made;
-  std::sort(samples.begin(), samples.end());
-  made["min"] = samples.front();
-  for (const int percent : {10, 25, 50, 75, 90, 99}) {
-    const auto rank = static_cast<std::size_t>(std::ceil(static_cast<double>(samples.size()) * percent / 100));
-    made["p" + std::to_string(percent)] = samples[rank - 1];
-  }
-  made["max"] = samples.back();
+  made["min"] = std::ranges::min(samples);
+  for (const int percent : {10, 25, 50, 75, 90, 99})
+    made["p" + std::to_string(percent)] = support::percentile(samples, percent / 100.0);
+  made["max"] = std::ranges::max(samples);
   return made;
 }
 

@@ -26,6 +26,7 @@
 #include "bench_row.hpp"
 #include "counts.hpp"
 #include "replication/storage/io/chain_disk.hpp"
+#include "support/percentile.hpp"
 #include "support/scratch_directory.hpp"
 
 namespace {
@@ -50,11 +51,6 @@ support::scratch_directory directory_on_measured_disk() {
   } catch (const std::system_error& error) {
     give_up(error.what());
   }
-}
-
-double median(std::vector<double> all) {
-  std::nth_element(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(all.size() / 2), all.end());
-  return all[all.size() / 2];
 }
 
 std::string key_of(std::uint64_t number) {
@@ -225,15 +221,19 @@ int main(int argc, char** argv) {
       processor.push_back(spent.processor);
     }
     const std::string measured = std::string{"an object, read from "} + (kind[0] == 'c' ? "a " : "") + kind;
-    rows.push_back({measured, "us", median(time), "", 1.0, {{"processor time", median(processor)}}});
+    rows.push_back({measured, "us", support::median(time), "", 1.0, {{"processor time", support::median(processor)}}});
   }
 
-  const double floor = median(floor_time);
-  const double floor_work = median(floor_processor);
-  const bench::row written{"a record, written and synced", "us", median(our_time), "", 2 * floor,
+  const double floor = support::median(floor_time);
+  const double floor_work = support::median(floor_processor);
+  const bench::row written{"a record, written and synced", "us", support::median(our_time), "", 2 * floor,
                            {{"append and sync", floor}}};
-  const bench::row worked{
-      "its processor time", "us", median(our_processor), "", 2 * floor_work, {{"append and sync", floor_work}}};
+  const bench::row worked{"its processor time",
+                          "us",
+                          support::median(our_processor),
+                          "",
+                          2 * floor_work,
+                          {{"append and sync", floor_work}}};
   rows.insert(rows.begin(), {written, worked});
   std::fputs(bench::to_table(rows).c_str(), stdout);
   return bench::tell_missed(rows) ? 0 : 1;

@@ -7,6 +7,8 @@
 #include <functional>
 #include <utility>
 
+#include "support/percentile.hpp"
+
 namespace failover {
 
 using artillery::duration;
@@ -30,17 +32,13 @@ std::vector<duration> values_of(const std::vector<sample>& samples, ending how, 
   return found;
 }
 
-/// By nearest rank, like the percentiles.
-duration median(const std::vector<duration>& sorted) {
-  return sorted.empty() ? duration{} : sorted[(sorted.size() - 1) / 2];
-}
-
 std::string name_of(ending how, place where) {
   return std::string{how == ending::killed ? "kill of the " : "leave of the "} + std::string{to_string(where)};
 }
 
 bench::row row_of(std::string measure, const std::vector<duration>& sorted, std::string beside, duration target) {
-  bench::row made{std::move(measure), "ms", milliseconds(median(sorted)), std::move(beside), milliseconds(target), {}};
+  bench::row made{std::move(measure),   "ms", milliseconds(support::median(sorted)), std::move(beside),
+                  milliseconds(target), {}};
   bench::series ours{"ours", {}};
   for (const duration value : sorted) ours.values.push_back(milliseconds(value));
   made.samples.push_back(std::move(ours));
@@ -57,7 +55,7 @@ std::vector<bench::row> rows_of(const std::vector<sample>& samples, duration gat
     const auto gaps = values_of(samples, ending::killed, where, [](const sample& s) { return s.gap; });
     if (gaps.empty()) continue;
     const duration detection =
-        median(values_of(samples, ending::killed, where, [](const sample& s) { return s.detection; }));
+        support::median(values_of(samples, ending::killed, where, [](const sample& s) { return s.detection; }));
     const std::string name = name_of(ending::killed, where);
     rows.push_back(row_of(name + ": median gap in acknowledged writes", gaps, "detection + lease + 50 ms",
                           detection + gate + 50ms));
@@ -98,7 +96,7 @@ std::string table_of(const std::vector<sample>& samples) {
       for (const column& one : columns) {
         const auto values = values_of(samples, how, where, one.of);
         std::array<char, 32> cell{};
-        std::snprintf(cell.data(), cell.size(), "%8.1f /%7.1f", milliseconds(median(values)),
+        std::snprintf(cell.data(), cell.size(), "%8.1f /%7.1f", milliseconds(support::median(values)),
                       milliseconds(values.back()));
         line += ' ' + std::string{cell.data()};
       }

@@ -5,17 +5,6 @@
 
 namespace peers::discovery {
 
-TEST_CASE("a percentile is the smallest value that is at least as large as that share of all", "[bench][discovery]") {
-  std::vector<double> hundred;
-  for (int i = 100; i > 0; --i) hundred.push_back(i);
-  CHECK(percentile(hundred, 0.5) == 50);
-  CHECK(percentile(hundred, 0.99) == 99);
-  CHECK(percentile(hundred, 1) == 100);
-  CHECK(percentile({7}, 0.5) == 7);
-  CHECK(percentile({7}, 0.99) == 7);
-  CHECK(percentile({3, 1, 2}, 0.5) == 2);
-}
-
 TEST_CASE("the slowest hundredth of all hosts may see a service late", "[bench][discovery]") {
   std::vector<sample> samples(99, {measure::seen_under_loss, product::ours, 1});
   samples.push_back({measure::seen_under_loss, product::ours, 10'000});

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <cstdio>
 #include <numeric>
 #include <optional>
+
+#include "support/percentile.hpp"
 
 namespace peers::discovery {
 namespace {
@@ -20,11 +21,10 @@ struct wish {
   double scale = 1;  ///< converts a sample to the unit
 };
 
-double median(std::vector<double> values) {
-  return percentile(std::move(values), 0.5);
-}
+constexpr auto median = &support::median<double>;
+
 double last_percent(std::vector<double> values) {
-  return percentile(std::move(values), 0.99);
+  return support::percentile(std::move(values), 0.99);
 }
 double mean(std::vector<double> values) {
   return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
@@ -51,13 +51,6 @@ std::optional<double> add_series(bench::row& to, const std::vector<sample>& samp
 }
 
 }  // namespace
-
-double percentile(std::vector<double> values, double share) {
-  const auto rank = static_cast<std::size_t>(std::ceil(share * static_cast<double>(values.size())));
-  const auto at = values.begin() + static_cast<std::ptrdiff_t>(std::max<std::size_t>(rank, 1) - 1);
-  std::nth_element(values.begin(), at, values.end());
-  return *at;
-}
 
 std::vector<bench::row> rows_of(const std::vector<sample>& samples) {
   std::vector<bench::row> rows;

@@ -23,10 +23,6 @@ struct sample {
   double value;
 };
 
-/// Returns the smallest value that is at least as large as this share of all values. `share` is above 0 and at most 1,
-/// and there must be values.
-[[nodiscard]] double percentile(std::vector<double> values, double share);
-
 /// Returns our figures with those of the peers, the floor and the targets.
 [[nodiscard]] std::vector<bench::row> rows_of(const std::vector<sample>& samples);
 

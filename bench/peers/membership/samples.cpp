@@ -7,6 +7,8 @@
 #include <optional>
 #include <set>
 
+#include "support/percentile.hpp"
+
 namespace peers {
 namespace {
 
@@ -65,7 +67,7 @@ constexpr std::array wishes{
 double figure_of(std::vector<double> values, statistic how) {
   std::sort(values.begin(), values.end());
   switch (how) {
-    case statistic::median: return values[(values.size() - 1) / 2];  // by nearest rank, like the percentiles
+    case statistic::median: return support::median(values);
     case statistic::mean:
       return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
     case statistic::worst: return values.back();

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "support/percentile.hpp"
+
 namespace peers::storage {
 
 inline constexpr double microseconds_per_second = 1e6;
@@ -34,13 +36,6 @@ struct side {
   }
 };
 
-/// Returns the sample with the nearest rank, or 0 if there is none. `share` is above 0 and at most 1.
-[[nodiscard]] inline double percentile(std::vector<double> samples, double share) {
-  if (samples.empty()) return 0;
-  const auto rank = static_cast<std::ptrdiff_t>(std::ceil(share * static_cast<double>(samples.size())));
-  const auto at = samples.begin() + (rank - 1);
-  std::nth_element(samples.begin(), at, samples.end());
-  return *at;
-}
+using support::percentile;
 
 }  // namespace peers::storage

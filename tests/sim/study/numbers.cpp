@@ -1,8 +1,9 @@
 #include "numbers.hpp"
 
-#include <algorithm>
 #include <chrono>
-#include <cstddef>
+#include <utility>
+
+#include "support/percentile.hpp"
 
 namespace study {
 
@@ -11,10 +12,9 @@ double seconds(artillery::duration time) {
 }
 
 double percentile(std::vector<double> values, double share) {
-  if (values.empty()) return 0;
-  std::sort(values.begin(), values.end());
-  const auto place = static_cast<std::size_t>(share * static_cast<double>(values.size()));
-  return values[std::min(place, values.size() - 1)];
+  // If the share falls exactly between two values, the studies report the higher one.
+  constexpr double tie_break = 1e-9;
+  return support::percentile(std::move(values), share + tie_break);
 }
 
 }  // namespace study

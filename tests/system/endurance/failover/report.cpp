@@ -5,6 +5,7 @@
 #include <string>
 
 #include "notation.hpp"
+#include "support/percentile.hpp"
 
 namespace failover {
 namespace {
@@ -38,10 +39,9 @@ void report::close() {
   std::printf("\n%-7s  %5s  %7s  %5s  %10s  %11s  %8s\n", "FAULT", "TIMES", "DROPPED", "ALONE", "MEDIAN GAP",
               "LONGEST GAP", "ANSWERED");
   for (auto& [kind, of] : by_kind_) {
-    std::sort(of.gaps.begin(), of.gaps.end());
     std::printf("%-7s  %5zu  %7zu  %5zu  %10s  %11s  %8zu\n", std::string{to_string(kind)}.c_str(), of.gaps.size(),
-                of.dropped, of.alone, tool::to_milliseconds(of.gaps[of.gaps.size() / 2]).c_str(),
-                tool::to_milliseconds(of.gaps.back()).c_str(), of.answered_after);
+                of.dropped, of.alone, tool::to_milliseconds(support::median(of.gaps)).c_str(),
+                tool::to_milliseconds(std::ranges::max(of.gaps)).c_str(), of.answered_after);
   }
 }
 

@@ -11,6 +11,7 @@
 #include "checks.hpp"
 #include "replica_process.hpp"
 #include "rude_client.hpp"
+#include "support/percentile.hpp"
 
 namespace endurance::model {
 
@@ -78,7 +79,8 @@ public:
       writes.push_back(clock::now() - between);
       reads.push_back(between - began);
     }
-    best = {std::min(best.read, slowest_of_hundred(reads)), std::min(best.write, slowest_of_hundred(writes))};
+    best = {std::min(best.read, seconds_of(support::percentile(reads, 0.99))),
+            std::min(best.write, seconds_of(support::percentile(writes, 0.99)))};
   }
 
   asio::io_context io{1};
@@ -89,11 +91,6 @@ private:
   std::string address_when_serving() {
     run_until(io, "a chain of one", [this] { return process.report().place == 1; });
     return process.report().replication;
-  }
-
-  static double slowest_of_hundred(std::vector<duration>& times) {
-    std::ranges::sort(times);
-    return seconds_of(times[times.size() * 99 / 100]);
   }
 
   std::string name_;
