@@ -16,6 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 def passes(test, program):
     began = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="artillery-recovery.") as folder:
+        os.environ["TMPDIR"] = folder  # a killed agent cannot remove its temporary directory
         cluster = importlib.import_module("cluster").Cluster(program, pathlib.Path(folder))
         try:
             test(cluster)

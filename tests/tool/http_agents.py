@@ -39,7 +39,8 @@ class Agent:
         self.socket = f"{cluster.scratch}/{number}.sock"
         self.process = subprocess.Popen(
             [*before, cluster.artillery, "agent", "--cluster", cluster.name, "--name", name, "--socket", self.socket,
-             *([] if discovers else ["--no-discovery"]), "-o", "jsonl", *options], stdout=subprocess.PIPE)
+             *([] if discovers else ["--no-discovery"]), "-o", "jsonl", *options], stdout=subprocess.PIPE,
+            env=os.environ | {"TMPDIR": cluster.scratch})  # a killed agent cannot remove its temporary directory
         threading.Thread(target=self._collect, daemon=True).start()
 
     def _collect(self):

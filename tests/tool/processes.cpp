@@ -39,7 +39,9 @@ std::string next_line(demo::child& process) {
 }
 
 running_agent::running_agent(const std::vector<std::string>& words)
-    : words_{ARTILLERY_COMMAND, "agent", "--no-discovery", "--socket", socket_, "-o", "jsonl"} {
+    // A killed agent cannot remove its temporary directory.
+    : words_{"/usr/bin/env", "TMPDIR=" + scratch_.path(), ARTILLERY_COMMAND} {
+  words_.insert(words_.end(), {"agent", "--no-discovery", "--socket", socket_, "-o", "jsonl"});
   words_.insert(words_.end(), words.begin(), words.end());
   start_again();
 }

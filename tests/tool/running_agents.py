@@ -98,6 +98,7 @@ class WithAgents(unittest.TestCase):
 
     def start(self, *words, **how):
         variables = {name: value for name, value in os.environ.items() if not name.startswith("ARTILLERY_")}
+        variables["TMPDIR"] = str(self.scratch)  # a killed agent cannot remove its temporary directory
         process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=self.scratch,
                                    env=variables | how.pop("env", {}), **how)
         self.addCleanup(process.wait)

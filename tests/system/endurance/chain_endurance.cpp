@@ -20,6 +20,7 @@
 #include "history_file.hpp"
 #include "judgement.hpp"
 #include "support/child_process.hpp"
+#include "support/scratch_directory.hpp"
 #include "workload.hpp"
 
 namespace {
@@ -48,6 +49,7 @@ int run_replica(const std::string& cluster) {
 class replicas {
 public:
   explicit replicas(const std::string& cluster) {
+    ::setenv("TMPDIR", scratch_.path().c_str(), 1);  // a killed node cannot remove its temporary directory
     for (int i = 0; i < 3; ++i)
       processes_.push_back(support::child_process::fork([&] { return run_replica(cluster); }));
   }
@@ -75,6 +77,7 @@ public:
   [[nodiscard]] std::size_t pauses() const noexcept { return (turns_ + 1) / 2; }
 
 private:
+  support::scratch_directory scratch_;
   std::vector<support::child_process> processes_;
   std::size_t turns_ = 0;
 };

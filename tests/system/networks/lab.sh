@@ -6,6 +6,7 @@
 lab=$(mktemp -d "${TMPDIR:-/tmp}/artillery-lab.XXXXXX")
 prefix=lab$$
 export XDG_RUNTIME_DIR=$lab
+export TMPDIR=$lab  # a killed agent cannot remove its temporary directory
 unset ARTILLERY_SOCKET ARTILLERY_NAME ARTILLERY_CLUSTER
 processes=()
 
