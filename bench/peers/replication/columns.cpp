@@ -21,8 +21,7 @@ void write_columns(std::ostream& into, const std::vector<storage::comparison>& a
     if (!each.least && !each.most) continue;
     const auto [lowest, highest] = each.ratio_range();
     into << "ratio\t" << each.measure << " / " << each.beside << '\t' << each.ratio() << '\t' << lowest << '\t'
-         << highest << '\t' << each.least.value_or(0) << '\t' << each.most.value_or(0) << '\t' << each.floor_ratio()
-         << '\t' << each.met() << '\n';
+         << highest << '\t' << each.floor_ratio() << '\n';
   }
 }
 

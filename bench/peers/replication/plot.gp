@@ -4,7 +4,7 @@
 # Tabs separate the columns. Each figure is a median, followed by the lowest and the highest figure of the rounds.
 #   capacity|contention|mixes|sequential, x, operations a second at all replicas (3-5) and at the tail only (6-8),
 #     acknowledged writes a second beside each of them (9, 10)
-#   ratio, name, ratio (3-5), lower target, upper target, ratio of the bare server, 1 if met; 0 stands for none
+#   ratio, name, ratio (3-5), ratio of the bare server or 0
 if (image[strlen(image) - 3:] eq ".png") {
   set terminal pngcairo size 1000,1250 noenhanced font "sans,9"
 } else {
@@ -15,7 +15,6 @@ set datafile separator tab
 of(name) = sprintf("< awk '$1 == \"%s\"' '%s'", name, columns)
 green = "#2ca02c"
 blue = "#1f77b4"
-red = "#d62728"
 set style line 1 lc rgb green lw 2 pt 7 ps 0.6
 set style line 2 lc rgb blue lw 2 pt 5 ps 0.6
 set grid ytics
@@ -71,7 +70,7 @@ plot @bars
 stats [*:*] [*:*] of("ratio") using 3 name "ratio" nooutput
 set size 1,0.55
 set origin 0,0
-set title "ratios and their targets; a line spans the rounds"
+set title "ratios; a line spans the rounds"
 unset offsets
 unset ylabel
 set logscale x
@@ -83,10 +82,7 @@ set grid xtics ytics
 set key at screen 0.5,0.02 center horizontal reverse Left
 set bmargin 5
 given(value) = value > 0 ? value : NaN
-plot of("ratio") using (given($3 * $9)):0:4:5 title "met" with xerrorbars ls 1, \
-  of("ratio") using (given($3 * (1 - $9))):0:4:5 title "missed" with xerrorbars ls 1 lc rgb red, \
-  of("ratio") using (given($6)):0 title "at least" with points pt 8 lc rgb "black", \
-  of("ratio") using (given($7)):0 title "at most" with points pt 10 lc rgb "black", \
-  of("ratio") using (given($8)):0 title "bare server" with points pt 2 lc rgb blue, \
+plot of("ratio") using (given($3)):0:4:5 title "artillery" with xerrorbars ls 1, \
+  of("ratio") using (given($6)):0 title "bare server" with points pt 2 lc rgb blue, \
   of("ratio") using (0.1):0:ytic(2) notitle with dots
 unset multiplot
