@@ -12,7 +12,7 @@ compile() {
   mkdir "$scratch/include"
   ln -s "$2" "$scratch/include/"
   "$CXX" -std=c++20 -fsyntax-only -Wall -Wextra -Werror -isystem "$scratch/include" "${@:3}" \
-    -I"$source_tree"/{include,src,tests,tools/artillery} "$source_tree/$1"
+    -I"$source_tree"/{include,src,tests,tools,tools/artillery} "$source_tree/$1"
 }
 
 succeeds compile tests/membership/cluster_foreign_test.cpp "$libraries/catch2"
