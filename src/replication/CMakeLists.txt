@@ -4,8 +4,8 @@ artillery_library(replication
     chain/branch_history.cpp chain/forwarded_writes.cpp chain/ledger.cpp chain/link_table.cpp chain/links.cpp
     chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
     chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
-    client/client_core.cpp client/client_queries.cpp client/client_relay.cpp client/client_requests.cpp
-    client/client_routing.cpp client/client_settings.cpp
+    client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
+    client/write_session.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
     model/evaluation.cpp model/key_range.cpp model/lifetimes.cpp model/lock_holder.cpp model/lock_waiter.cpp
     model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp model/reserved.cpp
@@ -28,7 +28,7 @@ artillery_library(replication
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
-    io/copier.cpp io/replica.cpp io/replica_backup.cpp io/replica_driver.cpp io/replica_disk.cpp io/replica_engine.cpp
+    io/copier.cpp io/replica.cpp io/replica_backup.cpp io/replica_disk.cpp io/replica_driver.cpp io/replica_engine.cpp
     io/replica_reads.cpp io/replica_store.cpp
     register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp

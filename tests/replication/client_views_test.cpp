@@ -276,3 +276,103 @@ TEST_CASE("a client reaches the replica of its own process at the local address,
   const asked_client client{config};
   CHECK(client.has_connected_to(3));
 }
+
+// --- the parts of the core ---
+
+namespace {
+
+client_request unsent_request(request_id id, bool is_read) {
+  client_request made;
+  made.key = id;
+  made.is_read = is_read;
+  return made;
+}
+
+/// Returns the peers of a chain of the nodes 1, 2 and 3, with open links.
+peer_table three_open_peers(asked_client& out) {
+  peer_table peers{asked_client::config()};
+  (void)peers.adopt(asked_client::chain(1, {1, 2, 3}), asked_client::config());
+  for (client_peer& each : peers) {
+    peers.connect(each, out.now, out);
+    each.link.welcomed();
+    each.stream.version = stream_version_with_forwarding;
+  }
+  return peers;
+}
+
+}  // namespace
+
+TEST_CASE("a read that lost its link starts again before the reads that wait", "[replication][client]") {
+  request_queue requests{1};
+  requests.add(unsent_request(1, true));
+  requests.add(unsent_request(2, true));
+  client_request* const first = requests.start_read(1);
+  REQUIRE(first == requests.find(1));
+  CHECK(requests.start_read(1) == nullptr);
+  requests.requeue(*first);
+  CHECK(requests.start_read(1) == first);
+}
+
+TEST_CASE("a write that lacks room waits until the write before it has finished", "[replication][client]") {
+  request_queue requests{1};
+  requests.start_write(requests.add(unsent_request(1, false)));
+  requests.start_write(requests.add(unsent_request(2, false)));
+  requests.sent(*requests.find(1), 1, 1s, time_point{1h});
+  requests.await_room(*requests.find(2));
+  CHECK(requests.take_unsent(1) == nullptr);
+  requests.remove(*requests.find(1));
+  CHECK(requests.take_unsent(1) == requests.find(2));
+}
+
+TEST_CASE("the window of a session moves only when its oldest write is settled", "[replication][client]") {
+  detail::random jitter{1};
+  write_session numbering{detail::backoff_limits{}};
+  numbering.begin_opening(1);
+  REQUIRE(numbering.on_reply({session_request, reply_status::ok, {true, {1, 1}}, 7}, time_point{1h}, jitter));
+  client_request first;
+  client_request second;
+  numbering.assign(first);
+  numbering.assign(second);
+  numbering.settle(second);
+  CHECK(numbering.window() == 2);
+  numbering.settle(first);
+  CHECK(numbering.window() == 0);
+}
+
+TEST_CASE("a new view keeps the links to replicas and contacts, and drops the others", "[replication][client]") {
+  asked_client out;
+  peer_table peers = three_open_peers(out);
+  const auto before = peers.adopt(asked_client::chain(2, {2}), asked_client::config());
+  CHECK(peers.find(before[0].link.number()) != nullptr);
+  CHECK(peers.find(before[1].link.number()) == peers.head());
+  CHECK(peers.find(before[2].link.number()) == nullptr);
+}
+
+TEST_CASE("the second attempt of a read avoids the replica of the first", "[replication][client]") {
+  asked_client out;
+  peer_table peers = three_open_peers(out);
+  detail::random jitter{1};
+  client_request again = unsent_request(1, true);
+  again.attempts = 1;
+  again.stream = peers.head()->link.number();
+  read_router router;
+  for (int i = 0; i < 20; ++i) {
+    const client_peer* const to = router.choose(again, peers, jitter);
+    CHECK((to != nullptr && to != peers.head()));
+  }
+}
+
+TEST_CASE("without a link to the head, writes go to a relay, and after a refusal to another", "[replication][client]") {
+  asked_client out;
+  peer_table peers = three_open_peers(out);
+  const client_config with = asked_client::config();
+  detail::random jitter{1};
+  peers.replicas()[0].link.lost(out.now, jitter);
+  write_router router;
+  CHECK_FALSE(router.choose_relay(peers, with, out.now));
+  REQUIRE(router.choose_relay(peers, with, out.now + with.attempt_timeout));
+  CHECK(router.target(peers) == &peers.replicas()[1]);
+  router.on_refusal(peers.replicas()[1]);
+  REQUIRE(router.choose_relay(peers, with, out.now + with.attempt_timeout + with.retry_max));
+  CHECK(router.target(peers) == &peers.replicas()[2]);
+}

@@ -1,19 +1,30 @@
-// A client's links, its view and its session. Its operations are in client_requests.cpp.
 #include "replication/client/client_core.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/codec/crc32c.hpp"
 #include "base/codec/wire.hpp"
 #include "base/state_hash.hpp"
-#include "replication/client/chain_range.hpp"
+#include "replication/mutant.hpp"
 
 namespace artillery::replication {
 namespace {
 
-outgoing_link link_to(const endpoint& at, const client_config& config) {
-  return {at, {config.reconnect_min, config.reconnect_max}, config.silence_max};
+/// Number of differences that are remembered, so that each is reported once.
+constexpr std::size_t differences_kept_max = 16;
+
+/// Returns how long a read may wait for its answer while parts of a long answer arrive ahead of it. Nothing if the
+/// usual timeout applies. That is so once as many answers have arrived as reads were sent up to this one: this read was
+/// then overtaken, since its replica waits for another one.
+std::optional<time_point> answer_due_at(const client_request& read, const peer_table& peers,
+                                        duration timeout) noexcept {
+  const auto from = std::find_if(peers.begin(), peers.end(),
+                                 [&](const client_peer& each) { return each.link.number() == read.stream; });
+  const bool has_turn = from != peers.end() && from->stream.reads_answered < read.place;
+  if (!has_turn || from->stream.part_came_at == time_point::min()) return std::nullopt;
+  return from->stream.part_came_at + timeout;
 }
 
 }  // namespace
@@ -33,132 +44,171 @@ client_core::client_core(const client_config& config, detail::random random)
     : config_{config},
       cluster_{detail::cluster_tag(config.cluster)},
       random_{random},
-      session_rest_{detail::backoff_limits{config.retry_min, config.retry_max}},
-      operations_{random_.next()} {
-  config_.silence_max = silence_allowed(config_.silence_max, config_.value_size_max);
-  for (const endpoint& at : config_.replicas) peers_.push_back({{}, link_to(at, config_), {}});
-}
+      peers_{config},
+      requests_{random_.next()},
+      session_{{config.retry_min, config.retry_max}} {}
 
 void client_core::start(time_point now, client_effects& out) {
   running_ = true;
-  for (peer& each : peers_) tend(each, now, out);
+  for (client_peer& each : peers_) tend(each, now, out);
 }
 
 void client_core::stop(time_point now, client_effects& out) {
-  while (!operations_.empty()) {
-    operation& op = operations_[0];
-    give_up(op, out);
+  while (!requests_.empty()) give_up(*requests_.begin(), out);
+  if (const client_peer* const to = writer(); session_.is_open() && to != nullptr && to->link.open()) {
+    peers_.send(*to,
+                write_request{.request = session_request,
+                              .what = write_request::kind::close_session,
+                              .session = session_.id(),
+                              .when = {},
+                              .key = {},
+                              .value = {}},
+                out);
   }
-  if (const peer* const to = writer(); session_state_ == session_state::open && to != nullptr && to->link.open()) {
-    encode(scratch_, view_.epoch,
-           write_request{.request = session_request,
-                         .what = write_request::kind::close_session,
-                         .session = session_,
-                         .when = {},
-                         .key = {},
-                         .value = {}});
-    send(*to, out);
-  }
-  session_state_ = session_state::none;
-  for (peer& each : peers_) each.link.close(now, random_, out);
+  session_.close();
+  for (client_peer& each : peers_) each.link.close(now, random_, out);
   running_ = false;
+}
+
+// --- the user's calls ---
+
+void client_core::read(request_id request, const bytes& key, const consistency& level, const routing& where,
+                       const session_token& after, std::optional<time_point> deadline, time_point now,
+                       client_effects& out) {
+  if (key.empty() || key.size() > key_size_max) return out.answer(request, errc::invalid_argument, read_result{});
+  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, read_result{});
+  client_request op;
+  op.key = request;
+  op.is_read = true;
+  op.object = key;
+  op.level = level;
+  op.where = where;
+  op.after = after;
+  op.deadline = deadline;
+  submit(std::move(op), now, out);
+}
+
+void client_core::write(request_id request, const replication::write& what, std::optional<time_point> deadline,
+                        time_point now, client_effects& out, acknowledgement ack) {
+  if (what.key.empty() || what.key.size() > key_size_max) {
+    return out.answer(request, errc::invalid_argument, write_result{});
+  }
+  if (is_too_large(what)) return out.answer(request, errc::too_large, write_result{});
+  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, write_result{});
+  client_request op;
+  op.key = request;
+  op.object = what.key;
+  op.what = what;
+  op.ack = ack;
+  op.checksum = detail::crc32c(what.value);
+  op.deadline = deadline;
+  submit(std::move(op), now, out);
+}
+
+void client_core::query(request_id request, const replication::query& asked, const consistency& level,
+                        const routing& where, const session_token& after, std::optional<time_point> deadline,
+                        time_point now, client_effects& out) {
+  if (const std::error_code error = check_query(asked).error) return out.answer(request, error, read_result{});
+  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, read_result{});
+  client_request op;
+  op.key = request;
+  op.is_read = true;
+  op.is_encoded = true;
+  op.is_poll = asked.what == replication::query::kind::changes;
+  op.reached = asked.after;
+  op.object = encode_query(asked);
+  op.level = level;
+  op.where = where;
+  op.after = after;
+  op.deadline = deadline;
+  submit(std::move(op), now, out);
+}
+
+void client_core::execute(request_id request, bytes plan, acknowledgement ack, std::optional<time_point> deadline,
+                          time_point now, client_effects& out) {
+  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, write_result{});
+  client_request op;
+  op.key = request;
+  op.is_encoded = true;
+  op.ack = ack;
+  op.checksum = detail::crc32c(plan);
+  op.what.value = std::move(plan);
+  op.deadline = deadline;
+  submit(std::move(op), now, out);
+}
+
+void client_core::submit(client_request&& op, time_point now, client_effects& out) {
+  ARTILLERY_INVARIANT(op.key != session_request);
+  op.rest = detail::backoff{{config_.retry_min, config_.retry_max}};
+  op.asked_at = now;
+  client_request& kept = requests_.add(std::move(op));
+  if (peers_.finds_only_other_clusters()) return refuse(kept, errc::wrong_cluster, out);
+  if (kept.deadline) requests_.arm(kept, *kept.deadline);
+  pump(now, out);
+}
+
+void client_core::cancel(request_id request, time_point now, client_effects& out) {
+  finish(request);
+  pump(now, out);
 }
 
 // --- links ---
 
-client_core::peer* client_core::peer_of(std::uint64_t stream) noexcept {
-  for (peer& each : peers_) {
-    if (stream != 0 && each.link.number() == stream) return &each;
-  }
-  return nullptr;
-}
-
-client_core::peer* client_core::head() noexcept {
-  return view_.epoch == 0 ? nullptr : &peers_.front();
-}
-
-void client_core::send(const peer& to, client_effects& out) {
-  out.send(to.link.connection(), scratch_.header, scratch_.body);
-}
-
 /// Whether a silent link is probed. If only polls wait, the other links are left alone.
-bool client_core::watched(const peer& which) const noexcept {
-  const std::size_t unconcerned = which.here.has_polled ? 0 : polls_;
-  return reads_in_flight_ + writes_in_flight_ + std::min(queued_, unconcerned) > unconcerned || view_.epoch == 0 ||
-         session_state_ == session_state::opening;
+bool client_core::watched(const client_peer& which) const noexcept {
+  return requests_.awaits_answers(which.stream.has_polled) || !peers_.has_view() || session_.is_opening();
 }
 
-/// An address that is not in the view is needed only while the head cannot be reached.
-bool client_core::is_idle_contact(const peer& which) const noexcept {
-  return view_.epoch != 0 && which.node.is_none() && which.link.state() == outgoing_link::phase::idle &&
-         (view_.leases == lease_mode::endless || peers_.front().link.open());
-}
-
-void client_core::tend(peer& which, time_point now, client_effects& out) {
-  if (is_idle_contact(which)) return;
+void client_core::tend(client_peer& which, time_point now, client_effects& out) {
+  if (peers_.is_idle_contact(which)) return;
   switch (which.link.due(now, watched(which))) {
     case outgoing_link::action::none: return;
-    case outgoing_link::action::connect:
-      ++counters_.links_opened;
-      which.link.connect(next_stream_, now, out);
-      which.here = {};
-      next_stream_ += 2;
-      return;
-    case outgoing_link::action::probe:
-      which.link.probed(now);
-      encode_bare(scratch_, frame_kind::ping, view_.epoch);
-      return send(which, out);
+    case outgoing_link::action::connect: ++counters_.links_opened; return peers_.connect(which, now, out);
+    case outgoing_link::action::probe: which.link.probed(now); return peers_.send(which, frame_kind::ping, out);
     case outgoing_link::action::close: return drop(which, now, out);
   }
 }
 
 void client_core::link(const connection& which, link_state state, time_point now, client_effects& out) {
-  peer* at = peer_of(which.number);
+  client_peer* at = peers_.find(which.number);
   if (at == nullptr) return;
   switch (state) {
     case link_state::up:
       at->link.connected(now);
-      encode(scratch_, cluster_,
-             hello{.role = link_role::client, .chain = config_.chain, .epoch = view_.epoch, .from = {}});
-      return send(*at, out);
+      return peers_.greet(*at, cluster_,
+                          {.role = link_role::client, .chain = config_.chain, .epoch = view().epoch, .from = {}}, out);
     case link_state::down: return lost(*at, now, out);
     case link_state::congested: return at->link.set_congested(true);
     case link_state::writable: at->link.set_congested(false); return unpark(now, out);
   }
 }
 
-void client_core::lost(peer& which, time_point now, client_effects& out) {
+void client_core::lost(client_peer& which, time_point now, client_effects& out) {
   ++counters_.links_lost;
   const std::uint64_t stream = which.link.number();
   which.link.lost(now, random_);
-  if (stream == relay_) {
-    relay_ = 0;
-    relay_at_ = std::max(relay_at_, now + duration{1});  // `expire` may close this link after it has chosen relays
-  }
-  if (stream == session_stream_ && session_state_ == session_state::opening) {
-    session_state_ = session_state::none;
-    session_act_at_ = now;
-  }
-  for (operation& op : operations_) {
-    if (op.state == phase::sent && op.stream == stream) requeue(op);
+  write_router_.on_lost(stream, now);
+  if (stream == session_.stream()) session_.cancel_opening(now);
+  for (client_request& op : requests_) {
+    if (op.state == request_phase::sent && op.stream == stream) requests_.requeue(op);
   }
   doubt_view(now, out);
   pump(now, out);
 }
 
-void client_core::drop(peer& which, time_point now, client_effects& out) {
+void client_core::drop(client_peer& which, time_point now, client_effects& out) {
   const std::uint64_t stream = which.link.number();
   lost(which, now, out);
   out.close(stream);
 }
 
-void client_core::malformed(peer& which, time_point now, client_effects& out) {
+void client_core::malformed(client_peer& which, time_point now, client_effects& out) {
   ++counters_.malformed;
   drop(which, now, out);
 }
 
 void client_core::receive(const connection& from, const bytes& frame, time_point now, client_effects& out) {
-  peer* at = peer_of(from.number);
+  client_peer* at = peers_.find(from.number);
   if (at == nullptr) return;  // closed by this side: ignore frames that were still in flight
   at->link.heard(now);
   if (!at->link.open()) return welcomed(*at, from.certified, frame, now, out);
@@ -169,14 +219,24 @@ void client_core::receive(const connection& from, const bytes& frame, time_point
     case frame_kind::query_reply: return query_answered(*at, frame, now, out);
     case frame_kind::write_reply: return write_answered(*at, frame, now, out);
     case frame_kind::view_reply: return adopt(frame, now, out);
-    case frame_kind::ping: encode_bare(scratch_, frame_kind::pong, view_.epoch); return send(*at, out);
-    case frame_kind::pong: return note_round_trip(*at, now);
+    case frame_kind::ping: return peers_.send(*at, frame_kind::pong, out);
+    case frame_kind::pong: return read_router::on_pong(*at, now);
     case frame_kind::settings: return settings_told(*at, frame, now, out);
     default: return malformed(*at, now, out);
   }
 }
 
-void client_core::welcomed(peer& which, const certified_peer& by, const bytes& frame, time_point now,
+void client_core::transfer(const connection& which, artillery::transfer what, time_point now, client_effects& out) {
+  client_peer* const at = peers_.find(which.number);
+  if (at == nullptr || mutant(mutation::long_frames_are_silence)) return;
+  at->link.heard(now);
+  if (what != artillery::transfer::arriving || !at->link.open()) return;
+  at->stream.part_came_at = now;
+  if (!reassurance_due(at->link.reassured_at(), now)) return;
+  peers_.send(*at, frame_kind::pong, out);
+}
+
+void client_core::welcomed(client_peer& which, const certified_peer& by, const bytes& frame, time_point now,
                            client_effects& out) {
   std::error_code error;
   const auto message = decode_welcome(frame, cluster_, error);
@@ -190,40 +250,66 @@ void client_core::welcomed(peer& which, const certified_peer& by, const bytes& f
   if (message->status != reply_status::ok || message->chain != config_.chain) return drop(which, now, out);
   which.link.welcomed();
   which.greeted = message->from;
-  which.here.version = message->speaks;
-  if (&which == head()) relay_ = 0;
+  which.stream.version = message->speaks;
+  if (&which == peers_.head()) write_router_.drop_relay();
   const endpoint at = which.link.to();
-  // Another replica answers at a member's address, under an epoch that is not newer. So a chain whose view never
-  // changes has begun anew.
-  const bool is_listed = std::any_of(view_.replicas.begin(), view_.replicas.end(),
-                                     [&](const member& m) { return place_of(m) == at && m.id == message->from; });
-  const bool never_changes = view_.leases == lease_mode::endless;
-  if (never_changes && message->epoch <= view_.epoch && !is_listed) forget_chain(now, out);
-  const auto still = std::find_if(peers_.begin(), peers_.end(), [&](const peer& p) { return p.link.to() == at; });
-  if (still != peers_.end() && message->epoch > view_.epoch) ask_view(*still, out);
+  if (peers_.shows_new_chain(*message, at, config_)) forget_chain(now, out);
+  const client_peer* const still = peers_.find(at);
+  if (still != nullptr && message->epoch > view().epoch) peers_.ask_view(*still, out);
   unpark(now, out);
+}
+
+// --- settings ---
+
+void client_core::settings_told(client_peer& by, const bytes& frame, time_point now, client_effects& out) {
+  const auto told = decode_settings(frame);
+  if (!told) return malformed(by, now, out);
+  by.stream.settings = *told;
+  if (&by != peers_.head()) return;
+  // It does no harm if the chain accepts larger values than this client.
+  const std::uint64_t taken = told->takes.size;
+  if (taken < config_.value_size_max)
+    note_difference({"value_size_max", config_.value_size_max, taken}, by.link.to(), out);
+  pump(now, out);
+}
+
+void client_core::note_difference(const settings_difference& what, const endpoint& who, client_effects& out) {
+  const bool is_known = std::find(differences_.begin(), differences_.end(), what) != differences_.end();
+  if (what.own == what.others || what.others == 0 || is_known) return;
+  if (differences_.size() == differences_kept_max) differences_.erase(differences_.begin());
+  differences_.push_back(what);
+  out.differs(what, who);
+}
+
+void client_core::refused_by_other_cluster(client_peer& by, const bytes& welcome, time_point now, client_effects& out) {
+  by.stream.is_of_other_cluster = true;
+  other_cluster_ = cluster_name_of(welcome);
+  note_difference({"cluster", cluster_, cluster_of(welcome)}, by.link.to(), out);
+  malformed(by, now, out);
+  if (!peers_.finds_only_other_clusters()) return;
+  while (!requests_.empty()) refuse(*requests_.begin(), errc::wrong_cluster, out);
+}
+
+/// Whether the write exceeds the limit of this client, or that of the head, which would refuse it.
+bool client_core::is_too_large(const replication::write& what) const noexcept {
+  const client_peer* const to = writer();
+  const std::uint64_t taken = to == nullptr ? 0 : to->stream.settings.takes.size;
+  return what.value.size() > config_.value_size_max || (taken != 0 && what.value.size() > taken);
+}
+
+/// The head keeps this many results per session, and would refuse further writes.
+std::uint64_t client_core::writes_at_once() const noexcept {
+  const client_peer* const to = writer();
+  const std::uint64_t results = to == nullptr ? 0 : to->stream.settings.results_per_session_max;
+  return results == 0 ? config_.writes_in_flight_max : std::min<std::uint64_t>(config_.writes_in_flight_max, results);
 }
 
 // --- view ---
 
-void client_core::ask_view(const peer& which, client_effects& out) {
-  if (!which.link.open()) return;
-  encode_bare(scratch_, frame_kind::view_request, view_.epoch);
-  send(which, out);
-}
-
+/// The view seems outdated. That matters only while requests wait.
 void client_core::doubt_view(time_point now, client_effects& out) {
-  const bool asked_lately = views_asked_at_ != time_point::min() && now < views_asked_at_ + config_.retry_min;
-  if (operations_.empty()) doubts_view_ = false;
-  if (view_.epoch == 0 || view_.leases == lease_mode::endless || asked_lately || operations_.empty()) return;
-  views_asked_at_ = now;
-  doubts_view_ = true;
-  for (const peer& each : peers_) ask_view(each, out);
-}
-
-bool client_core::is_of_other_chain(std::uint64_t epoch) const noexcept {
-  if (!chain_epoch_ || (*chain_epoch_ == 0 && view_.epoch == 0)) return false;
-  return !are_of_one_chain(epoch, *chain_epoch_) && !are_of_one_chain(epoch, view_.epoch);
+  if (requests_.empty()) return peers_.trust_view();
+  peers_.doubt_view(config_.retry_min, now, out);
 }
 
 void client_core::adopt(const bytes& frame, time_point now, client_effects& out) {
@@ -232,150 +318,377 @@ void client_core::adopt(const bytes& frame, time_point now, client_effects& out)
     ++counters_.malformed;
     return;
   }
-  if (chosen->epoch <= view_.epoch || is_of_other_chain(chosen->epoch)) return;
+  if (chosen->epoch <= view().epoch || peers_.is_of_other_chain(chosen->epoch)) return;
   ++counters_.views;
-  doubts_view_ = false;
-  relay_ = 0;
-  view_ = std::move(*chosen);
+  write_router_.drop_relay();
   // The replica that was asked for a session may no longer be the head. Its answer would then be ignored, so ask again.
-  if (session_state_ == session_state::opening) {
-    session_state_ = session_state::none;
-    session_act_at_ = now;
-  }
-  std::vector<peer> next;
-  for (const member& replica : view_.replicas) {
-    const endpoint& at = place_of(replica);
-    const auto known = std::find_if(peers_.begin(), peers_.end(), [&](const peer& p) { return p.link.to() == at; });
-    const bool same = known != peers_.end() && (!known->link.open() || known->greeted == replica.id);
-    next.push_back({replica.id.node, same ? known->link : link_to(at, config_), replica.id});
-    if (same) next.back().here = known->here;
-  }
-  add_contacts(next);
-  replace_peers(std::move(next), now, out);
-}
-
-/// Adds the configured addresses that `next` lacks, with the links that exist.
-void client_core::add_contacts(std::vector<peer>& next) const {
-  for (const endpoint& contact : config_.replicas) {
-    const auto at_contact = [&](const peer& p) { return p.link.to() == contact; };
-    if (std::any_of(next.begin(), next.end(), at_contact)) continue;
-    const auto known = std::find_if(peers_.begin(), peers_.end(), at_contact);
-    next.push_back({{}, known == peers_.end() ? link_to(contact, config_) : known->link, {}});
-    if (known != peers_.end()) next.back().here = known->here;
-  }
+  session_.cancel_opening(now);
+  peers_changed(peers_.adopt(std::move(*chosen), config_), now, out);
 }
 
 void client_core::change_contacts(std::vector<endpoint> contacts, time_point now, client_effects& out) {
   config_.replicas = std::move(contacts);
-  std::vector<peer> next{peers_.begin(), peers_.begin() + static_cast<std::ptrdiff_t>(view_.replicas.size())};
-  add_contacts(next);
-  if (!running_) {
-    peers_ = std::move(next);
-    return;
-  }
-  replace_peers(std::move(next), now, out);
+  std::vector<client_peer> before = peers_.update_contacts(config_);
+  if (running_) peers_changed(std::move(before), now, out);
 }
 
+/// Drops the view and the session: the chain is not the one that was known before.
 void client_core::forget_chain(time_point now, client_effects& out) {
-  view_ = {};
-  doubts_view_ = false;
-  session_state_ = session_state::none;
-  session_act_at_ = now;
+  peers_.forget_view();
+  session_.end(now);
   std::vector<request_id> numbered;
-  for (const operation& op : operations_) {
+  for (const client_request& op : requests_) {
     if (op.number != 0) numbered.push_back(op.key);
   }
-  for (const request_id request : numbered) give_up(*operations_.find(request), out);
-  std::vector<peer> next;
-  for (const endpoint& at : config_.replicas) {
-    const auto known = std::find_if(peers_.begin(), peers_.end(), [&](const peer& p) { return p.link.to() == at; });
-    next.push_back({{}, known == peers_.end() ? link_to(at, config_) : known->link, {}});
-    if (known == peers_.end()) continue;
-    next.back().greeted = known->greeted;
-    next.back().here = known->here;
-  }
-  replace_peers(std::move(next), now, out);
+  for (const request_id request : numbered) give_up(*requests_.find(request), out);
+  peers_changed(peers_.keep_only_contacts(config_), now, out);
 }
 
-void client_core::replace_peers(std::vector<peer> next, time_point now, client_effects& out) {
-  std::vector<peer> before = std::exchange(peers_, std::move(next));
-  for (peer& old : before) {
-    if (peer_of(old.link.number()) == nullptr) old.link.close(now, random_, out);
+void client_core::peers_changed(std::vector<client_peer> before, time_point now, client_effects& out) {
+  for (client_peer& old : before) {
+    if (peers_.find(old.link.number()) == nullptr) old.link.close(now, random_, out);
   }
-  for (operation& op : operations_) {
-    const peer* const to = peer_of(op.stream);
-    const bool is_lost = to == nullptr || to->node.is_none() || (!op.is_read && to != head() && op.stream != relay_);
-    if (op.state == phase::sent && is_lost) requeue(op);
+  for (client_request& op : requests_) {
+    const client_peer* const to = peers_.find(op.stream);
+    const bool is_lost = to == nullptr || to->node.is_none() ||
+                         (!op.is_read && to != peers_.head() && !write_router_.is_relay(op.stream));
+    if (op.state == request_phase::sent && is_lost) requests_.requeue(op);
   }
-  for (peer& each : peers_) tend(each, now, out);
+  for (client_peer& each : peers_) tend(each, now, out);
   unpark(now, out);
 }
 
-// --- session ---
+// --- sending ---
 
-/// Whether writes were given up without an answer, and none are left that would show whether the chain answers again.
-bool client_core::checks_writes() const noexcept {
-  return unanswered_since_ && write_queue_.empty() && writes_in_flight_ == 0;
+void client_core::pump(time_point now, client_effects& out) {
+  pump_reads(now, out);
+  pump_writes(now, out);
 }
 
-/// A new session is an entry in the log like any write. So the answer to the request for it shows that the chain
-/// answers writes again.
-bool client_core::wants_session(time_point now) const noexcept {
-  if (session_state_ == session_state::open) return false;
-  return !write_queue_.empty() || (checks_writes() && checks_writes_at_ <= now);
+void client_core::pump_reads(time_point now, client_effects& out) {
+  if (!peers_.has_view()) return;
+  while (client_request* const op = requests_.start_read(config_.reads_in_flight_max)) send_read(*op, now, out);
 }
 
-void client_core::open_session(time_point now, client_effects& out) {
-  const peer* const to = writer();
-  if (session_state_ != session_state::none || to == nullptr || !to->link.can_send() || now < session_act_at_) return;
-  // Do not repeat the request while the link holds. Each request opens a session, and this one will be answered there.
-  session_state_ = session_state::opening;
-  session_stream_ = to->link.number();
-  encode(
-      scratch_, view_.epoch,
-      write_request{
-          .request = session_request, .what = write_request::kind::open_session, .when = {}, .key = {}, .value = {}});
-  send(*to, out);
-}
-
-void client_core::session_answered(const write_reply& reply, time_point now) {
-  if (session_state_ != session_state::opening) return;
-  if (reply.status != reply_status::ok || reply.session == 0) {
-    session_state_ = session_state::none;
-    session_act_at_ = now + session_rest_.next(random_);
-    return;
+void client_core::pump_writes(time_point now, client_effects& out) {
+  // Do this first, whatever else waits: `next_deadline` relies on it.
+  if (session_.should_open(requests_, now) && can_write()) open_session(out);
+  const std::size_t bytes_max = config_.write_bytes_in_flight_max;
+  while (client_request* const op = requests_.take_unsent(bytes_max)) send_write(*op, now, out);
+  if (requests_.has_unsent() || !session_.is_open()) return;
+  while (requests_.has_queued_writes() && can_write() && session_.window() < writes_at_once()) {
+    client_request* const op = requests_.first_write();
+    if (op == nullptr) continue;
+    if (op->is_encoded && writer()->stream.version < stream_version_with_plans) {
+      refuse(*op, errc::unsupported_version, out);
+      continue;
+    }
+    if (!op->is_encoded && is_too_large(op->what)) {  // it was queued before the limit was known
+      refuse(*op, errc::too_large, out);
+      continue;
+    }
+    if (!requests_.has_room(*op, bytes_max)) return;
+    requests_.start_write(*op);
+    session_.assign(*op);
+    send_write(*op, now, out);
   }
-  ++counters_.sessions;
-  unanswered_since_.reset();
-  session_state_ = session_state::open;
-  session_ = reply.session;
-  next_number_ = 1;
-  lowest_ = 1;
-  settled_.clear();
+}
+
+void client_core::unpark(time_point now, client_effects& out) {
+  for (client_request* op : requests_.unpark()) send_write(*op, now, out);
+  pump(now, out);
+}
+
+bool client_core::can_write() const noexcept {
+  const client_peer* const to = writer();
+  return to != nullptr && to->link.can_send();
+}
+
+void client_core::open_session(client_effects& out) {
+  const client_peer* const to = writer();
+  session_.begin_opening(to->link.number());
+  peers_.send(
+      *to,
+      write_request{
+          .request = session_request, .what = write_request::kind::open_session, .when = {}, .key = {}, .value = {}},
+      out);
+}
+
+void client_core::send_read(client_request& op, time_point now, client_effects& out) {
+  if (op.has_answers) return end_poll(op, out);
+  if (op.where.what() == routing::kind::nearest || op.where.what() == routing::kind::tagged)
+    read_router_.measure_round_trips(peers_, now, out);
+  client_peer* to = read_router_.choose(op, peers_, random_);
+  if (to == nullptr) {
+    requests_.park(op);
+    if (read_router::is_unsupported(op, peers_)) return refuse(op, errc::unsupported_version, out);
+    if (!read_router::is_unlisted(op, peers_)) return;
+    // The replica may have joined since. A client without other requests would not learn of that, so ask.
+    doubt_view(now, out);
+    return requests_.retry_later(op, now, random_);
+  }
+  sent(op, *to, now);
+  if (op.is_poll)
+    to->stream.has_polled = true;
+  else
+    op.place = ++to->stream.reads_asked;
+  peers_.send(*to,
+              read_request{
+                  .request = op.key, .level = op.level, .after = op.after, .key = op.object, .is_query = op.is_encoded},
+              out);
+}
+
+void client_core::send_write(client_request& op, time_point now, client_effects& out) {
+  const client_peer* const to = writer();
+  requests_.park(op);
+  if (to == nullptr || !to->link.can_send()) return;
+  const bool knows_plans = to->stream.version >= stream_version_with_plans;
+  if (op.is_encoded && !knows_plans) return;  // it waits for another head, until its deadline
+  if (!requests_.has_room(op, config_.write_bytes_in_flight_max)) return requests_.await_room(op);
+  sent(op, *to, now);
+  if (mutant(mutation::retry_is_new_request) && op.attempts > 1 && op.session == session_.id()) {
+    session_.settle(op);
+    session_.assign(op);
+  }
+  write_request request{.request = op.key,
+                        .what = op.is_encoded                      ? write_request::kind::plan
+                                : op.what.what == write::kind::put ? write_request::kind::put
+                                                                   : write_request::kind::erase,
+                        .session = op.session,
+                        .number = op.number,
+                        .lowest = session_.lowest(op),
+                        .when = op.what.when,
+                        .key = op.object,
+                        .value = op.what.value,
+                        .checksum = op.checksum,
+                        .is_acked_by_head = knows_plans && op.ack == acknowledgement::head};
+  peers_.send(*to, request, out);
+}
+
+void client_core::sent(client_request& op, const client_peer& to, time_point now) {
+  if (op.attempts > 0) ++counters_.retries;
+  requests_.sent(op, to.link.number(), config_.attempt_timeout, now);
+}
+
+// --- answers ---
+
+void client_core::read_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out) {
+  const auto reply = decode_read_reply(frame);
+  if (!reply) return malformed(from, now, out);
+  client_request* op = requests_.find(reply->request);
+  if (op == nullptr || !op->is_poll) ++from.stream.reads_answered;
+  if (op == nullptr || !op->is_read) return;  // answered already, by an earlier attempt
+  if (op->is_encoded && reply->status == reply_status::ok) return malformed(from, now, out);
+  if (reply->result.found() && detail::crc32c(*reply->result.value) != reply->checksum) {
+    ++counters_.checksum_mismatches;
+    return drop(from, now, out);
+  }
+  if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
+  ++counters_.reads;
+  peers_.trust_view();
+  if (reply->result.local) ++counters_.local_reads;
+  finish(reply->request);
+  out.answer(reply->request, {}, reply->result);
+  pump(now, out);
+}
+
+void client_core::query_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out) {
+  auto reply = decode_query_reply(frame);
+  if (!reply) return malformed(from, now, out);
+  client_request* const op = requests_.find(reply->request);
+  if (op == nullptr || !op->is_read || !op->is_encoded) return;  // answered already, by an earlier attempt
+  if (!op->is_poll && reply->result.part.goes_on) return malformed(from, now, out);
+  peers_.trust_view();
+  if (op->is_poll) {
+    poll_answered(*op, std::move(reply->result), out);
+  } else {
+    ++from.stream.reads_answered;
+    ++counters_.reads;
+    finish(reply->request);
+    out.answer_query(reply->request, std::move(reply->result));
+  }
+  pump(now, out);
+}
+
+void client_core::poll_answered(client_request& poll, query_result&& result, client_effects& out) {
+  // Another attempt has been answered, too.
+  if (result.part.after != poll.reached.seq) return end_poll(poll, out);
+  const request_id request = poll.key;
+  poll.has_answers = true;
+  poll.reached = result.found.as_of;
+  if (!result.part.goes_on) finish(request);
+  out.answer_query(request, std::move(result));
+}
+
+/// A poll that has had answers is not sent again. It ends without changes, and the next one begins at its position.
+void client_core::end_poll(const client_request& poll, client_effects& out) {
+  const request_id request = poll.key;
+  query_result last{.found = {.as_of = poll.reached}, .part = {.after = poll.reached.seq}};
+  finish(request);
+  out.answer_query(request, std::move(last));
+}
+
+void client_core::write_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out) {
+  const auto reply = decode_write_reply(frame);
+  if (!reply) return malformed(from, now, out);
+  if (reply->request == session_request) {
+    if (from.link.number() != session_.stream()) return;
+    if (reply->status == reply_status::stale_epoch || reply->status == reply_status::not_head)
+      peers_.ask_view(from, out);
+    if (reply->status == reply_status::not_head || reply->status == reply_status::unsettled)
+      write_router_.on_refusal(from);
+    if (session_.on_reply(*reply, now, random_)) ++counters_.sessions;
+    if (reply->status == reply_status::invalid) refuse_writes(errc::invalid_argument, out);  // it may only read
+    return pump(now, out);
+  }
+  if (reply->status == reply_status::ok) session_.on_write_answered();  // even if the write was given up
+  client_request* op = requests_.find(reply->request);
+  if (op == nullptr || op->is_read) return;
+  if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
+  ++counters_.writes;
+  peers_.trust_view();
+  session_.reset_pause();
+  const bool is_plan = op->is_encoded;
+  finish(reply->request);
+  if (!is_plan) {
+    out.answer(reply->request, {}, reply->result);
+  } else if (reply->outcome.empty()) {  // a replica of an older release has dropped it
+    out.answer(reply->request, errc::outcome_unknown, write_result{});
+  } else {
+    out.answer_plan(reply->request, reply->result, reply->outcome);
+  }
+  pump(now, out);
+}
+
+void client_core::refused(client_request& op, reply_status status, const client_peer& from, time_point now,
+                          client_effects& out) {
+  switch (status) {
+    case reply_status::invalid:
+      // Release 054ca21f cannot decode a transaction of more than 256 operations.
+      if (!op.is_read && op.is_encoded && !op.has_stray && from.stream.version < stream_version_with_large_records) {
+        refuse(op, errc::unsupported_version, out);
+        return pump(now, out);
+      }
+      [[fallthrough]];
+    case reply_status::too_large:
+    case reply_status::full:
+    case reply_status::token_void:
+      // Every attempt gets this answer, unless the limit has changed. Then a stray attempt may still be accepted.
+      refuse(op, op.has_stray ? make_error_code(errc::outcome_unknown) : to_error(status), out);
+      return pump(now, out);
+    case reply_status::unknown_session:
+      // Ignore this if the write is queued again: the answer is to an attempt in an earlier session.
+      if (!op.is_read && op.number != 0) return session_gone(op, now, out);
+      break;
+    case reply_status::busy: ++counters_.refused_busy; break;
+    case reply_status::unsettled:
+      op.has_stray = true;  // this very attempt may have been accepted, and only a repetition can tell
+      [[fallthrough]];
+    case reply_status::not_head:
+      if (op.is_read) return only_head_knows(op, now, out);
+      write_router_.on_refusal(from);
+      [[fallthrough]];
+    default:
+      // Where only the tail answers strong reads, the head has just confirmed that the token is not void.
+      op.only_head_knows = false;
+      peers_.ask_view(from, out);
+      doubt_view(now, out);
+      break;
+  }
+  // The answer concerns only this attempt. An earlier one may still be accepted.
+  if (op.state == request_phase::sent) requests_.retry_later(op, now, random_);
+}
+
+/// The token has seen uncommitted records of an earlier epoch. A read that names a replica is not sent to another one.
+void client_core::only_head_knows(client_request& op, time_point now, client_effects& out) {
+  if (op.where.what() == routing::kind::replica) {
+    refuse(op, errc::not_head, out);
+    return pump(now, out);
+  }
+  op.only_head_knows = true;
+  if (op.state == request_phase::sent) send_read(op, now, out);
+}
+
+void client_core::session_gone(client_request& op, time_point now, client_effects& out) {
+  session_.on_unknown(op, now, random_);
+  // An attempt without an answer may have been accepted before the session ended. There is no way left to find out.
+  if (op.has_stray && !mutant(mutation::resends_after_session)) {
+    ++counters_.outcomes_unknown;
+    refuse(op, errc::outcome_unknown, out);
+    return pump(now, out);
+  }
+  requests_.restart_write(op);
+  pump(now, out);
+}
+
+// --- the end of a request ---
+
+/// Ends an operation, since no further attempt would change the answer.
+void client_core::refuse(client_request& op, std::error_code error, client_effects& out) {
+  const request_id request = op.key;
+  const bool is_read = op.is_read;
+  finish(request);
+  if (is_read) return out.answer(request, error, read_result{});
+  out.answer(request, error, write_result{});
+}
+
+void client_core::refuse_writes(std::error_code error, client_effects& out) {
+  std::vector<request_id> writes;
+  for (const client_request& each : requests_) {
+    if (!each.is_read) writes.push_back(each.key);
+  }
+  for (const request_id each : writes) refuse(*requests_.find(each), error, out);
+}
+
+void client_core::give_up(client_request& op, client_effects& out) {
+  // A resting operation was refused in its last attempt. An earlier attempt is open only if a link ended before its
+  // answer.
+  const bool is_refused = op.state == request_phase::resting && !op.has_stray;
+  const bool may_have_happened = op.number != 0 && !is_refused && !mutant(mutation::unknown_said_as_failed);
+  if (!op.is_read) session_.on_given_up(op);
+  ++(may_have_happened ? counters_.outcomes_unknown : counters_.timed_out);
+  refuse(op, may_have_happened ? errc::outcome_unknown : errc::timed_out, out);
+}
+
+void client_core::finish(request_id request) {
+  client_request* op = requests_.find(request);
+  if (op == nullptr) return;
+  if (op->number != 0) session_.settle(*op);
+  requests_.remove(*op);
 }
 
 // --- time ---
 
 void client_core::expire(time_point now, client_effects& out) {
   if (!running_) return;
-  for (peer& each : peers_) tend(each, now, out);
-  if (doubts_view_ && views_asked_at_ + config_.retry_max <= now) doubt_view(now, out);
-  const auto later = [](const alarm& a, const alarm& b) { return a.when > b.when; };
-  while (!alarms_.empty() && alarms_.front().when <= now) {
-    const request_id request = alarms_.front().request;
-    std::pop_heap(alarms_.begin(), alarms_.end(), later);
-    alarms_.pop_back();
-    operation* op = operations_.find(request);
-    if (op != nullptr) act(*op, now, out);
-  }
-  tend_relay(now, out);
-  if (session_state_ == session_state::open && checks_writes() && checks_writes_at_ <= now) {
-    session_state_ = session_state::none;
-    session_act_at_ = now;
-  }
+  for (client_peer& each : peers_) tend(each, now, out);
+  if (const auto due = peers_.asks_again_at(config_.retry_max); due && *due <= now) doubt_view(now, out);
+  while (client_request* const op = requests_.take_due(now)) act(*op, now, out);
+  if (needs_writer() && write_router_.choose_relay(peers_, config_, now)) unpark(now, out);
+  session_.expire(requests_, now);
   pump(now, out);
   // Operations that were just sent wait on links that may have been silent for long. Their probes are due now.
-  for (peer& each : peers_) tend(each, now, out);
+  for (client_peer& each : peers_) tend(each, now, out);
+}
+
+void client_core::act(client_request& op, time_point now, client_effects& out) {
+  if (op.deadline && *op.deadline <= now) {
+    if (!op.is_read) session_.postpone_check(now);
+    return give_up(op, out);
+  }
+  if (op.act_at > now) return;
+  op.act_at = time_point::max();
+  if (op.state != request_phase::sent && op.state != request_phase::resting) return;
+  if (op.state == request_phase::sent) {
+    const auto due = op.is_read ? answer_due_at(op, peers_, config_.attempt_timeout) : std::nullopt;
+    if (due && *due > now) return requests_.arm(op, *due);
+    doubt_view(now, out);
+    // While its link holds, the head has the write or is receiving it, and will answer there. Another copy would only
+    // arrive behind the first.
+    if (!op.is_read) return requests_.extend_attempt(op, config_.attempt_timeout, now);
+  }
+  if (op.is_read) return send_read(op, now, out);
+  send_write(op, now, out);
 }
 
 std::optional<time_point> client_core::next_deadline() const {
@@ -384,23 +697,32 @@ std::optional<time_point> client_core::next_deadline() const {
   const auto consider = [&next](std::optional<time_point> when) {
     if (when) next = next ? std::min(*next, *when) : *when;
   };
-  for (const peer& each : peers_) {
-    if (!is_idle_contact(each)) consider(each.link.next_deadline(watched(each)));
+  for (const client_peer& each : peers_) {
+    if (!peers_.is_idle_contact(each)) consider(each.link.next_deadline(watched(each)));
   }
-  if (doubts_view_) consider(views_asked_at_ + config_.retry_max);
-  if (!alarms_.empty()) consider(alarms_.front().when);
-  const bool may_ask = session_state_ == session_state::none && view_.epoch != 0 && writer()->link.can_send();
-  if (may_ask && !write_queue_.empty()) consider(session_act_at_);
-  if (checks_writes() && (may_ask || session_state_ == session_state::open))
-    consider(std::max(checks_writes_at_, session_act_at_));
-  consider(relay_due_at());
+  consider(peers_.asks_again_at(config_.retry_max));
+  consider(requests_.next_deadline());
+  consider(session_.next_deadline(requests_, can_write()));
+  if (needs_writer()) consider(write_router_.next_deadline(peers_, config_));
   return next;
 }
 
+// --- state ---
+
+std::vector<client_core::open_write> client_core::open_writes() const {
+  std::vector<open_write> all;
+  for (const client_request& op : requests_) {
+    if (!op.is_read && !op.is_encoded) all.push_back({op.key, op.what, op.deadline});
+  }
+  std::sort(all.begin(), all.end(), [](const open_write& a, const open_write& b) { return a.request < b.request; });
+  return all;
+}
+
 client_status client_core::status() const {
-  client_status now{
-      .cut_off_since = cut_off_since(), .unanswered_since = unanswered_since_, .other_cluster = other_cluster_};
-  for (const operation& op : operations_) {
+  client_status now{.cut_off_since = write_router_.cut_off_since(peers_),
+                    .unanswered_since = session_.unanswered_since(),
+                    .other_cluster = other_cluster_};
+  for (const client_request& op : requests_) {
     if (!op.is_read && (!now.unanswered_since || op.asked_at < *now.unanswered_since))
       now.unanswered_since = op.asked_at;
   }
@@ -412,43 +734,17 @@ const client_counters& client_core::counters() const noexcept {
 }
 
 const view& client_core::view() const noexcept {
-  return view_;
+  return peers_.view();
 }
 
 std::uint64_t client_core::hash(time_point now) const {
   detail::state_hash into;
-  into.add(running_).add(view_.epoch).add(next_stream_).add(next_turn_);
-  into.add(relay_).add(last_relay_).add(relay_at_, now);
-  into.add(doubts_view_).add(session_state_).add(session_).add(session_act_at_, now).add(session_rest_.failures());
-  into.add(next_number_).add(lowest_).add(settled_.size());
-  if (unanswered_since_) into.add(checks_writes_at_, now);
-  for (const bool settled : settled_) into.add(settled);
-  into.add(operations_.size());
-  for (const operation& op : operations_) {
-    into.add(op.key).add(op.is_read).add(op.state).add(op.object.view());
-    into.add(op.level.what())
-        .add(op.level.staleness())
-        .add(op.level.records())
-        .add(op.where.what())
-        .add(op.where.node());
-    into.add(op.what.what).add(op.what.value.view()).add(op.what.when.what());
-    into.add(op.what.when.expected().epoch).add(op.what.when.expected().seq);
-    into.add(op.session).add(op.number).add(op.attempts).add(op.stream).add(op.has_stray).add(op.waits);
-    into.add(op.deadline, now).add(op.act_at, now).add(op.rest.failures());
-  }
-  for (const std::deque<request_id>* queue : {&read_queue_, &write_queue_, &unsent_}) {
-    into.add(queue->size());
-    for (const request_id request : *queue) into.add(request);
-  }
-  // Alarms of finished operations still wake the driver, so they are hashed. The heap may hold the same alarms in
-  // another order; that does no harm.
-  into.add(alarms_.size());
-  for (const alarm& each : alarms_) into.add(each.when, now).add(each.request);
-  into.add(peers_.size());
-  for (const peer& each : peers_) {
-    into.add(each.node).add(each.greeted.node).add(each.greeted.incarnation);
-    each.link.hash(into, now);
-  }
+  into.add(running_);
+  peers_.hash(into, now);
+  requests_.hash(into, now);
+  session_.hash(into, now);
+  read_router_.hash(into);
+  write_router_.hash(into, now);
   return into.value();
 }
 

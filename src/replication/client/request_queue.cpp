@@ -1,0 +1,220 @@
+#include "replication/client/request_queue.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.hpp"
+
+namespace artillery::replication {
+namespace {
+
+/// An attempt lasts longer each time, up to this many doublings. Repetition does not help a chain that has stopped.
+constexpr std::uint32_t attempt_doublings_max = 4;
+
+constexpr auto is_later_alarm = [](const auto& a, const auto& b) { return a.when > b.when; };
+
+/// What a write counts among the bytes in flight: its bytes, and the overhead of its frame.
+std::size_t weight_of(const write& what) noexcept {
+  constexpr std::size_t overhead = 128;
+  return what.key.size() + what.value.size() + overhead;
+}
+
+}  // namespace
+
+client_request& request_queue::add(client_request&& op) {
+  ARTILLERY_INVARIANT(!operations_.contains(op.key));
+  if (op.is_poll) ++polls_;
+  ++queued_;
+  (op.is_read ? read_queue_ : write_queue_).push_back(op.key);
+  return operations_.insert(std::move(op));
+}
+
+void request_queue::remove(client_request& op) {
+  if (op.state == request_phase::queued) {
+    --queued_;
+  } else {
+    --(op.is_read ? reads_in_flight_ : writes_in_flight_);
+    become(op, request_phase::resting);  // no longer in flight
+  }
+  if (op.is_poll) --polls_;
+  const bool is_read = op.is_read;
+  operations_.erase(op.key);
+  tidy(is_read ? read_queue_ : write_queue_, is_read);
+}
+
+void request_queue::tidy(std::deque<request_id>& queue, bool of_reads) {
+  constexpr std::size_t slack = 64;
+  if (queue.size() <= 2 * queued_ + slack) return;
+  std::erase_if(queue, [&](request_id request) {
+    const client_request* op = operations_.find(request);
+    return op == nullptr || op->state != request_phase::queued || op->is_read != of_reads;
+  });
+}
+
+// --- limits ---
+
+client_request* request_queue::start_read(std::size_t in_flight_max) {
+  while (!read_queue_.empty() && reads_in_flight_ < in_flight_max + polls_) {
+    client_request* op = operations_.find(read_queue_.front());
+    read_queue_.pop_front();
+    if (op == nullptr || op->state != request_phase::queued) continue;
+    --queued_;
+    ++reads_in_flight_;
+    park(*op);
+    return op;
+  }
+  return nullptr;
+}
+
+client_request* request_queue::first_write() {
+  client_request* const op = operations_.find(write_queue_.front());
+  if (op != nullptr && op->state == request_phase::queued) return op;
+  write_queue_.pop_front();
+  return nullptr;
+}
+
+void request_queue::start_write(client_request& op) {
+  write_queue_.pop_front();
+  --queued_;
+  ++writes_in_flight_;
+  park(op);
+}
+
+bool request_queue::has_room(const client_request& op, std::size_t bytes_max) const noexcept {
+  return write_bytes_in_flight_ == 0 || write_bytes_in_flight_ + weight_of(op.what) <= bytes_max;
+}
+
+client_request* request_queue::take_unsent(std::size_t bytes_max) {
+  while (!unsent_.empty()) {
+    client_request* op = operations_.find(unsent_.front());
+    const bool waits = op != nullptr && !op->is_read && op->state == request_phase::parked;
+    if (waits && !has_room(*op, bytes_max)) break;
+    unsent_.pop_front();
+    if (waits) return op;
+  }
+  return nullptr;
+}
+
+// --- attempts ---
+
+void request_queue::become(client_request& op, request_phase next) noexcept {
+  if (!op.is_read && op.state == request_phase::sent) write_bytes_in_flight_ -= weight_of(op.what);
+  if (!op.is_read && next == request_phase::sent) write_bytes_in_flight_ += weight_of(op.what);
+  op.state = next;
+}
+
+void request_queue::sent(client_request& op, std::uint64_t stream, duration timeout, time_point now) {
+  become(op, request_phase::sent);
+  op.stream = stream;
+  const duration wait = timeout * (1 << std::min(op.attempts, attempt_doublings_max));
+  ++op.attempts;
+  op.waits = 0;
+  if (op.is_poll) {
+    op.act_at = time_point::max();  // the replica answers it as long as the link holds
+    return;
+  }
+  arm(op, now + wait);
+}
+
+void request_queue::extend_attempt(client_request& op, duration timeout, time_point now) {
+  op.waits = std::min(op.waits + 1, attempt_doublings_max);
+  arm(op, now + timeout * (1 << op.waits));
+}
+
+void request_queue::retry_later(client_request& op, time_point now, detail::random& random) {
+  become(op, request_phase::resting);
+  arm(op, now + op.rest.next(random));
+}
+
+std::vector<client_request*> request_queue::unpark() {
+  unsent_.clear();
+  std::vector<client_request*> writes;
+  for (client_request& op : operations_) {
+    if (op.state != request_phase::parked) continue;
+    if (op.is_read) {
+      requeue(op);
+    } else {
+      writes.push_back(&op);
+    }
+  }
+  std::sort(writes.begin(), writes.end(),
+            [](const client_request* a, const client_request* b) { return a->number < b->number; });
+  return writes;
+}
+
+void request_queue::requeue(client_request& op) {
+  if (!op.is_read) {
+    op.has_stray = true;
+    become(op, request_phase::parked);  // until the head's link opens again
+    return;
+  }
+  op.state = request_phase::queued;
+  --reads_in_flight_;
+  ++queued_;
+  read_queue_.push_front(op.key);
+}
+
+void request_queue::restart_write(client_request& op) {
+  op.number = 0;
+  op.attempts = 0;
+  op.has_stray = false;
+  become(op, request_phase::queued);
+  --writes_in_flight_;
+  ++queued_;
+  write_queue_.push_front(op.key);
+}
+
+// --- time ---
+
+void request_queue::arm(client_request& op, time_point when) {
+  constexpr std::size_t slack = 64;
+  if (alarms_.size() > 4 * operations_.size() + slack) {
+    // Each operation needs alarms for its deadline and its `act_at`. All other alarms are obsolete.
+    alarms_.clear();
+    for (const client_request& each : operations_) {
+      if (each.deadline) alarms_.push_back({*each.deadline, each.key});
+      if (each.act_at != time_point::max()) alarms_.push_back({each.act_at, each.key});
+    }
+    std::make_heap(alarms_.begin(), alarms_.end(), is_later_alarm);
+  }
+  if (!op.deadline || when != *op.deadline) op.act_at = when;
+  alarms_.push_back({when, op.key});
+  std::push_heap(alarms_.begin(), alarms_.end(), is_later_alarm);
+}
+
+client_request* request_queue::take_due(time_point now) {
+  while (!alarms_.empty() && alarms_.front().when <= now) {
+    const request_id request = alarms_.front().request;
+    std::pop_heap(alarms_.begin(), alarms_.end(), is_later_alarm);
+    alarms_.pop_back();
+    client_request* op = operations_.find(request);
+    if (op != nullptr) return op;
+  }
+  return nullptr;
+}
+
+void request_queue::hash(detail::state_hash& into, time_point now) const {
+  into.add(operations_.size());
+  for (const client_request& op : operations_) {
+    into.add(op.key).add(op.is_read).add(op.state).add(op.object.view());
+    into.add(op.level.what())
+        .add(op.level.staleness())
+        .add(op.level.records())
+        .add(op.where.what())
+        .add(op.where.node());
+    into.add(op.what.what).add(op.what.value.view()).add(op.what.when.what());
+    into.add(op.what.when.expected().epoch).add(op.what.when.expected().seq);
+    into.add(op.session).add(op.number).add(op.attempts).add(op.stream).add(op.has_stray).add(op.waits);
+    into.add(op.deadline, now).add(op.act_at, now).add(op.rest.failures());
+  }
+  for (const std::deque<request_id>* queue : {&read_queue_, &write_queue_, &unsent_}) {
+    into.add(queue->size());
+    for (const request_id request : *queue) into.add(request);
+  }
+  // Alarms of finished operations still wake the driver, so they are hashed. The heap may hold the same alarms in
+  // another order; that does no harm.
+  into.add(alarms_.size());
+  for (const alarm& each : alarms_) into.add(each.when, now).add(each.request);
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,142 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
+#include "artillery/replication/options.hpp"
+#include "artillery/replication/types.hpp"
+#include "base/backoff.hpp"
+#include "base/indexed.hpp"
+#include "base/random.hpp"
+#include "base/state_hash.hpp"
+
+namespace artillery::replication {
+
+/// Identifies a user's call until it is answered.
+using request_id = std::uint64_t;
+
+enum class request_phase : std::uint8_t {
+  queued,   // waits until fewer operations are in flight
+  sent,     // until the answer or `act_at`
+  resting,  // until `act_at`, then sent again
+  parked    // until a usable link opens, or (for a write) until there is room: see `await_room`
+};
+
+/// A user's call that is not answered yet.
+struct client_request {
+  request_id key = 0;
+  bool is_read = false;
+  request_phase state = request_phase::queued;
+  bool is_encoded = false;   // a query in `object`, or a plan in `what.value`
+  bool is_poll = false;      // a query for changes: its answer may take long
+  bool has_answers = false;  // of a poll: some have come, and more follow
+  version reached;           // of a poll: its position
+  acknowledgement ack = acknowledgement::all;
+  bytes object;
+  consistency level;             // of a read
+  routing where;                 // of a read
+  session_token after;           // of a read
+  bool only_head_knows = false;  // for reads: only the head can judge the token
+  replication::write what;       // of a write
+  std::uint32_t checksum = 0;    // of its value
+  std::uint64_t session = 0;     // for writes that were sent
+  std::uint64_t number = 0;      // likewise; 0: never sent
+  std::uint32_t attempts = 0;
+  std::uint64_t stream = 0;  // of the last attempt
+  std::uint64_t place = 0;   // for reads: its number among the reads sent over that stream
+  std::uint32_t waits = 0;   // for writes: time-outs of the last attempt
+  bool has_stray = false;    // for writes: an attempt was sent, and its link ended before the answer
+  time_point asked_at;
+  std::optional<time_point> deadline;
+  time_point act_at = time_point::max();
+  detail::backoff rest;
+};
+
+/// A client's unanswered requests: their order, how many are in flight, and their timers. A request is in flight in
+/// every phase except `queued`. Only this class changes the phase. `add` and `remove` invalidate pointers to requests.
+class request_queue {
+public:
+  explicit request_queue(std::uint64_t hash_key) : operations_{hash_key} {}
+
+  client_request& add(client_request&& op);
+  void remove(client_request& op);
+  [[nodiscard]] client_request* find(request_id request) noexcept { return operations_.find(request); }
+  [[nodiscard]] auto begin() noexcept { return operations_.begin(); }
+  [[nodiscard]] auto end() noexcept { return operations_.end(); }
+  [[nodiscard]] auto begin() const noexcept { return operations_.begin(); }
+  [[nodiscard]] auto end() const noexcept { return operations_.end(); }
+  [[nodiscard]] bool empty() const noexcept { return operations_.empty(); }
+  [[nodiscard]] std::size_t queued() const noexcept { return queued_; }
+  [[nodiscard]] bool has_queued_writes() const noexcept { return !write_queue_.empty(); }
+  [[nodiscard]] bool has_writes() const noexcept { return has_queued_writes() || writes_in_flight_ > 0; }
+  [[nodiscard]] bool awaits_answers(bool counts_polls) const noexcept {
+    const std::size_t ignored = counts_polls ? 0 : polls_;
+    return reads_in_flight_ + writes_in_flight_ + std::min(queued_, ignored) > ignored;
+  }
+
+  /// Puts the first queued read in flight. Returns null if there is none, or if the limit is reached.
+  [[nodiscard]] client_request* start_read(std::size_t in_flight_max);
+  /// Returns the first queued write. If that one has finished, drops its id and returns null. Needs
+  /// `has_queued_writes`.
+  [[nodiscard]] client_request* first_write();
+  /// Puts the result of `first_write` in flight.
+  void start_write(client_request& op);
+  /// Whether this write fits the limit of bytes in flight. A single write always fits.
+  [[nodiscard]] bool has_room(const client_request& op, std::size_t bytes_max) const noexcept;
+  /// Keeps a parked write for `take_unsent`.
+  void await_room(const client_request& op) { unsent_.push_back(op.key); }
+  /// Returns the first write that waits for room, if it fits now.
+  [[nodiscard]] client_request* take_unsent(std::size_t bytes_max);
+  [[nodiscard]] bool has_unsent() const noexcept { return !unsent_.empty(); }
+
+  /// Counts an attempt, and starts its timer.
+  void sent(client_request& op, std::uint64_t stream, duration timeout, time_point now);
+  /// Restarts the timer of a sent write, with a longer time.
+  void extend_attempt(client_request& op, duration timeout, time_point now);
+  /// Schedules the next attempt after a growing pause.
+  void retry_later(client_request& op, time_point now, detail::random& random);
+  void park(client_request& op) noexcept { become(op, request_phase::parked); }
+  /// Queues the parked reads. Returns the parked writes, ordered by their numbers.
+  [[nodiscard]] std::vector<client_request*> unpark();
+  /// Handles the loss of a request's link: queues a read, and parks a write.
+  void requeue(client_request& op);
+  /// Queues a write as if it had never been sent.
+  void restart_write(client_request& op);
+
+  void arm(client_request& op, time_point when);
+  /// Returns the next request whose timer has expired, or null. The timer may be obsolete: check `act_at` and
+  /// `deadline`.
+  [[nodiscard]] client_request* take_due(time_point now);
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
+    return alarms_.empty() ? std::nullopt : std::optional{alarms_.front().when};
+  }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  struct alarm {
+    time_point when;
+    request_id request = 0;
+  };
+
+  void become(client_request& op, request_phase next) noexcept;
+  void tidy(std::deque<request_id>& queue, bool of_reads);
+
+  detail::indexed<client_request, detail::number_hash> operations_;
+  std::deque<request_id> read_queue_;  // may contain ids that are no longer queued: see `tidy`
+  std::deque<request_id> write_queue_;
+  std::deque<request_id> unsent_;  // parked writes that only lack room; may contain ids of finished writes
+  std::size_t queued_ = 0;
+  std::size_t reads_in_flight_ = 0;
+  std::size_t polls_ = 0;  // they do not count against `reads_in_flight_max`
+  std::size_t writes_in_flight_ = 0;
+  std::size_t write_bytes_in_flight_ = 0;  // of writes in phase `sent`
+  std::vector<alarm> alarms_;              // a heap; may contain alarms that no longer apply
+};
+
+}  // namespace artillery::replication
