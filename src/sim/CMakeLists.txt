@@ -1,4 +1,4 @@
-set(world_sources backlog.cpp disk.cpp hosts.cpp network.cpp streams.cpp watch.cpp world.cpp)
+set(world_sources disk.cpp host_pool.cpp network.cpp timeline.cpp transport_layer.cpp world.cpp)
 set(runner_sources order_finding.cpp runner/corpus_file.cpp runner/drawn_faults.cpp runner/parallel_runs.cpp
   runner/run_words.cpp runner/runner.cpp runner/runner_arguments.cpp runner/shrink.cpp runner/trace_text.cpp
   runner/trial.cpp runner/violations.cpp)
