@@ -59,7 +59,6 @@ nav:
       - Recovery: reference/recovery.md
       - reference/redis.md
       - reference/bench.md
-      - reference/versions.md
   - Internals:
       - internals/discovery.md
       - internals/membership.md

@@ -107,6 +107,7 @@ def check_readme():
 def check(name):
     """Checks what needs no machines."""
     page = (GUIDES / f"{name}.md").read_text()
+    page = page.partition("\n## From version ")[0]  # notes on older releases are for look-up, and grow with each one
     lines = re.sub(r"\n{3,}", "\n\n", re.sub(r"^<!--.*-->\n", "", page, flags=re.M)).count("\n")
     if lines > LINES_MAX:
         raise Wrong(f"docs/guides/{name}.md has {lines} lines, more than {LINES_MAX}; link to a reference page instead")

@@ -132,7 +132,7 @@ def on_disks_and_back(cluster):
 
 
 def with_data_model(cluster):
-    """The released commit keeps lifetimes and large values, although it cannot use them (docs/reference/versions.md)."""
+    """The released commit keeps lifetimes and large values, although it cannot use them (docs/guides/upgrade.md)."""
     agent, large, copy = cluster.agents[0], cluster.folder / "large", cluster.folder / "copy"
     large.write_bytes(os.urandom(3 << 20))
     with cluster.load.running():
