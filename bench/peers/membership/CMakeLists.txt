@@ -32,7 +32,7 @@ endforeach()
 artillery_bench(membership
   SOURCES
     "${PROJECT_SOURCE_DIR}/bench/membership.cpp" ../cpu_quota.cpp crowd.cpp library.cpp samples.cpp trials.cpp
-    trials_events.cpp trials_faults.cpp ../own_network.cpp ../patience.cpp ../peer.cpp
+    ../own_network.cpp ../patience.cpp ../peer.cpp
   LINKS artillery_demo_parts base)
 target_include_directories(bench_membership PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" .. ../..)
 target_compile_definitions(bench_membership PRIVATE "PEER_PROGRAMS=\"${CMAKE_CURRENT_BINARY_DIR}\"")

@@ -8,7 +8,7 @@ artillery_bench(replication
   SOURCES
     "${PROJECT_SOURCE_DIR}/bench/replication.cpp" bare_relay.cpp chain_servers.cpp columns.cpp constant_servers.cpp
     model_artillery.cpp model_clients.cpp model_etcd.cpp model_redis.cpp native_load.cpp redis_benchmark.cpp
-    redis_clients.cpp ../cpu_quota.cpp trials.cpp trials_model.cpp trials_peers.cpp trials_scaling.cpp turns.cpp
+    redis_clients.cpp ../cpu_quota.cpp trials.cpp turns.cpp
   LINKS storage_peers replication base)
 target_include_directories(bench_replication PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_definitions(bench_replication PRIVATE

@@ -48,7 +48,7 @@ private:
     run_once run;
   };
 
-  // trials.cpp: ways to measure
+  // ways to measure
   /// Measures each contender once in each round. Each round begins with another one.
   [[nodiscard]] storage::trial interleave(const std::string& load, const std::vector<contender>& contenders) const;
   [[nodiscard]] run_once by_redis_benchmark(const addresses& to, const request_load& wanted) const;
@@ -63,7 +63,7 @@ private:
   void compare_with_tail(const storage::trial& found, const std::string& plot, const std::string& x);
   [[nodiscard]] static std::string clients_text(std::size_t count);
 
-  // trials_peers.cpp: beside other servers
+  // beside other servers
   void reads_at_one_replica();
   void reads_at_all_replicas();
   void requests_in_batches();
@@ -72,7 +72,7 @@ private:
   void beside_etcd();
   void large_values();
 
-  // trials_model.cpp: the data model beside Redis and etcd
+  // the data model beside Redis and etcd
   /// Compares one load at the three products, each with the same number of clients.
   void compare_products(const std::string& name, const storage::etcd_servers& etcd, const model_load& wanted);
   void transactions();
@@ -80,7 +80,7 @@ private:
   void watches();
   void expiry();
 
-  // trials_scaling.cpp: beside other set-ups of artillery
+  // beside other set-ups of artillery
   void threads();
   void read_capacity();
   void reads_beside_writes();
