@@ -26,6 +26,38 @@ namespace artillery::replication {
 
 class chain_access;
 
+/// The functions that start the calls of `object_operations`. Each is defined with its operation. Do not use them
+/// directly.
+namespace initiation {
+
+using access = const std::shared_ptr<chain_access>&;
+template <class Result>
+using completion_with = detail::completion<void(std::error_code, Result)>;
+
+void start_transact(access chain, const transaction& what, const write_options& options,
+                    completion_with<transaction_result> when_over);
+void start_erase_range(access chain, key_range range, const write_options& options,
+                       completion_with<erase_result> when_over);
+void start_execute(access chain, std::string name, bytes argument, const write_options& options,
+                   completion_with<command_result> when_over);
+void start_read_keys(access chain, std::vector<bytes> keys, consistency level, const read_options& options,
+                     completion_with<objects_result> when_over);
+void start_scan(access chain, key_range range, consistency level, const scan_options& page, const read_options& options,
+                completion_with<objects_result> when_over);
+void start_count(access chain, key_range range, consistency level, const read_options& options,
+                 completion_with<count_result> when_over);
+void start_watch(access chain, key_range range, completion_with<watch> when_over);
+void start_open_session(access chain, const session_options& options, completion_with<client_session> when_over);
+void start_lock(access chain, bytes key, bytes value, session_id holder, completion_with<version> when_over);
+void start_wait_lock_lost(access chain, bytes key, const version& fence, std::shared_ptr<session_binding> holder,
+                          duration grace, completion_with<lock_loss> when_over);
+void start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size, const write_options& options,
+                      completion_with<upload> when_over);
+void start_get_stream(access chain, bytes key, const read_options& options, completion_with<download> when_over);
+[[nodiscard]] watch make_watch(access chain, key_range range, const version& after, const routing& where);
+
+}  // namespace initiation
+
 /// The calls for transactions, scans, watches, sessions, commands and large values. `client` and `artillery::node` both
 /// have them. Code that works with either takes an `object_operations&`. docs/reference/data-model.md explains them.
 ///
@@ -54,7 +86,8 @@ public:
   /// `errc::number_overflow`, `errc::session_ended`.
   template <class Token>
   auto async_transact(transaction what, const write_options& options, Token&& token) {
-    return begin<transaction_signature>(std::forward<Token>(token), start_transact, std::move(what), options);
+    return begin<transaction_signature>(std::forward<Token>(token), initiation::start_transact, std::move(what),
+                                        options);
   }
   template <class Token>
   auto async_transact(transaction what, Token&& token) {
@@ -89,7 +122,7 @@ public:
   /// one write, with its own timeout. Signature: void(std::error_code, erase_result). Errors: `errc::invalid_range`.
   template <class Token>
   auto async_erase_range(key_range range, const write_options& options, Token&& token) {
-    return begin<erase_signature>(std::forward<Token>(token), start_erase_range, std::move(range), options);
+    return begin<erase_signature>(std::forward<Token>(token), initiation::start_erase_range, std::move(range), options);
   }
   template <class Token>
   auto async_erase_range(key_range range, Token&& token) {
@@ -102,8 +135,8 @@ public:
   /// `errc::budget_exceeded`, and those of a transaction.
   template <class Token>
   auto async_execute(std::string name, bytes argument, const write_options& options, Token&& token) {
-    return begin<command_signature>(std::forward<Token>(token), start_execute, std::move(name), std::move(argument),
-                                    options);
+    return begin<command_signature>(std::forward<Token>(token), initiation::start_execute, std::move(name),
+                                    std::move(argument), options);
   }
   template <class Token>
   auto async_execute(std::string name, bytes argument, Token&& token) {
@@ -119,7 +152,7 @@ public:
   template <class Keys, class Token>
     requires std::same_as<std::remove_cvref_t<Keys>, std::vector<bytes>>
   auto async_read(Keys&& keys, consistency level, const read_options& options, Token&& token) {
-    return begin<objects_signature>(std::forward<Token>(token), start_read_keys,
+    return begin<objects_signature>(std::forward<Token>(token), initiation::start_read_keys,
                                     std::vector<bytes>(std::forward<Keys>(keys)), level, options);
   }
   template <class Keys, class Token>
@@ -134,8 +167,8 @@ public:
   /// Errors: `errc::invalid_range`, `errc::invalid_cursor`, `errc::invalid_argument` (the limit).
   template <class Token>
   auto async_scan(key_range range, consistency level, scan_options page, const read_options& options, Token&& token) {
-    return begin<objects_signature>(std::forward<Token>(token), start_scan, std::move(range), level, std::move(page),
-                                    options);
+    return begin<objects_signature>(std::forward<Token>(token), initiation::start_scan, std::move(range), level,
+                                    std::move(page), options);
   }
   template <class Token>
   auto async_scan(key_range range, consistency level, scan_options page, Token&& token) {
@@ -151,7 +184,8 @@ public:
   /// Errors: `errc::invalid_range`.
   template <class Token>
   auto async_count(key_range range, consistency level, const read_options& options, Token&& token) {
-    return begin<count_signature>(std::forward<Token>(token), start_count, std::move(range), level, options);
+    return begin<count_signature>(std::forward<Token>(token), initiation::start_count, std::move(range), level,
+                                  options);
   }
   template <class Token>
   auto async_count(key_range range, consistency level, Token&& token) {
@@ -165,12 +199,14 @@ public:
   /// Errors: `errc::invalid_range`.
   template <class Token>
   auto async_watch(key_range range, Token&& token) {
-    return begin<watch_signature>(std::forward<Token>(token), start_watch, std::move(range));
+    return begin<watch_signature>(std::forward<Token>(token), initiation::start_watch, std::move(range));
   }
   /// Returns a watch for the changes after a position: the `as_of` of a read, the version of a write, or the position
   /// of an earlier watch. A version of none is the beginning of the chain's log. With an epoch of 0, the replicas
   /// cannot check whether the position belongs to this chain's log. `where` selects the replica.
-  [[nodiscard]] replication::watch watch(key_range range, const version& after, const routing& where = {}) const;
+  [[nodiscard]] replication::watch watch(key_range range, const version& after, const routing& where = {}) const {
+    return initiation::make_watch(access_, std::move(range), after, where);
+  }
 
   // --- sessions and locks ---
 
@@ -179,7 +215,7 @@ public:
   /// Errors: `errc::invalid_argument` (the time to live).
   template <class Token>
   auto async_open_session(const session_options& options, Token&& token) {
-    return begin<session_signature>(std::forward<Token>(token), start_open_session, options);
+    return begin<session_signature>(std::forward<Token>(token), initiation::start_open_session, options);
   }
   template <class Token>
   auto async_open_session(Token&& token) {
@@ -196,7 +232,8 @@ public:
   /// Cancellation: all types. The caller leaves the queue. The session may hold the lock all the same.
   template <class Token>
   auto async_lock(bytes key, bytes value, const client_session& holder, Token&& token) {
-    return begin<lock_signature>(std::forward<Token>(token), start_lock, std::move(key), std::move(value), holder.id());
+    return begin<lock_signature>(std::forward<Token>(token), initiation::start_lock, std::move(key), std::move(value),
+                                 holder.id());
   }
 
   /// Waits until the holder of a lock must stop its work: the session has ended, or the object no longer has the
@@ -210,8 +247,8 @@ public:
   template <class Token>
   auto async_wait_lock_lost(bytes key, const version& fence, const client_session& holder, duration grace,
                             Token&& token) {
-    return begin<lock_loss_signature>(std::forward<Token>(token), start_wait_lock_lost, std::move(key), fence,
-                                      holder.binding_, grace);
+    return begin<lock_loss_signature>(std::forward<Token>(token), initiation::start_wait_lock_lost, std::move(key),
+                                      fence, holder.binding_, grace);
   }
 
   // --- large values ---
@@ -221,7 +258,8 @@ public:
   /// Errors, which `upload::problem` explains: `errc::too_large`, `errc::invalid_argument` (the key).
   template <class Token>
   auto async_put_stream(bytes key, std::optional<std::uint64_t> size, const write_options& options, Token&& token) {
-    return begin<upload_signature>(std::forward<Token>(token), start_put_stream, std::move(key), size, options);
+    return begin<upload_signature>(std::forward<Token>(token), initiation::start_put_stream, std::move(key), size,
+                                   options);
   }
   template <class Token>
   auto async_put_stream(bytes key, std::optional<std::uint64_t> size, Token&& token) {
@@ -233,7 +271,7 @@ public:
   /// Signature: void(std::error_code, download).
   template <class Token>
   auto async_get_stream(bytes key, const read_options& options, Token&& token) {
-    return begin<download_signature>(std::forward<Token>(token), start_get_stream, std::move(key), options);
+    return begin<download_signature>(std::forward<Token>(token), initiation::start_get_stream, std::move(key), options);
   }
   template <class Token>
   auto async_get_stream(bytes key, Token&& token) {
@@ -250,44 +288,15 @@ protected:
   std::shared_ptr<chain_access> access_;
 
 private:
-  using access = const std::shared_ptr<chain_access>&;
-  template <class Signature>
-  using completion_for = detail::completion<Signature>;
-
   template <class Signature, class Token, class Start, class... Arguments>
   auto begin(Token&& token, Start start, Arguments... arguments) {
-    return detail::initiate<Signature>(
-        std::forward<Token>(token), access_executor(),
-        [chain = access_, start, ... arguments = std::move(arguments)](completion_for<Signature> when_over) mutable {
-          start(chain, std::move(arguments)..., std::move(when_over));
-        });
+    return detail::initiate<Signature>(std::forward<Token>(token), access_executor(),
+                                       [chain = access_, start, ... arguments = std::move(arguments)](
+                                           detail::completion<Signature> when_over) mutable {
+                                         start(chain, std::move(arguments)..., std::move(when_over));
+                                       });
   }
   [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept;
-
-  static void start_transact(access chain, const transaction& what, const write_options& options,
-                             completion_for<transaction_signature> when_over);
-  static void start_erase_range(access chain, key_range range, const write_options& options,
-                                completion_for<erase_signature> when_over);
-  static void start_execute(access chain, std::string name, bytes argument, const write_options& options,
-                            completion_for<command_signature> when_over);
-  static void start_read_keys(access chain, std::vector<bytes> keys, consistency level, const read_options& options,
-                              completion_for<objects_signature> when_over);
-  static void start_scan(access chain, key_range range, consistency level, const scan_options& page,
-                         const read_options& options, completion_for<objects_signature> when_over);
-  static void start_count(access chain, key_range range, consistency level, const read_options& options,
-                          completion_for<count_signature> when_over);
-  static void start_watch(access chain, key_range range, completion_for<watch_signature> when_over);
-  static void start_open_session(access chain, const session_options& options,
-                                 completion_for<session_signature> when_over);
-  static void start_lock(access chain, bytes key, bytes value, session_id holder,
-                         completion_for<lock_signature> when_over);
-  static void start_wait_lock_lost(access chain, bytes key, const version& fence,
-                                   std::shared_ptr<session_binding> holder, duration grace,
-                                   completion_for<lock_loss_signature> when_over);
-  static void start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size, const write_options& options,
-                               completion_for<upload_signature> when_over);
-  static void start_get_stream(access chain, bytes key, const read_options& options,
-                               completion_for<download_signature> when_over);
 };
 
 }  // namespace artillery::replication

@@ -143,19 +143,19 @@ void watch::start_next(const std::shared_ptr<watch_binding>& self, detail::compl
   self->next(std::move(done));
 }
 
-replication::watch object_operations::watch(key_range range, const version& after, const routing& where) const {
-  return replication::watch{std::make_shared<watch_binding>(access_, std::move(range), after, where)};
+watch initiation::make_watch(access chain, key_range range, const version& after, const routing& where) {
+  return watch{std::make_shared<watch_binding>(chain, std::move(range), after, where)};
 }
 
 /// A strong read of no objects returns the position after which all later writes come.
-void object_operations::start_watch(access chain, key_range range, completion_for<watch_signature> when_over) {
+void initiation::start_watch(access chain, key_range range, completion_with<watch> when_over) {
   if (const objection why = check_range(range)) return when_over(why.error, {});
   const asio::cancellation_slot slot = when_over.slot();
   auto ended = [weak = std::weak_ptr{chain}, range = std::move(range), when_over = std::move(when_over)](
                    std::error_code error, const query_result& now) mutable {
     const auto alive = weak.lock();
     if (error || alive == nullptr) return when_over(error ? error : make_error_code(errc::not_running), {});
-    when_over({}, replication::watch{std::make_shared<watch_binding>(alive, range, now.found.as_of, routing{})});
+    when_over({}, make_watch(alive, range, now.found.as_of, {}));
   };
   chain->run_query(std::make_shared<query>(), strong, {},
                    {asio::bind_cancellation_slot(slot, std::move(ended)), chain->access_executor()});
