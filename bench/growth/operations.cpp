@@ -292,7 +292,7 @@ void stream_large_value(trial& on, std::size_t size) {
 void back_up_and_restore(trial& on, std::size_t count) {
   prepare(on, count);
   const std::string file = on.directory() + "/backup";
-  on.call<backup_info>([&](auto then) { async_back_up(on.node(), file, then); });
+  on.call<backup_info>([&](auto then) { on.node().async_back_up(file, then); });
   const backup_result restored = restore_backup(file, on.directory() + "/restored");
   expect(!restored.error, restored.explanation.c_str());
 }

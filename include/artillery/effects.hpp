@@ -3,8 +3,10 @@
 #include <compare>
 #include <cstdint>
 #include <span>
+#include <string_view>
 
 #include "artillery/bytes.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
 
@@ -111,5 +113,12 @@ class effects : public network_effects {
 public:
   virtual void deliver(Event event) = 0;
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(
+    detail::enumerator_of<certified_role, link_state, transfer> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery

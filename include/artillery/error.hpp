@@ -1,6 +1,9 @@
 #pragma once
 
+#include <string_view>
 #include <system_error>
+
+#include "artillery/detail/enum_names.hpp"
 
 namespace artillery {
 
@@ -170,6 +173,12 @@ enum class errc {
 [[nodiscard]] const std::error_category& error_category() noexcept;
 
 [[nodiscard]] std::error_code make_error_code(errc code) noexcept;
+
+/// Returns the name of an enumerator, such as "timed_out". For an explanation, use `std::error_code::message`.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<errc> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery
 

@@ -48,8 +48,8 @@ struct key_choice {
 /// `tls::read_keys` and `tls::make_keys` (artillery/tls.hpp) return such an object. Several objects of one process can
 /// share it. All functions may be called from any thread.
 ///
-/// To replace a key while nodes run: `install` the new one at all, then call `use_key` (artillery/node/keys.hpp)
-/// at one, and `retire_key` at all. These check that no member is cut off; `use` and `retire` do not. Programs without
+/// To replace a key while nodes run: `install` the new one at all, then call `node::use_key` at one, and
+/// `node::retire_key` at all. These check that no member is cut off; `use` and `retire` do not. Programs without
 /// a `node` call `use` and `retire` in each process. Each step can be repeated. These functions may write to a disk.
 class cluster_keys {
 public:

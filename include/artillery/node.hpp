@@ -13,14 +13,29 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/detail/async.hpp"
-#include "artillery/detail/node_calls.hpp"
 #include "artillery/metrics.hpp"
 #include "artillery/node/forward_hints.hpp"
 #include "artillery/node/forward_seeds.hpp"
+#include "artillery/node/keys.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication.hpp"
+#include "artillery/replication/backup.hpp"
 
 namespace artillery {
+
+namespace detail {
+
+class node_impl;
+using done_signature = void(std::error_code);
+using event_signature = void(std::error_code, node_event);
+using query_signature = void(std::error_code, std::uint64_t);
+using progress_signature = void(std::error_code, membership::query_progress);
+using read_signature = void(std::error_code, replication::read_result);
+using write_signature = void(std::error_code, replication::write_result);
+using force_signature = void(std::error_code, forced_chain);
+using can_stop_signature = void(std::error_code, std::string);
+
+}  // namespace detail
 
 /// A complete cluster node. It finds other nodes (discovery), tracks which of them are alive (membership), and shares
 /// data with them (replication).
@@ -67,7 +82,9 @@ public:
   /// Cancellation: all types. The node stops permanently. Its directory is free when the call completes, unless the
   /// disk hangs.
   template <class Token>
-  auto async_run(Token&& token);
+  auto async_run(Token&& token) {
+    return initiate<detail::done_signature, start_run>(std::forward<Token>(token));
+  }
 
   /// Returns the next event, and waits for one if the queue is empty. The node queues up to `node_config::events_max`
   /// events, and returns each event only once.
@@ -76,7 +93,9 @@ public:
   /// Signature: void(std::error_code, node_event).
   /// Cancellation: all types. No event is lost.
   template <class Token>
-  auto async_next_event(Token&& token);
+  auto async_next_event(Token&& token) {
+    return initiate<detail::event_signature, start_next_event>(std::forward<Token>(token));
+  }
 
   /// Leaves the cluster: gives up the node's place in the chain, withdraws its announcement, sends `reason` to the
   /// other members, and ends `async_run`.
@@ -93,13 +112,19 @@ public:
   /// that the node is not running.
   /// Cancellation: all types. Cancellation ends only the wait: the node still leaves.
   template <class Token>
-  auto async_leave(std::string reason, const leave_options& how, Token&& token);
+  auto async_leave(std::string reason, const leave_options& how, Token&& token) {
+    return initiate<detail::done_signature, start_leave>(std::forward<Token>(token), std::move(reason), how);
+  }
   /// Overload with default options.
   template <class Token>
-  auto async_leave(std::string reason, Token&& token);
+  auto async_leave(std::string reason, Token&& token) {
+    return async_leave(std::move(reason), leave_options{}, std::forward<Token>(token));
+  }
   /// Overload without a reason.
   template <class Token>
-  auto async_leave(Token&& token);
+  auto async_leave(Token&& token) {
+    return async_leave(std::string{}, std::forward<Token>(token));
+  }
 
   // --- membership ---
 
@@ -138,7 +163,10 @@ public:
   /// `errc::not_running`, `errc::has_left`. After an error, the event was not sent.
   /// Cancellation: all types, until the event is queued.
   template <class Token>
-  auto async_broadcast(std::string topic, bytes payload, Token&& token);
+  auto async_broadcast(std::string topic, bytes payload, Token&& token) {
+    return initiate<detail::done_signature, start_broadcast>(std::forward<Token>(token), std::move(topic),
+                                                             std::move(payload));
+  }
 
   /// Sends a message to one other member, which receives the message at most once. `how.delivery` selects reliable
   /// delivery or a single datagram. Reliable messages to one member arrive in the order of sending.
@@ -153,7 +181,10 @@ public:
   /// disappeared).
   /// Cancellation: all types. Cancellation ends only the wait: the message is still sent.
   template <class Token>
-  auto async_send(const node_id& to, std::string topic, bytes payload, membership::send_options how, Token&& token);
+  auto async_send(const node_id& to, std::string topic, bytes payload, membership::send_options how, Token&& token) {
+    return initiate<detail::done_signature, start_send>(std::forward<Token>(token), to, std::move(topic),
+                                                        std::move(payload), how);
+  }
 
   /// Sends a query to all other members, or only to those that `options` selects. Each of these members receives a
   /// `membership::query` and may answer it. Every node answers queries on `node_config::ping_topic` automatically.
@@ -166,11 +197,17 @@ public:
   /// query was not sent.
   /// Cancellation: none. The call completes at once.
   template <std::convertible_to<membership::query_options> Options, class Token>
-  auto async_query(std::string topic, bytes payload, Options&& options, Token&& token);
+  auto async_query(std::string topic, bytes payload, Options&& options, Token&& token) {
+    return initiate<detail::query_signature, start_query>(std::forward<Token>(token), std::move(topic),
+                                                          std::move(payload),
+                                                          membership::query_options(std::forward<Options>(options)));
+  }
   /// Overload for options that are written in braces, such as `{}` or `{.members = ids}`. In a coroutine, g++ 12 does
   /// not compile `{.members = {id}}`.
   template <class Token>
-  auto async_query(std::string topic, bytes payload, membership::lent_query_options options, Token&& token);
+  auto async_query(std::string topic, bytes payload, membership::lent_query_options options, Token&& token) {
+    return async_query(std::move(topic), std::move(payload), options.copy(), std::forward<Token>(token));
+  }
 
   /// Returns the next answer to a query of this node, and waits for one if necessary.
   /// Completes: with a `membership::answer`, at most once for each member. When all members have answered or the
@@ -180,7 +217,9 @@ public:
   /// `errc::not_running`.
   /// Cancellation: all types. No answer is lost.
   template <class Token>
-  auto async_next_answer(std::uint64_t query, Token&& token);
+  auto async_next_answer(std::uint64_t query, Token&& token) {
+    return initiate<detail::progress_signature, start_next_answer>(std::forward<Token>(token), query);
+  }
   /// Drops a query of this node. Later answers to the query are discarded.
   void drop_query(std::uint64_t query);
 
@@ -193,17 +232,25 @@ public:
   /// `errc::would_overflow`, `errc::not_running`, `errc::has_left`. After an error, the answer was not sent.
   /// Cancellation: none. The call completes at once.
   template <std::convertible_to<const membership::query&> Query, class Token>
-  auto async_answer(const Query& asked, bytes payload, Token&& token);
+  auto async_answer(const Query& asked, bytes payload, Token&& token) {
+    const membership::query& said = asked;
+    return async_answer(membership::lent_query{.origin = said.origin, .number = said.number}, std::move(payload),
+                        std::forward<Token>(token));
+  }
   /// Overload for a query that is written in braces. Only `origin` and `number` are used.
   template <class Token>
-  auto async_answer(membership::lent_query asked, bytes payload, Token&& token);
+  auto async_answer(membership::lent_query asked, bytes payload, Token&& token) {
+    return initiate<detail::done_signature, start_answer>(std::forward<Token>(token), asked, std::move(payload));
+  }
 
   /// Removes a member that failed or left from the lists of all members at once. If the member is in fact alive, it
   /// joins again. The chain does not change: it drops failed replicas by itself, and keeps its voters.
   /// Completion, errors and cancellation are as described for `membership::cluster::async_forget`.
   /// Signature: void(std::error_code).
   template <class Token>
-  auto async_forget(const node_id& member, Token&& token);
+  auto async_forget(const node_id& member, Token&& token) {
+    return initiate<detail::done_signature, start_forget>(std::forward<Token>(token), member);
+  }
 
   // --- data ---
   //
@@ -221,38 +268,70 @@ public:
   /// Reads an object. An absent object is a valid result, not an error.
   /// Signature: void(std::error_code, replication::read_result).
   template <class Token>
-  auto async_read(bytes key, replication::consistency level, Token&& token);
+  auto async_read(bytes key, replication::consistency level, Token&& token) {
+    return async_read(std::move(key), level, call_options{}, std::forward<Token>(token));
+  }
   template <class Token>
-  auto async_read(bytes key, replication::consistency level, call_options options, Token&& token);
+  auto async_read(bytes key, replication::consistency level, call_options options, Token&& token) {
+    return initiate<detail::read_signature, start_read>(std::forward<Token>(token), std::move(key), level, options);
+  }
 
   /// Writes an object.
   /// Completes: when every replica of the chain holds the write.
   /// Signature: void(std::error_code, replication::write_result).
   template <class Token>
-  auto async_put(bytes key, bytes value, Token&& token);
+  auto async_put(bytes key, bytes value, Token&& token) {
+    return async_put(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
+  }
   template <class Token>
-  auto async_put(bytes key, bytes value, call_options options, Token&& token);
+  auto async_put(bytes key, bytes value, call_options options, Token&& token) {
+    return async_write(replication::write::put(std::move(key), std::move(value)), options, std::forward<Token>(token));
+  }
+
+  /// Writes `value` only if the object is absent. Otherwise `write_result::applied` is false, without an error.
+  /// Signature: void(std::error_code, replication::write_result).
+  template <class Token>
+  auto async_put_if_absent(bytes key, bytes value, Token&& token) {
+    return async_put_if_absent(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
+  }
+  template <class Token>
+  auto async_put_if_absent(bytes key, bytes value, call_options options, Token&& token) {
+    return async_write(replication::write::put(std::move(key), std::move(value), replication::condition::absent()),
+                       options, std::forward<Token>(token));
+  }
 
   /// Erases an object. Erasing an absent object succeeds.
   /// Signature: void(std::error_code, replication::write_result).
   template <class Token>
-  auto async_erase(bytes key, Token&& token);
+  auto async_erase(bytes key, Token&& token) {
+    return async_erase(std::move(key), call_options{}, std::forward<Token>(token));
+  }
   template <class Token>
-  auto async_erase(bytes key, call_options options, Token&& token);
+  auto async_erase(bytes key, call_options options, Token&& token) {
+    return async_write(replication::write::erase(std::move(key)), options, std::forward<Token>(token));
+  }
 
   /// Writes or erases an object if `what.when` holds. Otherwise `write_result::applied` is false, without an error.
   /// Signature: void(std::error_code, replication::write_result).
   template <class Token>
-  auto async_write(replication::write what, call_options options, Token&& token);
+  auto async_write(replication::write what, call_options options, Token&& token) {
+    return initiate<detail::write_signature, start_write>(std::forward<Token>(token), std::move(what), options);
+  }
 
   /// Writes `value` only if `expected` is the object's newest version, or is none and the object is absent. Otherwise
   /// `write_result::applied` is false, and there is no error.
   /// Signature: void(std::error_code, replication::write_result).
   template <class Token>
-  auto async_compare_and_swap(bytes key, replication::version expected, bytes value, Token&& token);
+  auto async_compare_and_swap(bytes key, replication::version expected, bytes value, Token&& token) {
+    return async_compare_and_swap(std::move(key), expected, std::move(value), call_options{},
+                                  std::forward<Token>(token));
+  }
   template <class Token>
   auto async_compare_and_swap(bytes key, replication::version expected, bytes value, call_options options,
-                              Token&& token);
+                              Token&& token) {
+    return async_write(replication::write::put(std::move(key), std::move(value), replication::condition::is(expected)),
+                       options, std::forward<Token>(token));
+  }
 
   /// Reads an object with strong consistency from the memory of this process. The call sends no message and does not
   /// wait for other nodes. If the result is `inconclusive`, call `async_read` instead: the object is being written, or
@@ -266,11 +345,15 @@ public:
   /// Completes: when this node has adopted a view that contains the change.
   /// Signature: void(std::error_code).
   /// Errors and cancellation are as described for `replication::replica::async_change`. A node without a replica
-  /// returns `errc::not_serving`. A restart returns `errc::unknown_key` as `disregard_other_keys` describes.
+  /// returns `errc::not_serving`. A restart may return `errc::unknown_key`: see `call_options::ignore_other_keys`.
   template <class Token>
-  auto async_change_chain(replication::view_change what, Token&& token);
+  auto async_change_chain(replication::view_change what, Token&& token) {
+    return async_change_chain(what, call_options{}, std::forward<Token>(token));
+  }
   template <class Token>
-  auto async_change_chain(replication::view_change what, call_options options, Token&& token);
+  auto async_change_chain(replication::view_change what, call_options options, Token&& token) {
+    return initiate<detail::done_signature, start_change_chain>(std::forward<Token>(token), what, options);
+  }
 
   /// Replaces the node `gone` by the node `by`: `by` votes on the chain in its place, and the chain drops the replica
   /// of `gone`. Needs a majority of the voters. If `gone` lost its directory and runs again, replace it by itself. If
@@ -283,9 +366,13 @@ public:
   /// `async_change_chain`.
   /// Cancellation: none.
   template <class Token>
-  auto async_replace_node(const node_id& gone, const node_id& by, Token&& token);
+  auto async_replace_node(const node_id& gone, const node_id& by, Token&& token) {
+    return async_replace_node(gone, by, call_options{}, std::forward<Token>(token));
+  }
   template <class Token>
-  auto async_replace_node(const node_id& gone, const node_id& by, call_options options, Token&& token);
+  auto async_replace_node(const node_id& gone, const node_id& by, call_options options, Token&& token) {
+    return initiate<detail::done_signature, start_replace_node>(std::forward<Token>(token), gone, by, options);
+  }
 
   /// Founds a new chain in place of a chain that has permanently lost the majority of its voters. Without a majority of
   /// its voters, the old chain cannot change its view. The new chain consists of this node alone, with all data of its
@@ -309,17 +396,21 @@ public:
   /// Errors, after which nothing has changed: errc::has_quorum (a majority of the voters answers, so the chain can
   /// recover by itself or with `async_change_chain`); errc::not_serving (this node is not a replica of a chain with
   /// `node_config::expect` of 2 or more); errc::stale_epoch (a voter knows a later view without this node, whose copy
-  /// may therefore be outdated); errc::unknown_key (see `disregard_other_keys`); errc::genesis_mismatch, errc::busy,
+  /// may therefore be outdated); errc::unknown_key (see `force_options`); errc::genesis_mismatch, errc::busy,
   /// errc::would_overflow, errc::already_running, errc::not_running, errc::invalid_argument and system errors of the
   /// disk, as described for `replication::quorum_authority::async_force`.
   /// Other errors: errc::outcome_unknown (the lost chain became available again during the call and dropped this node's
   /// replica; the log says what to do).
   /// Cancellation: none.
   template <class Token>
-  auto async_force_chain(Token&& token);
+  auto async_force_chain(Token&& token) {
+    return async_force_chain(force_options{}, std::forward<Token>(token));
+  }
   /// With `how.older_copy()`, the call also accepts a copy that it would refuse with `not_serving` or `stale_epoch`.
   template <class Token>
-  auto async_force_chain(const force_options& how, Token&& token);
+  auto async_force_chain(const force_options& how, Token&& token) {
+    return initiate<detail::force_signature, start_force_chain>(std::forward<Token>(token), how);
+  }
 
   /// Asks all nodes of the chain whether any one node can be stopped or killed now, without losing data or stopping the
   /// chain. During a rolling restart, call this function before you stop each node.
@@ -330,9 +421,41 @@ public:
   /// queries are open).
   /// Cancellation: none.
   template <class Token>
-  auto async_can_stop(Token&& token);
+  auto async_can_stop(Token&& token) {
+    return async_can_stop(std::chrono::seconds{1}, std::forward<Token>(token));
+  }
   template <class Token>
-  auto async_can_stop(duration timeout, Token&& token);
+  auto async_can_stop(duration timeout, Token&& token) {
+    return initiate<detail::can_stop_signature, start_can_stop>(std::forward<Token>(token), timeout);
+  }
+
+  // --- backups ---
+
+  /// Passes a backup of the chain's data to `to`. Reads and writes continue. artillery/node/backup.hpp restores it.
+  /// Signature: void(std::error_code, replication::backup_info).
+  /// Completion, errors and cancellation are as described for `replication::async_back_up`. A node that does not host a
+  /// replica of the chain returns `errc::not_serving`.
+  template <class Token>
+  auto async_back_up(replication::backup_sink to, Token&& token) const {
+    return initiate<replication::backup_signature, start_backup>(std::forward<Token>(token), std::move(to));
+  }
+  /// Overload that writes the file `path`.
+  template <class Token>
+  auto async_back_up(std::string path, Token&& token) const {
+    return initiate<replication::backup_signature, start_backup_file>(std::forward<Token>(token), std::move(path));
+  }
+
+  // --- keys ---
+  //
+  // To replace the key of a cluster, `install` the new one in `node_config::keys` of all nodes, call `use_key` at one,
+  // and then `retire_key` at all. Each step can be repeated. Both functions throw `members_cut_off`, and change
+  // nothing, if a member could not take part any more. They throw another `key_error` if the node has no keys, or as
+  // the function of `cluster_keys` with the same purpose does. They may write to a disk.
+
+  /// Lets all nodes use the key with this id for their messages.
+  void use_key(std::uint8_t id, key_change how = key_change::checked);
+  /// Removes a key from this node, which then accepts no messages under it.
+  void retire_key(std::uint8_t id, key_change how = key_change::checked);
 
   // --- state ---
 
@@ -345,224 +468,54 @@ public:
   void metrics(const metric_visitor& visit) const;
 
 private:
-  friend struct detail::node_access;
+  friend void disregard_other_keys(node& at);
+
+  template <class Signature>
+  using completion = detail::completion<Signature>;
+
+  /// Calls `Start` with the arguments and the token's handler: at once, or later if the token defers the call.
+  template <class Signature, auto Start, class Token, class... Arguments>
+  auto initiate(Token&& token, Arguments... arguments) const {
+    return detail::initiate<Signature>(
+        std::forward<Token>(token), user_executor(),
+        [impl = impl_, ... arguments = std::move(arguments)](completion<Signature> done) mutable {
+          Start(*impl, std::move(arguments)..., std::move(done));
+        });
+  }
+  [[nodiscard]] const executor_type& user_executor() const noexcept;
+
+  static void start_run(detail::node_impl& impl, completion<detail::done_signature> done);
+  static void start_next_event(detail::node_impl& impl, completion<detail::event_signature> done);
+  static void start_leave(detail::node_impl& impl, std::string reason, const leave_options& how,
+                          completion<detail::done_signature> done);
+  static void start_broadcast(detail::node_impl& impl, std::string topic, bytes payload,
+                              completion<detail::done_signature> done);
+  static void start_send(detail::node_impl& impl, const node_id& to, std::string topic, bytes payload,
+                         const membership::send_options& how, completion<detail::done_signature> done);
+  static void start_query(detail::node_impl& impl, std::string topic, bytes payload, membership::query_options options,
+                          completion<detail::query_signature> done);
+  static void start_next_answer(detail::node_impl& impl, std::uint64_t query,
+                                completion<detail::progress_signature> done);
+  static void start_answer(detail::node_impl& impl, const membership::lent_query& asked, bytes payload,
+                           completion<detail::done_signature> done);
+  static void start_forget(detail::node_impl& impl, const node_id& member, completion<detail::done_signature> done);
+  static void start_read(detail::node_impl& impl, bytes key, replication::consistency level, call_options options,
+                         completion<detail::read_signature> done);
+  static void start_write(detail::node_impl& impl, replication::write what, call_options options,
+                          completion<detail::write_signature> done);
+  static void start_change_chain(detail::node_impl& impl, replication::view_change what, call_options options,
+                                 completion<detail::done_signature> done);
+  static void start_replace_node(detail::node_impl& impl, const node_id& gone, const node_id& by, call_options options,
+                                 completion<detail::done_signature> done);
+  static void start_force_chain(detail::node_impl& impl, const force_options& how,
+                                completion<detail::force_signature> done);
+  static void start_can_stop(detail::node_impl& impl, duration timeout, completion<detail::can_stop_signature> done);
+  static void start_backup(detail::node_impl& impl, replication::backup_sink to,
+                           completion<replication::backup_signature> done);
+  static void start_backup_file(detail::node_impl& impl, std::string path,
+                                completion<replication::backup_signature> done);
+
   std::shared_ptr<detail::node_impl> impl_;
 };
-
-template <class Token>
-auto node::async_run(Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_](detail::completion<detail::done_signature> done) { detail::start_run(impl, std::move(done)); });
-}
-
-template <class Token>
-auto node::async_next_event(Token&& token) {
-  return detail::initiate<detail::event_signature>(std::forward<Token>(token), detail::executor_of(*impl_),
-                                                   [impl = impl_](detail::completion<detail::event_signature> done) {
-                                                     detail::start_next_event(impl, std::move(done));
-                                                   });
-}
-
-template <class Token>
-auto node::async_leave(std::string reason, Token&& token) {
-  return async_leave(std::move(reason), leave_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_leave(std::string reason, const leave_options& how, Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, reason = std::move(reason), how](detail::completion<detail::done_signature> done) mutable {
-        detail::start_leave(impl, std::move(reason), how, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_leave(Token&& token) {
-  return async_leave(std::string{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_broadcast(std::string topic, bytes payload, Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, topic = std::move(topic),
-       payload = std::move(payload)](detail::completion<detail::done_signature> done) mutable {
-        detail::start_broadcast(impl, std::move(topic), std::move(payload), std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_send(const node_id& to, std::string topic, bytes payload, membership::send_options how,
-                      Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, to, topic = std::move(topic), payload = std::move(payload),
-       how](detail::completion<detail::done_signature> done) mutable {
-        detail::start_send(impl, to, std::move(topic), std::move(payload), how, std::move(done));
-      });
-}
-
-template <std::convertible_to<membership::query_options> Options, class Token>
-auto node::async_query(std::string topic, bytes payload, Options&& options, Token&& token) {
-  return detail::initiate<detail::query_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, topic = std::move(topic), payload = std::move(payload),
-       options = membership::query_options(std::forward<Options>(options))](
-          detail::completion<detail::query_signature> done) mutable {
-        detail::start_query(impl, std::move(topic), std::move(payload), std::move(options), std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_query(std::string topic, bytes payload, membership::lent_query_options options, Token&& token) {
-  return async_query(std::move(topic), std::move(payload), options.copy(), std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_next_answer(std::uint64_t query, Token&& token) {
-  return detail::initiate<detail::progress_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, query](detail::completion<detail::progress_signature> done) {
-        detail::start_next_answer(impl, query, std::move(done));
-      });
-}
-
-template <std::convertible_to<const membership::query&> Query, class Token>
-auto node::async_answer(const Query& asked, bytes payload, Token&& token) {
-  const membership::query& said = asked;
-  return async_answer(membership::lent_query{.origin = said.origin, .number = said.number}, std::move(payload),
-                      std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_answer(membership::lent_query asked, bytes payload, Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, asked, payload = std::move(payload)](detail::completion<detail::done_signature> done) mutable {
-        detail::start_answer(impl, asked, std::move(payload), std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_forget(const node_id& member, Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, member](detail::completion<detail::done_signature> done) {
-        detail::start_forget(impl, member, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_read(bytes key, replication::consistency level, Token&& token) {
-  return async_read(std::move(key), level, call_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_read(bytes key, replication::consistency level, call_options options, Token&& token) {
-  return detail::initiate<detail::read_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, key = std::move(key), level, options](detail::completion<detail::read_signature> done) {
-        detail::start_read(impl, key, level, options, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_put(bytes key, bytes value, Token&& token) {
-  return async_put(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_put(bytes key, bytes value, call_options options, Token&& token) {
-  return async_write(replication::write::put(std::move(key), std::move(value)), options, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_erase(bytes key, Token&& token) {
-  return async_erase(std::move(key), call_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_erase(bytes key, call_options options, Token&& token) {
-  return async_write(replication::write::erase(std::move(key)), options, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_compare_and_swap(bytes key, replication::version expected, bytes value, Token&& token) {
-  return async_compare_and_swap(std::move(key), expected, std::move(value), call_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_compare_and_swap(bytes key, replication::version expected, bytes value, call_options options,
-                                  Token&& token) {
-  return async_write(replication::write::put(std::move(key), std::move(value), replication::condition::is(expected)),
-                     options, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_write(replication::write what, call_options options, Token&& token) {
-  return detail::initiate<detail::write_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, what = std::move(what), options](detail::completion<detail::write_signature> done) {
-        detail::start_write(impl, what, options, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_change_chain(replication::view_change what, Token&& token) {
-  return async_change_chain(what, call_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_change_chain(replication::view_change what, call_options options, Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, what, options](detail::completion<detail::done_signature> done) {
-        detail::start_change_chain(impl, what, options, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_replace_node(const node_id& gone, const node_id& by, Token&& token) {
-  return async_replace_node(gone, by, call_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_replace_node(const node_id& gone, const node_id& by, call_options options, Token&& token) {
-  return detail::initiate<detail::done_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, gone, by, options](detail::completion<detail::done_signature> done) {
-        detail::start_replace_node(impl, gone, by, options, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_force_chain(Token&& token) {
-  return async_force_chain(force_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_force_chain(const force_options& how, Token&& token) {
-  return detail::initiate<detail::force_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, how](detail::completion<detail::force_signature> done) {
-        detail::start_force_chain(impl, how, std::move(done));
-      });
-}
-
-template <class Token>
-auto node::async_can_stop(Token&& token) {
-  return async_can_stop(std::chrono::seconds{1}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto node::async_can_stop(duration timeout, Token&& token) {
-  return detail::initiate<detail::can_stop_signature>(
-      std::forward<Token>(token), detail::executor_of(*impl_),
-      [impl = impl_, timeout](detail::completion<detail::can_stop_signature> done) {
-        detail::start_can_stop(impl, timeout, std::move(done));
-      });
-}
 
 }  // namespace artillery

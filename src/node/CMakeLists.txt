@@ -7,7 +7,7 @@ set(core_sources backup_mark.cpp chain_lives.cpp chain_tags.cpp core.cpp keys_ta
   procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp
   procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp)
-set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/key_calls.cpp io/node.cpp io/node_directory.cpp
+set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/node.cpp io/node_directory.cpp
   io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/restored_data.cpp
   io/seeds.cpp io/start_check.cpp)
 artillery_library(node SOURCES ${core_sources} ${io_sources} LINKS base net discovery membership replication)

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/enum_names.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "base/mutant.hpp"
 
 namespace artillery::detail {

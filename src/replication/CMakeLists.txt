@@ -1,6 +1,6 @@
 artillery_library(replication
   SOURCES
-    core.cpp metrics.cpp
+    config.cpp core.cpp metrics.cpp
     chain/branch_history.cpp chain/forwarded_writes.cpp chain/ledger.cpp chain/link_table.cpp chain/links.cpp
     chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
     chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp

@@ -16,8 +16,6 @@ namespace artillery::replication {
 
 namespace {
 
-constexpr std::size_t cluster_name_max = 255;
-
 std::string engine_alarm(const version& committed) {
   return "the engine of this replica holds committed data up to version " + std::to_string(committed.epoch) + "." +
          std::to_string(committed.seq) +
@@ -32,18 +30,8 @@ replica_config with_allowed_silence(replica_config config) {
 
 }  // namespace
 
-std::error_code core::check(const replica_config& config) noexcept {
-  const bool sound =
-      !config.cluster.empty() && config.cluster.size() <= cluster_name_max && !config.self.node.is_none() &&
-      config.value_size_max > 0 && config.value_size_max <= value_size_limit && config.results_per_session_max > 0 &&
-      config.sessions_max > 0 && config.waiting_reads_max > 0 && config.link_bytes_max > 0 &&
-      config.answer_bytes_max > 0 && config.clients_max > 0 && config.silence_max > duration{0} &&
-      config.client_silence_max > duration{0} && config.reconnect_min > duration{0} &&
-      config.reconnect_max >= config.reconnect_min && config.stopped_after > duration{0} &&
-      config.failed_after > duration{0} && config.authority_timeout > duration{0} && config.freeze_max > duration{0} &&
-      config.readmit_min > duration{0} && config.readmit_max >= config.readmit_min && config.backlog_bytes_max > 0 &&
-      config.watches_max > 0 && config.command_steps_max > 0;
-  return sound ? std::error_code{} : make_error_code(errc::invalid_configuration);
+std::error_code core::check(const replica_config& config) {
+  return config.validate().empty() ? std::error_code{} : make_error_code(errc::invalid_configuration);
 }
 
 core::core(const replica_config& config, detail::random random, storage where)

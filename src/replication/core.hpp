@@ -56,7 +56,7 @@ public:
   core(const replica_config& config, detail::random random, storage where = storage::memory);
 
   /// Returns `errc::invalid_configuration` if the configuration is invalid.
-  [[nodiscard]] static std::error_code check(const replica_config& config) noexcept;
+  [[nodiscard]] static std::error_code check(const replica_config& config);
 
   /// Puts a view in force that never changes. Its lease lasts for `lease` from `asked_at`; `duration::max()`: endless.
   void adopt(const view& chosen, duration lease, time_point asked_at, const step_context& given);

@@ -1,9 +1,14 @@
 #include <set>
+#include <string_view>
+#include <system_error>
 
 #include "artillery/clock.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/error.hpp"
 #include "artillery/node_id.hpp"
+#include "artillery/replication/key_range.hpp"
+#include "artillery/replication/transaction.hpp"
+#include "artillery/replication/types.hpp"
 #include "base/assert.hpp"
 #include "base/codec/crc32c.hpp"
 #include "base/log_table.hpp"
@@ -132,3 +137,31 @@ TEST_CASE("the clock never goes backwards", "[base][clock]") {
   REQUIRE(second >= first);
   REQUIRE(first > time_point{});
 }
+
+TEST_CASE("an enumerator has its present name as text, and another value has none", "[base]") {
+  CHECK(to_string(errc::invalid_configuration) == "invalid_configuration");
+  CHECK(to_string(errc::too_many_watches) == "too_many_watches");
+  CHECK(to_string(replication::key_order::descending) == "descending");
+  CHECK(to_string(replication::event::kind::replaced) == "replaced");
+  CHECK(to_string(replication::tail_state::waiting_for_leases) == "waiting_for_leases");
+  CHECK(to_string(replication::session_id{42}) == "42");
+  CHECK(to_string(errc{0}).empty());
+  CHECK(to_string(errc{-1}).empty());
+  CHECK(to_string(replication::role{200}).empty());
+}
+
+namespace own_program {
+
+inline std::string_view to_string(replication::role /*value*/) {
+  return "own role";
+}
+inline std::string_view to_string(std::error_code /*value*/) {
+  return "own error";
+}
+
+TEST_CASE("a program's own to_string takes precedence over that of the library", "[base]") {
+  CHECK(to_string(replication::role::head) == "own role");
+  CHECK(to_string(errc::timed_out) == "own error");
+}
+
+}  // namespace own_program

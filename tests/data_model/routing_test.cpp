@@ -21,4 +21,20 @@ TEST_CASE("reads by tag go to the replica that has the tag, and to another one w
   CHECK(chain.run<read_result>([&](auto done) { chain.at(0).async_read("k", strong, in_zone, done); }).found());
 }
 
+TEST_CASE("a watch waits at the replica that its options select", "[routing][watches]") {
+  data_nodes chain{3};
+  const auto open = [&](duration timeout) {
+    const call_options options = call_options{timeout}.where(routing::to(chain.at(1).self().id));
+    return chain.attempt<watch>([&](auto done) { chain.at(0).async_watch({}, options, done); });
+  };
+  CHECK(open(0s).error == errc::invalid_argument);
+  ended<watch> opened = open(20s);
+  REQUIRE_FALSE(opened.error);
+  const pending<change_batch> first;
+  opened.result.async_next(first);
+  REQUIRE(chain.eventually([&] { return chain.at(1).status().replica.watches == 1; }));
+  chain.put("k", "v");
+  CHECK(chain.wait_for(first).result.changes.size() == 1);
+}
+
 }  // namespace data_model

@@ -159,4 +159,26 @@ TEST_CASE("a write that only the head acknowledges completes while the tail is d
   CHECK(chain.eventually([&] { return chain.at(1).try_read("n").found(); }));
 }
 
+TEST_CASE("of two nodes that put an object if it is absent, only the first writes it", "[transactions]") {
+  data_nodes chain{2};
+  const auto first =
+      chain.run<write_result>([&](auto done) { chain.at(0).async_put_if_absent("k", "a", call_options{20s}, done); });
+  const auto second = chain.run<write_result>([&](auto done) { chain.at(1).async_put_if_absent("k", "b", done); });
+  CHECK(first.applied);
+  CHECK(second == write_result{false, first.version});
+  CHECK(chain.value_of("k") == "a");
+}
+
+TEST_CASE("an add and an append happen only with valid options", "[transactions]") {
+  data_nodes chain{1};
+  const bool is_valid = GENERATE(true, false);
+  const call_options options{is_valid ? 20s : 0s};
+  const std::error_code expected = is_valid ? std::error_code{} : errc::invalid_argument;
+  node& one = chain.at(0);
+  CHECK(chain.attempt<transaction_result>([&](auto done) { one.async_add("n", 4, options, done); }).error == expected);
+  CHECK(chain.attempt<transaction_result>([&](auto done) { one.async_append("n", "2", options, done); }).error ==
+        expected);
+  CHECK(chain.value_of("n") == (is_valid ? "42" : "(absent)"));
+}
+
 }  // namespace data_model

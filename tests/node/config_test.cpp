@@ -1,3 +1,4 @@
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -99,4 +100,28 @@ TEST_CASE("each timing preset can be parsed from its name", "[node][config]") {
   for (const auto preset : {timing_preset::local, timing_preset::lan, timing_preset::wan})
     CHECK(artillery::parse_timing_preset(to_string(preset)) == preset);
   CHECK_FALSE(artillery::parse_timing_preset("LAN"));
+}
+
+TEST_CASE("an invalid configuration of a replica names its first wrong field", "[node][config]") {
+  artillery::replication::replica_config config;
+  CHECK(config.validate() == "self.node is none; expected the id of this node");
+  config.self.node = {1, 2};
+  CHECK(config.validate().empty());
+  config.reconnect_max = std::chrono::milliseconds{5};
+  CHECK(config.validate() == "reconnect_max is 5 ms; it must be at least reconnect_min, 20 ms");
+  config.freeze_max = std::chrono::nanoseconds{-1};
+  CHECK(config.validate() == "freeze_max is -1 ns; it must be above 0");
+  config.cluster.assign(256, 'x');
+  CHECK(config.validate() == "length of cluster is 256; 1 to 255 are allowed");
+}
+
+TEST_CASE("an invalid configuration of a client names its first wrong field", "[node][config]") {
+  artillery::replication::client_config config;
+  CHECK(config.validate() == "number of replicas is 0; 1 to 32 are allowed");
+  config.replicas = {endpoint::v4(127, 0, 0, 1, 7400)};
+  CHECK(config.validate().empty());
+  config.queue_max = 0;
+  CHECK(config.validate() == "queue_max is 0; it must be at least 1");
+  config.replicas.push_back(endpoint::v4(127, 0, 0, 1, 0));
+  CHECK(config.validate() == "an endpoint in replicas is 127.0.0.1:0; expected an address with a port");
 }

@@ -51,7 +51,7 @@ public:
   }
   replication::backup_info back_up(watched& at, const std::string& name) {
     const auto [error, info] = all.result_of<replication::backup_info>(
-        [&](auto done) { async_back_up(*at.node, scratch_.file(name), std::move(done)); });
+        [&](auto done) { at.node->async_back_up(scratch_.file(name), std::move(done)); });
     INFO(error.message());
     REQUIRE_FALSE(error);
     return info;

@@ -1,6 +1,7 @@
 // Checks that each deprecated name of the public headers still means the same as its new name.
 #include <asio/use_future.hpp>
 #include <concepts>
+#include <future>
 #include <utility>
 
 #include "artillery/clock.hpp"
@@ -9,6 +10,7 @@
 #include "artillery/error.hpp"
 #include "artillery/membership.hpp"
 #include "artillery/node.hpp"
+#include "artillery/node/backup.hpp"
 #include "artillery/node_id.hpp"
 #include "artillery/replication.hpp"
 #include "artillery/replication/quorum_authority.hpp"
@@ -65,6 +67,17 @@ static_assert(std::same_as<decltype(async_feed_seeds(declval<beacon>(), declval<
                            decltype(async_forward_seeds(declval<beacon>(), declval<cluster>(), asio::use_future))>);
 static_assert(std::same_as<decltype(async_feed_hints(declval<cluster>(), declval<replica>(), asio::use_future)),
                            decltype(async_forward_hints(declval<cluster>(), declval<replica>(), asio::use_future))>);
+
+using backup_future = std::future<replication::backup_info>;
+static_assert(std::same_as<decltype(async_back_up(declval<const node&>(), "file", asio::use_future)), backup_future>);
+static_assert(
+    std::same_as<decltype(async_back_up(declval<const node&>(), replication::backup_sink{}, asio::use_future)),
+                 backup_future>);
+static_assert(requires(node& at) {
+  use_key(at, 1);
+  retire_key(at, 1, key_change::forced);
+  disregard_other_keys(at);
+});
 
 }  // namespace
 }  // namespace artillery

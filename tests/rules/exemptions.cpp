@@ -6,7 +6,6 @@ namespace rules {
 
 const std::vector<exemption>& exemptions() {
   static const std::vector<exemption> list{
-      {"rooms", "include/artillery/detail/node_calls.hpp", "is a part of node.hpp, and no other file includes it"},
       {"pure", "src/base/clock.cpp", "is the clock: what drivers sample to hand time in"},
       {"pure", "src/base/entropy.cpp", "is the source of entropy: bindings seed the streams of their cores with it"},
       {"entropy", "src/base/entropy.cpp", "is the one place that the rule names"},

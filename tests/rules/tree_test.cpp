@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
+std::string content_of(const fs::path& file) {
+  std::ifstream in{file};
+  return {std::istreambuf_iterator<char>{in}, {}};
+}
+
 std::vector<rules::source_file> sources_of(const fs::path& root) {
   std::vector<rules::source_file> files;
   for (const char* folder : {"include", "src", "tests", "tools", "bench", "examples"}) {
@@ -20,9 +26,7 @@ std::vector<rules::source_file> sources_of(const fs::path& root) {
       std::string extension = entry.path().extension().string();
       const bool is_source = extension == ".hpp" || extension == ".cpp" || extension == ".h" || extension == ".c";
       if (!entry.is_regular_file() || !is_source) continue;
-      std::ifstream in{entry.path()};
-      std::string text{std::istreambuf_iterator<char>{in}, {}};
-      files.push_back({fs::relative(entry.path(), root).generic_string(), std::move(text)});
+      files.push_back({fs::relative(entry.path(), root).generic_string(), content_of(entry.path())});
     }
   }
   std::sort(files.begin(), files.end(), [](const auto& a, const auto& b) { return a.path < b.path; });
@@ -47,4 +51,41 @@ TEST_CASE("every exemption from a rule is needed by some file", "[rules]") {
   }
   INFO(text);
   CHECK(text.empty());
+}
+
+TEST_CASE("compat.hpp lists the replacement of each deprecated name", "[rules]") {
+  const fs::path headers = fs::path{ARTILLERY_SOURCE_DIR} / "include/artillery";
+  const std::string list = content_of(headers / "compat.hpp");
+  const std::string mark = "/// Deprecated ";
+  for (const auto& entry : fs::recursive_directory_iterator{headers}) {
+    if (!entry.is_regular_file()) continue;
+    const std::string text = content_of(entry.path());
+    for (std::size_t at = text.find(mark); at != std::string::npos; at = text.find(mark, at + 1)) {
+      const std::size_t from = text.find('`', at) + 1;
+      CHECK_THAT(list, Catch::Contains(text.substr(from, text.find('`', from) - from)));
+    }
+  }
+}
+
+TEST_CASE("documents and examples use no deprecated name", "[rules]") {
+  // The names of compat.hpp, with enough context to tell them from plain words and from their replacements.
+  const std::string spellings =
+      ".none() >none() errc::other_genesis async_feed_ give_hint disregard_other_keys async_back_up(node use_key(node "
+      "retire_key(node artillery::async_back_up artillery::use_key artillery::retire_key consistency::within "
+      "consistency::lacking consistency::any outcome::ask kind::displaced tail_state::gated .stay( >stay( ::stay "
+      "voter_place ::happening happening:: happening& .mend( ::mend .clog( world::clog kind::clog unclog";
+  const fs::path root = ARTILLERY_SOURCE_DIR;
+  std::vector<fs::path> files{root / "README.md", root / "ARCHITECTURE.md"};
+  for (const char* folder : {"docs", "examples"}) {
+    for (const auto& entry : fs::recursive_directory_iterator{root / folder}) {
+      if (entry.is_regular_file()) files.push_back(entry.path());
+    }
+  }
+  for (const fs::path& file : files) {
+    const std::string text = content_of(file);
+    std::istringstream words{spellings};
+    for (std::string word; words >> word;) {
+      if (text.find(word) != std::string::npos) FAIL_CHECK(file << " has '" << word << "': see artillery/compat.hpp");
+    }
+  }
 }

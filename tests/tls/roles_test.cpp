@@ -163,7 +163,7 @@ TEST_CASE("each role can do the operations that it allows, and no others", "[tls
   artillery::node& caller = role == 0 ? at.first() : own;
   const std::array keeps_copy{yes, no_replica, no_replica, no_replica};
   const replication::backup_sink discard = [](const bytes&, const auto& taken) { taken({}); };
-  row("back up", keeps_copy, [&](any_handler done) { async_back_up(caller, discard, done); });
+  row("back up", keeps_copy, [&](any_handler done) { caller.async_back_up(discard, done); });
   row("change the chain", keeps_copy, [&](any_handler done) {
     caller.async_change_chain(replication::view_change::repair(), call_options{20s}, done);
   });
@@ -183,6 +183,62 @@ TEST_CASE("each role can do the operations that it allows, and no others", "[tls
   if (role == 0) REQUIRE(at.world.until([&] { return at.own_node_votes(); }));
   CHECK(at.own_node_votes() == (role == 0));
   CHECK(node_world::is_replica(*at.own) == (role == 0));
+}
+
+TEST_CASE("a node uses a new key only when all members have it, and then retires the old one", "[tls][node]") {
+  node_world::world world;
+  const std::array keys{keys_of(1), keys_of(1)};
+  node_config config = world.config(0);
+  config.keys = keys[0];
+  artillery::node& one = *world.start(config).node;
+  config.keys = keys[1];
+  world.start(config);
+  const auto all_publish = [&](const auto& holds) {
+    return world.until([&] {
+      return std::ranges::count_if(one.members(), [&](const membership::member& each) {
+               return holds(artillery::keys_of(each).value_or(member_keys{}));
+             }) == 2;
+    });
+  };
+  const std::uint8_t former = keys[0]->choice().id;
+  REQUIRE(all_publish([&](const member_keys& its) { return its.has(former); }));
+  const std::string text = std::string(62, '2') + "ab";
+  const std::uint8_t next = keys[0]->install(text).at(0);
+  CHECK_THROWS_AS(one.use_key(next), members_cut_off);
+
+  keys[1]->install(text);
+  REQUIRE(all_publish([&](const member_keys& its) { return its.has(next); }));
+  one.use_key(next);
+  REQUIRE(all_publish([&](const member_keys& its) { return its.choice.id == next; }));
+  one.retire_key(former);
+  CHECK(keys[0]->list().size() == 1);
+}
+
+TEST_CASE("messages under other keys prevent a force and a restart, unless the call ignores them", "[tls][node]") {
+  node_world::world world;
+  node_config config = world.config(3);
+  config.keys = keys_of(1);
+  artillery::node& one = *world.start(config).node;
+  REQUIRE(world.until([&] { return !one.status().membership.is_none(); }));
+  config.keys = keys_of(2);
+  config.seeds = {one.status().membership};
+  world.start(config);
+  const auto force = [&](bool ignores) {
+    const auto how = force_options{}.ignore_other_keys(ignores);
+    return world.result_of<forced_chain>([&](auto done) { one.async_force_chain(how, done); }).first;
+  };
+  const auto restart = [&](bool ignores) {
+    const auto how = call_options{100ms}.ignore_other_keys(ignores);
+    return world.error_of([&](auto done) { one.async_change_chain(replication::view_change::restart(), how, done); });
+  };
+  REQUIRE(world.until([&] { return force(false) == errc::unknown_key; }));
+  CHECK(force(true) == errc::not_serving);  // the next check: this node has no chain
+  CHECK(restart(true) != errc::unknown_key);
+  CHECK(restart(false) == errc::unknown_key);
+
+  disregard_other_keys(one);  // the deprecated form applies to one call
+  CHECK(force(false) == errc::not_serving);
+  CHECK(force(false) == errc::unknown_key);
 }
 
 }  // namespace artillery::tls::roles

@@ -13,6 +13,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/detail/lent.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/error.hpp"
@@ -453,5 +454,11 @@ struct config {
 /// Returns the maximum payload size of a best-effort message with this topic, in bytes. `config::message_size_max` is
 /// the limit for reliable messages.
 [[nodiscard]] std::size_t datagram_message_size_max(const config& config, std::string_view topic) noexcept;
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<delivery> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::membership

@@ -1,52 +1,24 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <system_error>
 #include <utility>
 
-#include "artillery/detail/async.hpp"
 #include "artillery/node.hpp"
 #include "artillery/replication/backup.hpp"
 
-/// Backups of a running node or of a directory, and new chains that begin with one. docs/reference/node.md explains
-/// them.
+/// Backups of a directory, and new chains that begin with a backup. docs/reference/node.md explains them.
 namespace artillery {
 
-namespace detail {
-
-struct node_access {
-  [[nodiscard]] static const std::shared_ptr<node_impl>& of(const node& one) noexcept { return one.impl_; }
-};
-void start_backup(const std::shared_ptr<node_impl>& from, replication::backup_sink to,
-                  completion<replication::backup_signature> done);
-void start_backup(const std::shared_ptr<node_impl>& from, std::string path,
-                  completion<replication::backup_signature> done);
-
-}  // namespace detail
-
-/// Passes a backup of the chain's data to `to`, as the function for a `replication::replica` does. A node that does not
-/// host a replica of the chain returns `errc::not_serving`.
-/// Signature: void(std::error_code, replication::backup_info).
+/// Deprecated form of `node::async_back_up`.
 template <class Token>
 auto async_back_up(const node& from, replication::backup_sink to, Token&& token) {
-  return detail::initiate<replication::backup_signature>(
-      std::forward<Token>(token), from.get_executor(),
-      [impl = detail::node_access::of(from),
-       to = std::move(to)](detail::completion<replication::backup_signature> done) mutable {
-        detail::start_backup(impl, std::move(to), std::move(done));
-      });
+  return from.async_back_up(std::move(to), std::forward<Token>(token));
 }
-/// Overload that writes the file `path`.
 template <class Token>
 auto async_back_up(const node& from, std::string path, Token&& token) {
-  return detail::initiate<replication::backup_signature>(
-      std::forward<Token>(token), from.get_executor(),
-      [impl = detail::node_access::of(from),
-       path = std::move(path)](detail::completion<replication::backup_signature> done) mutable {
-        detail::start_backup(impl, std::move(path), std::move(done));
-      });
+  return from.async_back_up(std::move(path), std::forward<Token>(token));
 }
 
 /// Result of `back_up_directory`.

@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/keys.hpp"
 #include "artillery/membership/types.hpp"
 
@@ -26,7 +28,7 @@ struct member_keys {
 /// had no data: it then joins again with the keys that it has.
 [[nodiscard]] bool needs_keys(const membership::member& who);
 
-/// Whether `use_key` and `retire_key` may cut off members.
+/// Whether `node::use_key` and `node::retire_key` may cut off members.
 enum class key_change : std::uint8_t {
   checked,  ///< throws `members_cut_off` instead
   forced    ///< changes the keys all the same, for example to lock out a stolen machine
@@ -58,19 +60,20 @@ private:
 /// Returns the keys of a member. Returns no value if it publishes none: it has no keys, or is no `node`.
 [[nodiscard]] std::optional<member_keys> keys_of(const membership::member& who);
 
-// To replace the key of a cluster, `install` the new one in `node_config::keys` of all nodes, call `use_key` at one,
-// and then `retire_key` at all. Each step can be repeated. Both functions throw `members_cut_off`, and change nothing,
-// if a member could not take part any more. They throw another `key_error` if the node has no keys, or as the function
-// of `cluster_keys` with the same purpose does. They may write to a disk. Any thread.
-
-/// Lets all nodes use the key with this id for their messages.
+/// Deprecated form of `node::use_key`.
 void use_key(node& at, std::uint8_t id, key_change how = key_change::checked);
-/// Removes a key from this node, which then accepts no messages under it.
+/// Deprecated form of `node::retire_key`.
 void retire_key(node& at, std::uint8_t id, key_change how = key_change::checked);
 
-/// Says that nodes with other keys, whose messages arrive here, belong to other clusters. Otherwise the next
-/// `node::async_force_chain`, or restart of the chain, fails with `errc::unknown_key` while such messages arrive: the
-/// missing nodes may run, and only lack the key. Any thread.
+/// Deprecated form of `force_options::ignore_other_keys`. It applies to the next `node::async_force_chain`, or restart
+/// of the chain. Any thread.
 void disregard_other_keys(node& at);
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(
+    detail::enumerator_of<key_change, cut_off_member::cause> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery

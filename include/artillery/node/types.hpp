@@ -253,10 +253,16 @@ public:
     ack_ = by;
     return *this;
   }
+  /// Applies only to a restart of the chain: see `force_options::ignore_other_keys`.
+  call_options& ignore_other_keys(bool value) noexcept {
+    ignore_other_keys_ = value;
+    return *this;
+  }
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] const replication::session_token& after() const noexcept { return after_; }
   [[nodiscard]] const replication::routing& where() const noexcept { return where_; }
   [[nodiscard]] replication::acknowledgement ack() const noexcept { return ack_; }
+  [[nodiscard]] bool ignore_other_keys() const noexcept { return ignore_other_keys_; }
 
   // These conversions let the calls of `replication::object_operations` take `call_options`.
   operator replication::read_options() const noexcept {  // NOLINT(google-explicit-constructor)
@@ -270,6 +276,7 @@ private:
   duration timeout_ = default_timeout;
   replication::routing where_;
   replication::acknowledgement ack_ = replication::acknowledgement::all;
+  bool ignore_other_keys_ = false;
   replication::session_token after_;
 };
 
@@ -313,10 +320,18 @@ public:
     older_copy_ = value;
     return *this;
   }
+  /// If `value` is true, nodes that send messages under other keys count as nodes of other clusters. By default, the
+  /// call fails with `errc::unknown_key` while such messages arrive: the missing nodes may run, and only lack the key.
+  force_options& ignore_other_keys(bool value) noexcept {
+    ignore_other_keys_ = value;
+    return *this;
+  }
   [[nodiscard]] bool older_copy() const noexcept { return older_copy_; }
+  [[nodiscard]] bool ignore_other_keys() const noexcept { return ignore_other_keys_; }
 
 private:
   bool older_copy_ = false;
+  bool ignore_other_keys_ = false;
 };
 
 // ---- events ----

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "artillery/bytes.hpp"
+#include "artillery/detail/enum_names.hpp"
 
 namespace artillery::replication {
 
@@ -42,5 +43,11 @@ private:
 };
 
 enum class key_order : bool { ascending, descending };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<key_order> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

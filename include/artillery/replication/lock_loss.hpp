@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 
 namespace artillery::replication {
 
@@ -18,5 +20,11 @@ struct lock_loss {
   /// Another session may hold the lock from this time on. It lies in the future only with `reason::not_renewed`.
   time_point stop_by{};
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<lock_loss::reason> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

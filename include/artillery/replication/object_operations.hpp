@@ -46,7 +46,7 @@ void start_scan(access chain, key_range range, consistency level, const scan_opt
                 completion_with<objects_result> when_over);
 void start_count(access chain, key_range range, consistency level, const read_options& options,
                  completion_with<count_result> when_over);
-void start_watch(access chain, key_range range, completion_with<watch> when_over);
+void start_watch(access chain, key_range range, const read_options& options, completion_with<watch> when_over);
 void start_open_session(access chain, const session_options& options, completion_with<client_session> when_over);
 void start_lock(access chain, bytes key, bytes value, session_id holder, completion_with<version> when_over);
 void start_wait_lock_lost(access chain, bytes key, const version& fence, std::shared_ptr<session_binding> holder,
@@ -108,14 +108,22 @@ public:
   }
   /// Adds to a counter. `numbers[0]` of the result is the sum.
   template <class Token>
+  auto async_add(bytes key, std::int64_t amount, const write_options& options, Token&& token) {
+    return async_transact(std::move(transaction{}.add(std::move(key), amount)), options, std::forward<Token>(token));
+  }
+  template <class Token>
   auto async_add(bytes key, std::int64_t amount, Token&& token) {
-    return async_transact(std::move(transaction{}.add(std::move(key), amount)), std::forward<Token>(token));
+    return async_add(std::move(key), amount, write_options{}, std::forward<Token>(token));
   }
   /// Appends to a value. `numbers[0]` of the result is the new size.
   template <class Token>
-  auto async_append(bytes key, bytes value, Token&& token) {
-    return async_transact(std::move(transaction{}.append(std::move(key), std::move(value))),
+  auto async_append(bytes key, bytes value, const write_options& options, Token&& token) {
+    return async_transact(std::move(transaction{}.append(std::move(key), std::move(value))), options,
                           std::forward<Token>(token));
+  }
+  template <class Token>
+  auto async_append(bytes key, bytes value, Token&& token) {
+    return async_append(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
   }
 
   /// Erases all objects of a range, in ascending order. Each batch of up to 256 objects is
@@ -195,11 +203,16 @@ public:
   // --- watches ---
 
   /// Returns a watch that begins now. It reports every write that starts after this call has completed.
+  /// The timeout applies only to this call. `options.where()` also selects the replica that reports the changes.
   /// Signature: void(std::error_code, watch).
   /// Errors: `errc::invalid_range`.
   template <class Token>
+  auto async_watch(key_range range, const read_options& options, Token&& token) {
+    return begin<watch_signature>(std::forward<Token>(token), initiation::start_watch, std::move(range), options);
+  }
+  template <class Token>
   auto async_watch(key_range range, Token&& token) {
-    return begin<watch_signature>(std::forward<Token>(token), initiation::start_watch, std::move(range));
+    return async_watch(std::move(range), read_options{}, std::forward<Token>(token));
   }
   /// Returns a watch for the changes after a position: the `as_of` of a read, the version of a write, or the position
   /// of an earlier watch. A version of none is the beginning of the chain's log. With an epoch of 0, the replicas

@@ -2,8 +2,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string_view>
 
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/replication/routing.hpp"
 #include "artillery/replication/session_token.hpp"
 
@@ -78,5 +80,11 @@ private:
   duration timeout_ = default_timeout;
   acknowledgement ack_ = acknowledgement::all;
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<acknowledgement> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

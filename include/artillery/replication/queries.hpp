@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/replication/key_range.hpp"
 #include "artillery/replication/transaction.hpp"
 #include "artillery/replication/view.hpp"
@@ -119,5 +121,11 @@ struct change_batch {
   /// With `errc::compacted`: the earliest position after which a watch can begin at present.
   version position{};
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<change::kind> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

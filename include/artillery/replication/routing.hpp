@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/node_id.hpp"
 
 namespace artillery::replication {
@@ -47,5 +48,11 @@ private:
   node_id node_;
   std::uint64_t tag_ = 0;
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<routing::kind> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

@@ -1,14 +1,17 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/replication/view.hpp"
 
 namespace artillery::replication {
@@ -166,5 +169,18 @@ struct erase_result {
   std::uint64_t erased = 0;        ///< number of objects; also set with an error, since earlier batches stay erased
   replication::version version{};  ///< position of the last batch in the chain's log
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(
+    detail::enumerator_of<lifetime::kind, transaction::test::kind, transaction::operation::kind> value) noexcept {
+  return value.name;
+}
+
+/// Returns the number of a session in decimal digits.
+template <std::same_as<session_id> Id>
+[[nodiscard]] std::string to_string(Id id) {
+  return std::to_string(static_cast<std::uint64_t>(id));
+}
 
 }  // namespace artillery::replication

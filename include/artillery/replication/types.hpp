@@ -15,6 +15,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/error.hpp"
 #include "artillery/node_id.hpp"
@@ -297,6 +298,10 @@ struct replica_config {
   std::size_t command_steps_max = 10'000;
   /// Tags by which clients can select this replica: see `routing::tagged`. Only the first 256 count.
   std::map<std::string, std::string> tags = {};
+
+  /// Checks the configuration, as `replica::async_run` does. Returns a description of the first problem, for example
+  /// "sessions_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
+  [[nodiscard]] std::string validate() const;
 };
 
 /// Configuration of a client.
@@ -337,6 +342,10 @@ struct client_config {
   /// address. By default, there is no such replica.
   node_id local_node{};
   endpoint local_at{};
+
+  /// Checks the configuration, as `client::async_run` does. Returns a description of the first problem, for example
+  /// "queue_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
+  [[nodiscard]] std::string validate() const;
 };
 
 /// Event that a replica reports.
@@ -553,5 +562,14 @@ struct replica_status {
   /// restart of this replica lets it follow the authority again.
   bool authority_went_back = false;
 };
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(
+    detail::enumerator_of<consistency::kind, local_read::outcome, condition::kind, write::kind, event::kind, role,
+                          peer_hint, view_change::kind, tail_state>
+        value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

@@ -3,10 +3,12 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <system_error>
 #include <vector>
 
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
 
@@ -95,5 +97,12 @@ struct view {
 /// node occurs twice among the replicas, a replica has no node id or endpoint, or the lease or the clock drift is out
 /// of range.
 [[nodiscard]] std::error_code check_view(const view& candidate) noexcept;
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(
+    detail::enumerator_of<read_mode, lease_mode, storage_mode> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::replication

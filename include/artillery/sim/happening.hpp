@@ -9,6 +9,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
 #include "artillery/effects.hpp"
 
 namespace artillery::sim {
@@ -66,5 +67,11 @@ struct happening {
 using trace_event = happening;
 
 using watcher = std::function<void(const trace_event&)>;
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<trace_event::kind> value) noexcept {
+  return value.name;
+}
 
 }  // namespace artillery::sim

@@ -9,9 +9,12 @@
 #include <span>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
+
+#include "artillery/detail/enum_names.hpp"
 
 // Checks whether the calls of concurrent clients are linearizable (Herlihy & Wing, 1990): is there one order of all
 // calls that respects real time, and in which a sequential model gives the same answers? The history may come from a
@@ -189,6 +192,12 @@ template <class Model, class Input, class Output>
 [[nodiscard]] linearizability check_linearizable(const call_history<Input, Output>& recorded, const Model& initial,
                                                  std::uint64_t steps_max = linearizability_steps_max) {
   return check_linearizable(recorded.calls(), initial, steps_max);
+}
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<linearizability::outcome> value) noexcept {
+  return value.name;
 }
 
 }  // namespace artillery::sim

@@ -102,7 +102,7 @@ private:
 
 class read_call final : public reading_call<replication::read_result> {
 public:
-  read_call(bytes key, replication::consistency level, const call_options& options, done when_over)
+  read_call(bytes key, replication::consistency level, const replication::read_options& options, done when_over)
       : reading_call{options, std::move(when_over)}, key_{std::move(key)}, level_{level} {}
 
 private:
@@ -171,42 +171,36 @@ duration call::time_left() const noexcept {
   return std::max<duration>(deadline_ - clock::now(), std::chrono::nanoseconds{1});
 }
 
-std::shared_ptr<call> make_read(bytes key, replication::consistency level, const call_options& options,
-                                completion<void(std::error_code, replication::read_result)> done) {
-  return std::make_shared<read_call>(std::move(key), level, options, std::move(done));
-}
-
-std::shared_ptr<call> make_write(replication::write what, const replication::write_options& options,
-                                 completion<void(std::error_code, replication::write_result)> done) {
-  return std::make_shared<write_call>(std::move(what), options, std::move(done));
-}
-
 call_table::call_table(net::strand strand, std::size_t waiting_max, std::size_t value_size_max)
     : strand_{std::move(strand)}, waiting_max_{waiting_max}, value_size_max_{value_size_max}, timer_{strand_} {}
 
 void call_table::run_query(std::shared_ptr<const replication::query> asked, replication::consistency level,
                            const replication::read_options& options, completion<replication::query_signature> done) {
-  const auto number = reserve();
-  on_cancel(done.slot(), shared_from_this(), [number](call_table& self) { self.cancel(number); });
-  net::submit(shared_from_this(),
-              [number, what = std::make_shared<query_call>(std::move(asked), level, options, std::move(done))](
-                  call_table& self) mutable { self.start(number, std::move(what)); });
+  const auto number = reserve(done.slot());
+  submit_read(number, std::make_shared<query_call>(std::move(asked), level, options, std::move(done)));
 }
 
 void call_table::run_plan(bytes plan, const replication::write_options& options,
                           completion<replication::plan_signature> done) {
-  const auto number = reserve();
-  on_cancel(done.slot(), shared_from_this(), [number](call_table& self) { self.cancel(number); });
+  const auto number = reserve(done.slot());
   submit_write(number, std::make_shared<plan_call>(std::move(plan), options, std::move(done)));
 }
 
-bool call_table::write_directly(replication::write& what, const replication::write_options& options,
-                                completion<replication::write_signature>& done) {
-  if (done.slot().is_connected() || submitted_writes_ != 0) return false;
-  const std::lock_guard guard{mutex_};
-  if (direct_ == nullptr) return false;
-  replication::client_driver::of(*direct_)->write(std::move(what), options, std::move(done));
-  return true;
+void call_table::read(bytes key, replication::consistency level, const replication::read_options& options,
+                      completion<void(std::error_code, replication::read_result)> done) {
+  const auto number = reserve(done.slot());
+  submit_read(number, std::make_shared<read_call>(std::move(key), level, options, std::move(done)));
+}
+
+void call_table::write(replication::write&& what, const replication::write_options& options,
+                       completion<replication::write_signature> done) {
+  if (!done.slot().is_connected() && submitted_writes_ == 0) {
+    const std::lock_guard guard{mutex_};
+    if (direct_ != nullptr)
+      return replication::client_driver::of(*direct_)->write(std::move(what), options, std::move(done));
+  }
+  const auto number = reserve(done.slot());
+  submit_write(number, std::make_shared<write_call>(std::move(what), options, std::move(done)));
 }
 
 void call_table::inherit_writes_of(const replication::client& client) {
@@ -215,11 +209,22 @@ void call_table::inherit_writes_of(const replication::client& client) {
                                 std::error_code why) {
         const auto table = weak.lock();
         if (table == nullptr) return done(why, {});
-        net::submit(table, [again = make_write(std::move(what), replication::write_options{left}, std::move(done)),
-                            why](call_table& self) {
-          if (!self.start_over(self.reserve(), again)) again->fail(why);
+        auto again = std::make_shared<write_call>(std::move(what), replication::write_options{left}, std::move(done));
+        net::submit(table, [again = std::move(again), why](call_table& self) {
+          if (!self.start_over(self.reserve({}), again)) again->fail(why);
         });
       });
+}
+
+std::uint64_t call_table::reserve(asio::cancellation_slot slot) {
+  const std::uint64_t number = next_.fetch_add(1, std::memory_order_relaxed);
+  if (slot.is_connected()) on_cancel(slot, shared_from_this(), [number](call_table& self) { self.cancel(number); });
+  return number;
+}
+
+void call_table::submit_read(std::uint64_t number, std::shared_ptr<call> what) {
+  net::submit(shared_from_this(),
+              [number, what = std::move(what)](call_table& self) mutable { self.start(number, std::move(what)); });
 }
 
 void call_table::submit_write(std::uint64_t number, std::shared_ptr<call> what) {

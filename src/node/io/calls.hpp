@@ -66,13 +66,8 @@ private:
   bool is_cancelled_ = false;
 };
 
-[[nodiscard]] std::shared_ptr<call> make_read(bytes key, replication::consistency level, const call_options& options,
-                                              completion<void(std::error_code, replication::read_result)> done);
-[[nodiscard]] std::shared_ptr<call> make_write(replication::write what, const replication::write_options& options,
-                                               completion<void(std::error_code, replication::write_result)> done);
-
-/// All calls of a node. `reserve`, `write_directly`, `submit_write` and the functions of `chain_access` may be called
-/// from any thread, everything else on the strand.
+/// All calls of a node. `read`, `write` and the functions of `chain_access` may be called from any thread, everything
+/// else on the strand.
 class call_table final : public std::enable_shared_from_this<call_table>, public replication::chain_access {
 public:
   call_table(net::strand strand, std::size_t waiting_max, std::size_t value_size_max);
@@ -87,22 +82,17 @@ public:
   [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
   /// The same strand. Converting it for each call would allocate.
   [[nodiscard]] const asio::any_io_executor& any_executor() const noexcept { return any_strand_; }
-  /// Returns a number for a call that is about to start.
-  [[nodiscard]] std::uint64_t reserve() noexcept { return next_.fetch_add(1, std::memory_order_relaxed); }
 
-  /// Passes a write straight to the client, which spares it two turns on the strand. Returns false, and takes nothing,
-  /// if the write can be cancelled, if `start` would not begin it, or if it could overtake an earlier write.
-  [[nodiscard]] bool write_directly(replication::write& what, const replication::write_options& options,
-                                    completion<replication::write_signature>& done);
-  /// Calls `start` on the strand, for a write.
-  void submit_write(std::uint64_t number, std::shared_ptr<call> what);
-  /// Lets this table start such writes again if the client is destroyed before they happen. Call it before the client
+  void read(bytes key, replication::consistency level, const replication::read_options& options,
+            completion<void(std::error_code, replication::read_result)> done);
+  /// Passes a write straight to the client, which spares it two turns on the strand. It goes through the table if it
+  /// can be cancelled, if it cannot begin now, or if it could overtake an earlier write.
+  void write(replication::write&& what, const replication::write_options& options,
+             completion<replication::write_signature> done);
+  /// Lets this table start direct writes again if the client is destroyed before they happen. Call it before the client
   /// runs.
   void inherit_writes_of(const replication::client& client);
 
-  /// Starts a call, or lets it wait for a chain.
-  void start(std::uint64_t number, std::shared_ptr<call> what);
-  void cancel(std::uint64_t number);
   /// Sets the targets and starts all waiting calls. Without a client there is no chain any more, and new calls wait.
   void serve(call_targets with);
   /// Fails all waiting calls, and new ones until `serve` or `wait_again`.
@@ -116,11 +106,18 @@ public:
   void forget(std::uint64_t number) { under_way_.erase(number); }
 
   [[nodiscard]] const call_targets& targets() const noexcept { return targets_; }
-  [[nodiscard]] std::size_t waiting() const noexcept { return waiting_.size(); }
 
 private:
   using calls = std::map<std::uint64_t, std::shared_ptr<call>>;
 
+  /// Returns a number for a call that is about to start, and lets `slot` cancel that call.
+  [[nodiscard]] std::uint64_t reserve(asio::cancellation_slot slot);
+  // These two call `start` on the strand.
+  void submit_read(std::uint64_t number, std::shared_ptr<call> what);
+  void submit_write(std::uint64_t number, std::shared_ptr<call> what);
+  /// Starts a call, or lets it wait for a chain.
+  void start(std::uint64_t number, std::shared_ptr<call> what);
+  void cancel(std::uint64_t number);
   void begin(std::uint64_t number, const std::shared_ptr<call>& what);
   void fail_waiting(std::error_code why);
   void publish_client();

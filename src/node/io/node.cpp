@@ -2,28 +2,34 @@
 #include "artillery/node.hpp"
 
 #include <algorithm>
+#include <asio/bind_cancellation_slot.hpp>
+#include <type_traits>
 #include <utility>
 
-#include "artillery/node/backup.hpp"
 #include "base/metrics.hpp"
-#include "net/driver.hpp"
-#include "node/io/forwarding.hpp"
 #include "node/io/node_driver.hpp"
+#include "node/keys_tag.hpp"
 #include "node/module_configs.hpp"
+#include "node/procedures/key_changes.hpp"
 #include "replication/io/replica_driver.hpp"
 
 namespace artillery {
 
-namespace detail {
-
 namespace {
 
-using node_pointer = std::shared_ptr<node_impl>;
+/// Returns the handler for an operation of a part that carries out an operation of the user. It passes the results on
+/// to the user, and the user's slot cancels it.
+template <class... Args>
+[[nodiscard]] auto forwarding(detail::completion<void(Args...)> to) {
+  const asio::cancellation_slot slot = to.slot();
+  return asio::bind_cancellation_slot(
+      slot, [to = std::move(to)](std::decay_t<Args>... results) mutable { to(std::move(results)...); });
+}
 
 /// Checked before membership is used: after the node has ended, membership would return the reason for that and not
 /// `not_running`.
-std::error_code objection_to_topic(const node_impl& node, std::string_view topic) {
-  if (!node.is_running()) return errc::not_running;
+std::error_code objection_to_topic(const detail::node_impl& impl, std::string_view topic) {
+  if (!impl.is_running()) return errc::not_running;
   return topic.starts_with(node_config::own_topics) ? errc::invalid_argument : std::error_code{};
 }
 
@@ -31,142 +37,12 @@ bool is_valid_call(const bytes& key, const call_options& options) noexcept {
   return !key.empty() && key.size() <= replication::key_size_max && options.timeout() > duration{0};
 }
 
-template <class Target>
-void back_up(const node_impl& node, Target to, completion<replication::backup_signature> done) {
-  if (node.modules().replica == nullptr) return done(errc::not_serving, {});
-  replication::async_back_up(*node.modules().replica, std::move(to), forwarding(std::move(done)));
+cluster_keys& needed_keys(const node_config& config) {
+  if (!config.keys) throw key_error{"this node has no keys that could change: set `node_config::keys` at all nodes"};
+  return *config.keys;
 }
 
 }  // namespace
-
-const asio::any_io_executor& executor_of(const node_impl& node) noexcept {
-  return node.modules().executor;
-}
-
-void start_run(const node_pointer& node, completion<done_signature> done) {
-  node->run(std::move(done));
-}
-
-void start_next_event(const node_pointer& node, completion<event_signature> done) {
-  node->next_event(std::move(done));
-}
-
-void start_leave(const node_pointer& node, std::string reason, const leave_options& how,
-                 completion<done_signature> done) {
-  node->leave(std::move(reason), how, std::move(done));
-}
-
-// --- messages between members ---
-
-void start_broadcast(const node_pointer& node, std::string topic, bytes payload, completion<done_signature> done) {
-  if (const auto error = objection_to_topic(*node, topic)) return done(error);
-  node->modules().cluster->async_broadcast(std::move(topic), std::move(payload), forwarding(std::move(done)));
-}
-
-void start_send(const node_pointer& node, const node_id& to, std::string topic, bytes payload,
-                const membership::send_options& how, completion<done_signature> done) {
-  if (const auto error = objection_to_topic(*node, topic)) return done(error);
-  node->modules().cluster->async_send(to, std::move(topic), std::move(payload), how, forwarding(std::move(done)));
-}
-
-void start_query(const node_pointer& node, std::string topic, bytes payload, membership::query_options options,
-                 completion<query_signature> done) {
-  const bool may_be_asked = topic == node_config::ping_topic || topic == node_config::copy_topic;
-  if (const auto error = objection_to_topic(*node, may_be_asked ? std::string_view{} : topic)) return done(error, 0);
-  node->modules().cluster->async_query(std::move(topic), std::move(payload), std::move(options),
-                                       forwarding(std::move(done)));
-}
-
-void start_next_answer(const node_pointer& node, std::uint64_t query, completion<progress_signature> done) {
-  if (!node->is_running()) return done(errc::not_running, {});
-  node->modules().cluster->async_next_answer(query, forwarding(std::move(done)));
-}
-
-void start_answer(const node_pointer& node, const membership::lent_query& asked, bytes payload,
-                  completion<done_signature> done) {
-  if (!node->is_running()) return done(errc::not_running);
-  node->modules().cluster->async_answer(asked, std::move(payload), forwarding(std::move(done)));
-}
-
-void start_forget(const node_pointer& node, const node_id& member, completion<done_signature> done) {
-  if (!node->is_running()) return done(errc::not_running);
-  node->modules().cluster->async_forget(member, forwarding(std::move(done)));
-}
-
-// --- data ---
-
-void start_read(const node_pointer& node, bytes key, replication::consistency level, call_options options,
-                completion<read_signature> done) {
-  if (!is_valid_call(key, options)) return done(errc::invalid_argument, {});
-  const node_modules& modules = node->modules();
-  const bool is_here = modules.replica != nullptr && modules.config.reads == read_routing::own_replica &&
-                       options.where().what() == replication::routing::kind::any;
-  if (is_here && level == replication::strong && options.after().is_none()) {
-    // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
-    // there, `as_of` is sure to include the erase.
-    const replication::local_read here = replication::replica_driver::of(*modules.replica)->try_read(key.text(), false);
-    if (here.found()) {
-      replication::read_result result;
-      result.value = here.value;
-      result.version = here.version;
-      result.as_of = here.as_of;
-      result.local = true;
-      return done({}, std::move(result));
-    }
-  }
-  const auto number = modules.calls->reserve();
-  on_cancel(done.slot(), modules.calls, [number](call_table& calls) { calls.cancel(number); });
-  net::submit(modules.calls, [number, what = make_read(std::move(key), level, options, std::move(done))](
-                                 call_table& calls) mutable { calls.start(number, std::move(what)); });
-}
-
-void start_write(const node_pointer& node, replication::write what, call_options options,
-                 completion<write_signature> done) {
-  const node_modules& modules = node->modules();
-  if (!is_valid_call(what.key, options)) return done(errc::invalid_argument, {});
-  if (what.value.size() > modules.config.value_size_max) return done(errc::too_large, {});
-  if (modules.calls->write_directly(what, options, done)) return;
-  const auto number = modules.calls->reserve();
-  on_cancel(done.slot(), modules.calls, [number](call_table& calls) { calls.cancel(number); });
-  modules.calls->submit_write(number, make_write(std::move(what), options, std::move(done)));
-}
-
-void start_backup(const node_pointer& from, replication::backup_sink to,
-                  completion<replication::backup_signature> done) {
-  back_up(*from, std::move(to), std::move(done));
-}
-
-void start_backup(const node_pointer& from, std::string path, completion<replication::backup_signature> done) {
-  back_up(*from, std::move(path), std::move(done));
-}
-
-// --- the chain ---
-
-void start_change_chain(const node_pointer& node, replication::view_change what, call_options options,
-                        completion<done_signature> done) {
-  const node_modules& modules = node->modules();
-  if (modules.replica == nullptr) return done(errc::not_serving);
-  // Replicas that run with other keys may have the data that a restart gives up.
-  if (what.what == replication::view_change::kind::restart && !node->take_disregard() &&
-      !lives_of(settings_of(modules.config), modules.facts()).key_mismatches().empty())
-    return done(errc::unknown_key);
-  modules.replica->async_change(what, options.timeout(), forwarding(std::move(done)));
-}
-
-void start_replace_node(const node_pointer& node, const node_id& gone, const node_id& by, call_options options,
-                        completion<done_signature> done) {
-  node->replace_node(gone, by, options.timeout(), std::move(done));
-}
-
-void start_force_chain(const node_pointer& node, const force_options& how, completion<force_signature> done) {
-  node->force_chain(how, std::move(done));
-}
-
-void start_can_stop(const node_pointer& node, duration timeout, completion<can_stop_signature> done) {
-  node->can_stop(timeout, std::move(done));
-}
-
-}  // namespace detail
 
 node::node(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on)
     : impl_{std::make_shared<detail::node_impl>(std::move(executor), std::move(config), std::move(clients_on))} {
@@ -178,6 +54,10 @@ node& node::operator=(node&& other) noexcept = default;
 node::~node() = default;
 
 node::executor_type node::get_executor() const noexcept {
+  return impl_->modules().executor;
+}
+
+const node::executor_type& node::user_executor() const noexcept {
   return impl_->modules().executor;
 }
 
@@ -248,6 +128,167 @@ void node::visit_metrics(const metric_sink& visit) const {
 
 void node::metrics(const metric_visitor& visit) const {
   visit_metrics(detail::names_and_values(visit));
+}
+
+// --- start and end ---
+
+void node::start_run(detail::node_impl& impl, completion<detail::done_signature> done) {
+  impl.run(std::move(done));
+}
+
+void node::start_next_event(detail::node_impl& impl, completion<detail::event_signature> done) {
+  impl.next_event(std::move(done));
+}
+
+void node::start_leave(detail::node_impl& impl, std::string reason, const leave_options& how,
+                       completion<detail::done_signature> done) {
+  impl.leave(std::move(reason), how, std::move(done));
+}
+
+// --- messages between members ---
+
+void node::start_broadcast(detail::node_impl& impl, std::string topic, bytes payload,
+                           completion<detail::done_signature> done) {
+  if (const auto error = objection_to_topic(impl, topic)) return done(error);
+  impl.modules().cluster->async_broadcast(std::move(topic), std::move(payload), forwarding(std::move(done)));
+}
+
+void node::start_send(detail::node_impl& impl, const node_id& to, std::string topic, bytes payload,
+                      const membership::send_options& how, completion<detail::done_signature> done) {
+  if (const auto error = objection_to_topic(impl, topic)) return done(error);
+  impl.modules().cluster->async_send(to, std::move(topic), std::move(payload), how, forwarding(std::move(done)));
+}
+
+void node::start_query(detail::node_impl& impl, std::string topic, bytes payload, membership::query_options options,
+                       completion<detail::query_signature> done) {
+  const bool may_be_asked = topic == node_config::ping_topic || topic == node_config::copy_topic;
+  if (const auto error = objection_to_topic(impl, may_be_asked ? std::string_view{} : topic)) return done(error, 0);
+  impl.modules().cluster->async_query(std::move(topic), std::move(payload), std::move(options),
+                                      forwarding(std::move(done)));
+}
+
+void node::start_next_answer(detail::node_impl& impl, std::uint64_t query,
+                             completion<detail::progress_signature> done) {
+  if (!impl.is_running()) return done(errc::not_running, {});
+  impl.modules().cluster->async_next_answer(query, forwarding(std::move(done)));
+}
+
+void node::start_answer(detail::node_impl& impl, const membership::lent_query& asked, bytes payload,
+                        completion<detail::done_signature> done) {
+  if (!impl.is_running()) return done(errc::not_running);
+  impl.modules().cluster->async_answer(asked, std::move(payload), forwarding(std::move(done)));
+}
+
+void node::start_forget(detail::node_impl& impl, const node_id& member, completion<detail::done_signature> done) {
+  if (!impl.is_running()) return done(errc::not_running);
+  impl.modules().cluster->async_forget(member, forwarding(std::move(done)));
+}
+
+// --- data ---
+
+void node::start_read(detail::node_impl& impl, bytes key, replication::consistency level, call_options options,
+                      completion<detail::read_signature> done) {
+  if (!is_valid_call(key, options)) return done(errc::invalid_argument, {});
+  const detail::node_modules& modules = impl.modules();
+  const bool is_here = modules.replica != nullptr && modules.config.reads == read_routing::own_replica &&
+                       options.where().what() == replication::routing::kind::any;
+  if (is_here && level == replication::strong && options.after().is_none()) {
+    // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
+    // there, `as_of` is sure to include the erase.
+    const replication::local_read here = replication::replica_driver::of(*modules.replica)->try_read(key.text(), false);
+    if (here.found()) {
+      replication::read_result result;
+      result.value = here.value;
+      result.version = here.version;
+      result.as_of = here.as_of;
+      result.local = true;
+      return done({}, std::move(result));
+    }
+  }
+  modules.calls->read(std::move(key), level, options, std::move(done));
+}
+
+void node::start_write(detail::node_impl& impl, replication::write what, call_options options,
+                       completion<detail::write_signature> done) {
+  const detail::node_modules& modules = impl.modules();
+  if (!is_valid_call(what.key, options)) return done(errc::invalid_argument, {});
+  if (what.value.size() > modules.config.value_size_max) return done(errc::too_large, {});
+  modules.calls->write(std::move(what), options, std::move(done));
+}
+
+void node::start_backup(detail::node_impl& impl, replication::backup_sink to,
+                        completion<replication::backup_signature> done) {
+  if (impl.modules().replica == nullptr) return done(errc::not_serving, {});
+  replication::async_back_up(*impl.modules().replica, std::move(to), forwarding(std::move(done)));
+}
+
+void node::start_backup_file(detail::node_impl& impl, std::string path,
+                             completion<replication::backup_signature> done) {
+  if (impl.modules().replica == nullptr) return done(errc::not_serving, {});
+  replication::async_back_up(*impl.modules().replica, std::move(path), forwarding(std::move(done)));
+}
+
+// --- the chain ---
+
+void node::start_change_chain(detail::node_impl& impl, replication::view_change what, call_options options,
+                              completion<detail::done_signature> done) {
+  const detail::node_modules& modules = impl.modules();
+  if (modules.replica == nullptr) return done(errc::not_serving);
+  // Replicas that run with other keys may have the data that a restart gives up.
+  if (what.what == replication::view_change::kind::restart && !impl.take_disregard() && !options.ignore_other_keys() &&
+      !detail::lives_of(detail::settings_of(modules.config), modules.facts()).key_mismatches().empty())
+    return done(errc::unknown_key);
+  modules.replica->async_change(what, options.timeout(), forwarding(std::move(done)));
+}
+
+void node::start_replace_node(detail::node_impl& impl, const node_id& gone, const node_id& by, call_options options,
+                              completion<detail::done_signature> done) {
+  impl.replace_node(gone, by, options.timeout(), std::move(done));
+}
+
+void node::start_force_chain(detail::node_impl& impl, const force_options& how,
+                             completion<detail::force_signature> done) {
+  impl.force_chain(how, std::move(done));
+}
+
+void node::start_can_stop(detail::node_impl& impl, duration timeout, completion<detail::can_stop_signature> done) {
+  impl.can_stop(timeout, std::move(done));
+}
+
+// --- keys ---
+
+void node::use_key(std::uint8_t id, key_change how) {
+  cluster_keys& keys = needed_keys(impl_->modules().config);
+  const member_keys here = detail::keys_here(keys);
+  const std::vector<membership::member> all = members();
+  // Without the key, `use` fails, and says so.
+  if (how == key_change::checked && here.has(id)) {
+    auto lost = detail::cut_off_by_use(all, self().id, id);
+    if (!lost.empty()) throw members_cut_off{std::move(lost)};
+  }
+  keys.use(detail::decision_for(id, here.choice, all));
+}
+
+void node::retire_key(std::uint8_t id, key_change how) {
+  cluster_keys& keys = needed_keys(impl_->modules().config);
+  const std::uint8_t used = keys.choice().id;
+  if (how == key_change::checked && id != used) {
+    auto lost = detail::cut_off_by_retirement(members(), self().id, id, used);
+    if (!lost.empty()) throw members_cut_off{std::move(lost)};
+  }
+  keys.retire(id);
+}
+
+void use_key(node& at, std::uint8_t id, key_change how) {
+  at.use_key(id, how);
+}
+
+void retire_key(node& at, std::uint8_t id, key_change how) {
+  at.retire_key(id, how);
+}
+
+void disregard_other_keys(node& at) {
+  at.impl_->disregard_other_keys();
 }
 
 }  // namespace artillery

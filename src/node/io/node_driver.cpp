@@ -298,7 +298,7 @@ void node_impl::replace_node(const node_id& gone, const node_id& by, duration ti
 }
 
 void node_impl::force_chain(const force_options& how, completion<force_signature> when_over) {
-  const force_call call{next_call_++, how.older_copy(), take_disregard()};
+  const force_call call{next_call_++, how.older_copy(), take_disregard() || how.ignore_other_keys()};
   net::submit(shared_from_this(), [call, when_over = std::move(when_over)](node_impl& self) mutable {
     if (!self.is_up()) return when_over(errc::not_running, {});
     self.force_calls_.add(call.call, std::move(when_over));

@@ -11,7 +11,7 @@ namespace artillery::detail {
 struct force_call {
   call_id call = 0;
   bool accepts_older_copy = false;
-  bool disregards_keys = false;  ///< see `disregard_other_keys`
+  bool disregards_keys = false;  ///< see `force_options::ignore_other_keys`
 };
 
 /// Replaces a chain that has lost the majority of its voters for good. The new chain has the data that this node holds.

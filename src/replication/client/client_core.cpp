@@ -29,15 +29,8 @@ std::optional<time_point> answer_due_at(const client_request& read, const peer_t
 
 }  // namespace
 
-std::error_code client_core::check(const client_config& config) noexcept {
-  const bool sound =
-      !config.cluster.empty() && !config.replicas.empty() && config.replicas.size() <= view_replicas_max &&
-      config.value_size_max > 0 && config.writes_in_flight_max > 0 && config.write_bytes_in_flight_max > 0 &&
-      config.reads_in_flight_max > 0 && config.queue_max > 0 && config.attempt_timeout > duration{0} &&
-      config.silence_max > duration{0} && config.retry_min > duration{0} && config.retry_max >= config.retry_min &&
-      config.reconnect_min > duration{0} && config.reconnect_max >= config.reconnect_min &&
-      std::none_of(config.replicas.begin(), config.replicas.end(), [](const endpoint& at) { return at.is_none(); });
-  return sound ? std::error_code{} : make_error_code(errc::invalid_configuration);
+std::error_code client_core::check(const client_config& config) {
+  return config.validate().empty() ? std::error_code{} : make_error_code(errc::invalid_configuration);
 }
 
 client_core::client_core(const client_config& config, detail::random random)

@@ -56,7 +56,7 @@ class client_core {
 public:
   /// `check(config)` must have passed.
   client_core(const client_config& config, detail::random random);
-  [[nodiscard]] static std::error_code check(const client_config& config) noexcept;
+  [[nodiscard]] static std::error_code check(const client_config& config);
 
   /// Starts to look for the view. Calls made earlier wait for it.
   void start(time_point now, client_effects& out);

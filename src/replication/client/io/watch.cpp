@@ -148,16 +148,18 @@ watch initiation::make_watch(access chain, key_range range, const version& after
 }
 
 /// A strong read of no objects returns the position after which all later writes come.
-void initiation::start_watch(access chain, key_range range, completion_with<watch> when_over) {
+void initiation::start_watch(access chain, key_range range, const read_options& options,
+                             completion_with<watch> when_over) {
   if (const objection why = check_range(range)) return when_over(why.error, {});
+  if (options.timeout() <= duration{0}) return when_over(errc::invalid_argument, {});
   const asio::cancellation_slot slot = when_over.slot();
-  auto ended = [weak = std::weak_ptr{chain}, range = std::move(range), when_over = std::move(when_over)](
-                   std::error_code error, const query_result& now) mutable {
+  auto ended = [weak = std::weak_ptr{chain}, range = std::move(range), where = options.where(),
+                when_over = std::move(when_over)](std::error_code error, const query_result& now) mutable {
     const auto alive = weak.lock();
     if (error || alive == nullptr) return when_over(error ? error : make_error_code(errc::not_running), {});
-    when_over({}, make_watch(alive, range, now.found.as_of, {}));
+    when_over({}, make_watch(alive, range, now.found.as_of, where));
   };
-  chain->run_query(std::make_shared<query>(), strong, {},
+  chain->run_query(std::make_shared<query>(), strong, options,
                    {asio::bind_cancellation_slot(slot, std::move(ended)), chain->access_executor()});
 }
 

@@ -33,13 +33,13 @@ nlohmann::json backup_refusal(std::error_code error, const artillery::node& node
 }  // namespace
 
 void handle_backup(artillery::node& node, artillery::replication::backup_sink to, const reply_handler& done) {
-  artillery::async_back_up(node, std::move(to),
-                           [&node, done](std::error_code error, const artillery::replication::backup_info& backup) {
-                             if (error) return done(backup_refusal(error, node), std::nullopt);
-                             nlohmann::json reply = to_json(backup);
-                             reply["ok"] = true;
-                             done(std::move(reply), std::nullopt);
-                           });
+  node.async_back_up(std::move(to),
+                     [&node, done](std::error_code error, const artillery::replication::backup_info& backup) {
+                       if (error) return done(backup_refusal(error, node), std::nullopt);
+                       nlohmann::json reply = to_json(backup);
+                       reply["ok"] = true;
+                       done(std::move(reply), std::nullopt);
+                     });
 }
 
 }  // namespace tool::agent

@@ -155,7 +155,9 @@ void replace_node(artillery::node& node, const control::message& request, const 
 }
 
 void force_chain(artillery::node& node, const control::message& request, const reply_handler& done) {
-  const auto how = artillery::force_options{}.older_copy(request.head.value("older_copy", false));
+  const auto how = artillery::force_options{}
+                       .older_copy(request.head.value("older_copy", false))
+                       .ignore_other_keys(request.head.value("other_clusters", false));
   node.async_force_chain(how, [done](std::error_code error, const artillery::forced_chain& made) {
     using artillery::errc;
     if (!error)
@@ -190,7 +192,6 @@ void handle_chain(artillery::node& node, const control::message& request, const 
   const std::string change = text_field(request.head, "change");
   view_change what;
   std::string of;
-  if (request.head.value("other_clusters", false)) artillery::disregard_other_keys(node);
   if (change == "force") return force_chain(node, request, done);
   if (change == "replace") return replace_node(node, request, done);
   if (change == "repair") {
@@ -210,7 +211,8 @@ void handle_chain(artillery::node& node, const control::message& request, const 
       throw bad_field{"'change' must be one of add, remove, replace, promote, repair, restart and force"};
     }
   }
-  const artillery::call_options options{timeout_field(request.head)};
+  const auto options = artillery::call_options{timeout_field(request.head)}.ignore_other_keys(
+      request.head.value("other_clusters", false));
   node.async_change_chain(what, options, [done, what, of, &node](std::error_code error) {
     if (!error) return done({{"ok", true}}, std::nullopt);
     done(change_refusal(error, what, of, node), std::nullopt);

@@ -100,13 +100,13 @@ std::string change_keys(artillery::node& node, artillery::cluster_keys& keys, co
   const std::uint8_t id = key_field(request.head);
   if (change == "use") {
     require_key_here(keys, id);
-    artillery::use_key(node, id, how);
+    node.use_key(id, how);
     return "the members that have the key " + key_id_text(id) + " will use it: see `artillery key list`";
   }
   if (change != "retire") throw bad_field{"'change' must be one of install, use and retire"};
   const bool was_here = is_key_here(keys, id);
   // Also without the key: this writes the key file again, which may have failed before.
-  artillery::retire_key(node, id, how);
+  node.retire_key(id, how);
   if (!was_here) return "this agent does not have the key " + key_id_text(id) + ": see `artillery key list`";
   return "this agent does not accept the key " + key_id_text(id) + " any more. Run the same command at each agent";
 }
