@@ -73,7 +73,7 @@ if(ARTILLERY_TOOLS OR ARTILLERY_TESTS)
   artillery_find_library(CLI11 TARGET CLI11::CLI11 PACKAGE CLI11 PKG_CONFIG CLI11)
   artillery_check_dependency(CLI11 TITLE CLI11 TARGET CLI11::CLI11 VERSIONS 2.1 2.7 DEBIAN libcli11-dev
     PROBE "#include <CLI/App.hpp>\nint main() {}"
-    SOURCES tools/artillery/command_line_cluster.cpp tools/artillery/help_format.cpp
+    SOURCES tools/artillery/commands/agent.cpp tools/artillery/command_line/help_format.cpp
     WITHOUT "the artillery command and the simulator's command are left out")
 endif()
 

@@ -16,7 +16,7 @@ compile() {
 }
 
 succeeds compile tests/membership/cluster_foreign_test.cpp "$libraries/catch2"
-succeeds compile tools/artillery/command_line_cluster.cpp "$libraries/CLI"
+succeeds compile tools/artillery/commands/members.cpp "$libraries/CLI" -I"$source_tree/tools"
 succeeds compile tools/artillery/http/syntax.cpp "$libraries/httplib.h"
 succeeds compile src/rocksdb_store/rocksdb_store.cpp "$libraries/rocksdb"
 succeeds compile src/tls/keys/certificates.cpp "$openssl/openssl"

@@ -1,16 +1,33 @@
-#include "command_line.hpp"
-
 #include <net/if.h>
 
+#include <any>
 #include <initializer_list>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "artillery/version.hpp"
 #include "catch.hpp"
+#include "command_line/program.hpp"
+#include "commands/advertise.hpp"
+#include "commands/announce.hpp"
+#include "commands/answer.hpp"
+#include "commands/chain.hpp"
+#include "commands/discover.hpp"
+#include "commands/event.hpp"
+#include "commands/get.hpp"
+#include "commands/leave.hpp"
+#include "commands/lock.hpp"
+#include "commands/members.hpp"
+#include "commands/monitor.hpp"
+#include "commands/put_cas_del.hpp"
+#include "commands/query.hpp"
+#include "commands/reachability.hpp"
+#include "commands/seek.hpp"
+#include "commands/send.hpp"
+#include "commands/watch.hpp"
+#include "config/agent_options.hpp"
 #include "exit_code.hpp"
-#include "local_address.hpp"
+#include "network/local_address.hpp"
 
 namespace {
 
@@ -18,7 +35,7 @@ using namespace std::chrono_literals;
 
 template <class Options>
 Options parse(std::initializer_list<std::string> words) {
-  return std::get<Options>(tool::parse_command_line(std::vector<std::string>{words}));
+  return std::any_cast<Options>(tool::parse_command_line(std::vector<std::string>{words}).options);
 }
 
 /// Returns the text of the error, which must be a usage error.

@@ -1,14 +1,15 @@
 #include <CLI/Config.hpp>
+#include <any>
 #include <fstream>
 #include <sstream>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "catch.hpp"
-#include "command_line.hpp"
+#include "command_line/command.hpp"
+#include "config/agent_options.hpp"
+#include "config/event_script.hpp"
 #include "config/settings.hpp"
-#include "event_script.hpp"
 #include "exit_code.hpp"
 #include "scratch_directory.hpp"
 
@@ -18,7 +19,7 @@ tool::agent_options options_from_file(const std::string& text, std::vector<std::
   const tests::scratch_directory scratch;
   std::ofstream{scratch.file("agent.toml"), std::ios::binary} << text;
   words.insert(words.begin(), {"agent", "--config", scratch.file("agent.toml")});
-  return std::get<tool::agent_options>(tool::parse_command_line(words));
+  return std::any_cast<tool::agent_options>(tool::parse_command_line(words).options);
 }
 
 std::string mistake_in_file(const std::string& text, const std::vector<std::string>& words = {}) {

@@ -1,80 +1,79 @@
 # The whole command except the agent and main(). Tests and the demo use the same code.
 add_library(artillery_command STATIC
-  # The files that include CLI11 come first, so that they share one unit of the unity build.
-  command_line.cpp
-  command_line_agent.cpp
-  command_line_backup.cpp
-  command_line_bench.cpp
-  command_line_chain.cpp
-  command_line_cluster.cpp
-  command_line_config.cpp
-  command_line_discovery.cpp
-  command_line_key.cpp
-  command_line_objects.cpp
-  command_line_ranges.cpp
-  command_line_talk.cpp
-  command_line_transactions.cpp
+  # The files that include CLI11 come first, so that few units of the unity build include it.
+  command_line/help_format.cpp
+  command_line/message_options.cpp
+  command_line/network_options.cpp
+  command_line/object_options.cpp
+  command_line/program.cpp
+  command_line/shared_options.cpp
+  command_line/verbatim_words.cpp
+  commands/advertise.cpp
+  commands/agent.cpp
+  commands/announce.cpp
+  commands/answer.cpp
+  commands/backup_restore.cpp
+  commands/bench.cpp
+  commands/can_stop.cpp
+  commands/chain.cpp
+  commands/changes.cpp
+  commands/config.cpp
+  commands/discover.cpp
+  commands/event.cpp
+  commands/forget.cpp
+  commands/get.cpp
+  commands/join.cpp
+  commands/key.cpp
+  commands/leave.cpp
+  commands/lock.cpp
+  commands/members.cpp
+  commands/metrics.cpp
+  commands/monitor.cpp
+  commands/put_cas_del.cpp
+  commands/query.cpp
+  commands/reachability.cpp
+  commands/reload.cpp
+  commands/scan.cpp
+  commands/seek.cpp
+  commands/send.cpp
+  commands/status.cpp
+  commands/tags.cpp
+  commands/txn_add_append.cpp
+  commands/version.cpp
+  commands/watch.cpp
   config/agent_file.cpp
-  help_format.cpp
-  object_options.cpp
-  verbatim_words.cpp
-  backup_json.cpp
   bench/latencies.cpp
   bench/load.cpp
   bench/request_source.cpp
   bench/summary.cpp
   bench/workload.cpp
   byte_json.cpp
-  commands/announce.cpp
-  commands/announced_program.cpp
-  commands/backup.cpp
-  commands/bench.cpp
-  commands/can_stop.cpp
-  commands/chain.cpp
-  commands/cluster.cpp
-  commands/discover.cpp
-  commands/discovery_run.cpp
-  commands/file_content.cpp
-  commands/follow.cpp
-  commands/get.cpp
-  commands/inquiry.cpp
-  commands/key.cpp
-  commands/leave.cpp
-  commands/lock.cpp
-  commands/locked_program.cpp
-  commands/member_text.cpp
-  commands/metrics.cpp
-  commands/monitor.cpp
-  commands/object_messages.cpp
-  commands/objects.cpp
-  commands/progress_line.cpp
-  commands/ranges.cpp
-  commands/reachability.cpp
-  commands/reload.cpp
-  commands/replica_text.cpp
-  commands/seek.cpp
-  commands/status.cpp
-  commands/talk.cpp
-  commands/watch.cpp
+  config/event_script.cpp
   config/settings.cpp
+  config/suggestion.cpp
   control/arrival.cpp
   control/client.cpp
   control/listener.cpp
-  control/message.cpp
   control/lock_release.cpp
+  control/message.cpp
   control/reply.cpp
   control/socket_path.cpp
-  discovery_json.cpp
-  event_script.cpp
-  key_support.cpp
-  local_address.cpp
+  network/discovery_run.cpp
+  network/key_support.cpp
+  network/local_address.cpp
+  network/providers.cpp
   notation.cpp
+  output/backup_json.cpp
+  output/discovery_json.cpp
   output/event_text.cpp
+  output/member_text.cpp
   output/print.cpp
+  output/progress_line.cpp
   output/reader_watch.cpp
+  output/replica_text.cpp
   output/screen.cpp
   output/table.cpp
-  providers.cpp
+  output/version_line.cpp
   redis/client_table.cpp
   redis/commands.cpp
   redis/connection_commands.cpp
@@ -93,8 +92,12 @@ add_library(artillery_command STATIC
   redis/transaction_commands.cpp
   redis/words.cpp
   redis/workspace.cpp
-  suggestion.cpp
-  version_line.cpp
+  requests/follow.cpp
+  requests/inquiry.cpp
+  requests/object_messages.cpp
+  system/announced_program.cpp
+  system/file_content.cpp
+  system/locked_program.cpp
 )
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -102,14 +105,14 @@ target_link_libraries(artillery_command
   PUBLIC artillery_node artillery_support CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE artillery_warnings)
 # Only one file depends on each optional component, so that adding a component compiles little again.
-set_source_files_properties(key_support.cpp providers.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(network/key_support.cpp network/providers.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TARGET artillery_discovery_dht)
   target_link_libraries(artillery_command PRIVATE artillery_discovery_dht)
-  set_source_files_properties(providers.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_DHT)
+  set_source_files_properties(network/providers.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_DHT)
 endif()
 if(TARGET artillery_tls)
   target_link_libraries(artillery_command PRIVATE artillery_tls)
-  set_source_files_properties(key_support.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_TLS)
+  set_source_files_properties(network/key_support.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_TLS)
 endif()
 # Likewise for the commit. Git's log of HEAD changes with it, and lets CMake configure again.
 set(commit "")
@@ -120,10 +123,13 @@ endif()
 if(EXISTS "${PROJECT_SOURCE_DIR}/.git/logs/HEAD")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.git/logs/HEAD")
 endif()
-set_source_files_properties(version_line.cpp
+set_source_files_properties(output/version_line.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_DEFINITIONS "ARTILLERY_COMMIT=\"${commit}\"")
 # Always a unity build, since headers of the same few libraries take most of the compile time.
 set_target_properties(artillery_command PROPERTIES UNITY_BUILD ON CXX_EXTENSIONS OFF)
+if(NOT CMAKE_UNITY_BUILD_BATCH_SIZE STREQUAL "0")
+  set_target_properties(artillery_command PROPERTIES UNITY_BUILD_BATCH_SIZE 22)  # CLI11 in two units
+endif()
 
 artillery_program(artillery
   SOURCES

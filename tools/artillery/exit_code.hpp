@@ -31,4 +31,9 @@ private:
   exit_code code_;
 };
 
+/// Thrown for --help and --version: carries the text to print.
+struct help_requested {
+  std::string text;
+};
+
 }  // namespace tool

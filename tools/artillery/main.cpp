@@ -1,15 +1,14 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <any>
 #include <cstdio>
 #include <exception>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "agent/agent.hpp"
-#include "command_line.hpp"
-#include "commands/commands.hpp"
+#include "command_line/command.hpp"
 #include "exit_code.hpp"
 #include "output/print.hpp"
 
@@ -23,6 +22,12 @@ void open_standard_descriptors() {
   if (next >= 0) ::close(next);
 }
 
+tool::exit_code run_command(const tool::command& chosen) {
+  if (const auto* options = std::any_cast<tool::agent_options>(&chosen.options)) return tool::run(*options);
+  if (const auto* options = std::any_cast<tool::config_check_options>(&chosen.options)) return tool::run(*options);
+  return chosen.run(chosen.options);
+}
+
 int report(tool::exit_code code, const char* text) {
   tool::output::print_to_error("artillery: " + std::string{text} + '\n');
   return static_cast<int>(code);
@@ -33,8 +38,7 @@ int report(tool::exit_code code, const char* text) {
 int main(int count, char** words) {
   open_standard_descriptors();
   try {
-    const tool::command command = tool::parse_command_line({words + 1, words + count});
-    return static_cast<int>(std::visit([](const auto& options) { return tool::run(options); }, command));
+    return static_cast<int>(run_command(tool::parse_command_line({words + 1, words + count})));
   } catch (const tool::help_requested& help) {
     return std::fputs(help.text.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0;
   } catch (const tool::failure& failed) {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "exit_code.hpp"
-#include "key_support.hpp"
+#include "network/key_support.hpp"
 #include "notation.hpp"
 #include "output/event_text.hpp"
 

@@ -11,8 +11,8 @@
 #include "artillery/bytes.hpp"
 #include "artillery/replication/types.hpp"
 #include "base/codec/crc32c.hpp"
-#include "commands/file_content.hpp"
 #include "exit_code.hpp"
+#include "system/file_content.hpp"
 
 namespace demo {
 

@@ -8,9 +8,9 @@
 #include <memory>
 #include <thread>
 
-#include "command_line.hpp"
+#include "command_line/help_format.hpp"
+#include "command_line/parsed_option.hpp"
 #include "exit_code.hpp"
-#include "help_format.hpp"
 #include "notation.hpp"
 #include "run_words.hpp"
 

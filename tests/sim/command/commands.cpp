@@ -5,7 +5,6 @@
 #include <ostream>
 #include <variant>
 
-#include "command_line.hpp"
 #include "exit_code.hpp"
 #include "run_words.hpp"
 

@@ -6,7 +6,6 @@
 #include <iostream>
 #include <string_view>
 
-#include "command_line.hpp"
 #include "console.hpp"
 #include "exit_code.hpp"
 

@@ -7,9 +7,9 @@
 #include <optional>
 #include <utility>
 
-#include "command_line.hpp"
+#include "command_line/help_format.hpp"
+#include "command_line/parsed_option.hpp"
 #include "exit_code.hpp"
-#include "help_format.hpp"
 #include "notation.hpp"
 
 namespace study {

@@ -6,7 +6,8 @@
 #include <algorithm>
 #include <chrono>
 
-#include "command_line.hpp"
+#include "command_line/parsed_option.hpp"
+#include "exit_code.hpp"
 #include "measurement_options.hpp"
 #include "measurements.hpp"
 #include "notation.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/agent_options.hpp"
 #include "exit_code.hpp"
-#include "options.hpp"
 
 namespace tool {
 

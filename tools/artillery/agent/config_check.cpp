@@ -4,7 +4,7 @@
 #include "agent/agent.hpp"
 #include "agent/configuration.hpp"
 #include "config/agent_file.hpp"
-#include "local_address.hpp"
+#include "network/local_address.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
 

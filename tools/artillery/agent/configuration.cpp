@@ -11,7 +11,7 @@
 
 #include "config/settings.hpp"
 #include "control/socket_path.hpp"
-#include "key_support.hpp"
+#include "network/key_support.hpp"
 
 namespace tool::agent {
 

@@ -5,8 +5,8 @@
 
 #include "agent/events/agent_log.hpp"
 #include "artillery/node.hpp"
+#include "config/agent_options.hpp"
 #include "exit_code.hpp"
-#include "options.hpp"
 
 namespace tool::agent {
 

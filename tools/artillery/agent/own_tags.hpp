@@ -10,7 +10,7 @@
 #include "agent/events/agent_log.hpp"
 #include "agent/tag_file.hpp"
 #include "artillery/node.hpp"
-#include "options.hpp"
+#include "config/agent_options.hpp"
 
 namespace tool::agent {
 

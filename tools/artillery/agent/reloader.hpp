@@ -10,7 +10,7 @@
 #include "agent/own_tags.hpp"
 #include "agent/script_runner.hpp"
 #include "artillery/node.hpp"
-#include "options.hpp"
+#include "config/agent_options.hpp"
 
 namespace tool::agent {
 

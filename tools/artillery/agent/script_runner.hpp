@@ -13,7 +13,7 @@
 
 #include "agent/events/agent_log.hpp"
 #include "agent/events/report.hpp"
-#include "options.hpp"
+#include "config/agent_options.hpp"
 
 namespace tool::agent {
 

@@ -7,8 +7,8 @@
 #include <ctime>
 #include <utility>
 
-#include "commands/progress_line.hpp"
 #include "notation.hpp"
+#include "output/progress_line.hpp"
 
 namespace tool::bench {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "artillery/replication.hpp"
 #include "bench/figures.hpp"
+#include "bench/options.hpp"
 #include "bench/request_source.hpp"
-#include "options.hpp"
 
 namespace tool::bench {
 

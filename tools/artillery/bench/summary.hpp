@@ -4,7 +4,7 @@
 #include <string>
 
 #include "bench/figures.hpp"
-#include "options.hpp"
+#include "bench/options.hpp"
 
 namespace tool::bench {
 

@@ -1,8 +1,7 @@
 #include <algorithm>
-#include <chrono>
 
-#include "byte_json.hpp"
-#include "commands/commands.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/arrival.hpp"
 #include "control/client.hpp"
 #include "output/event_text.hpp"
@@ -14,6 +13,12 @@ namespace tool {
 namespace {
 
 using nlohmann::json;
+
+/// Whether a node can be stopped without loss.
+struct can_stop_options {
+  common_options common;
+  bool wait = false;
+};
 
 /// How long the agent waits for answers of the other agents of the chain. Healthy agents answer at once.
 constexpr artillery::duration answers_wait = std::chrono::seconds{1};
@@ -34,9 +39,7 @@ stop_answer ask(control::client& agent, const can_stop_options& options) {
           .votes = output::field_text(status, "vote_remark")};
 }
 
-}  // namespace
-
-exit_code run(const can_stop_options& options) {
+exit_code run_can_stop(const can_stop_options& options) {
   const artillery::time_point deadline = artillery::clock::now() + options.common.timeout;
   const std::string path = options.common.socket_path();
   control::client agent = options.wait ? control::connect_when_there(path, deadline) : control::client{path};
@@ -56,6 +59,26 @@ exit_code run(const can_stop_options& options) {
   if (can_stop) return exit_code::done;
   throw failure{options.wait ? exit_code::timed_out : exit_code::failed,
                 "do not stop any agent now: " + output::printable(missing)};
+}
+
+}  // namespace
+
+void add_can_stop_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<can_stop_options>();
+  CLI::App* can_stop =
+      app.add_subcommand("can-stop", "Tell whether any one agent of the chain can be stopped without loss");
+  can_stop->footer(
+      R"(Exit code 0: yes. Exit code 1: no; the message says what is missing, a complete copy or a voter. In a rolling
+restart, run this command after each restarted agent, before you stop the next one.
+
+Examples:
+  artillery can-stop
+  artillery can-stop --wait --timeout 10m && systemctl restart artillery)");
+  can_stop->add_flag("--wait", options->wait,
+                     "Wait until an agent can be stopped; exit code 4 if that takes longer than --timeout");
+  add_timeout_option(*can_stop, options->common);
+  add_common_options(*can_stop, options->common);
+  can_stop->callback([options, &chosen] { chosen = make_command<run_can_stop>(*options); });
 }
 
 }  // namespace tool

@@ -1,20 +1,19 @@
+#include "commands/discover.hpp"
+
 #include <algorithm>
 #include <asio/steady_timer.hpp>
-#include <chrono>
-#include <cstdint>
 #include <map>
-#include <nlohmann/json.hpp>
-#include <optional>
-#include <string>
+#include <system_error>
 #include <tuple>
 #include <utility>
 #include <variant>
 
 #include "byte_json.hpp"
-#include "commands/commands.hpp"
-#include "commands/discovery_run.hpp"
-#include "discovery_json.hpp"
-#include "notation.hpp"
+#include "command_line/network_options.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
+#include "network/discovery_run.hpp"
+#include "output/discovery_json.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/reader_watch.hpp"
@@ -206,10 +205,50 @@ std::string service_list::absence(const std::string& what) const {
   return what + ' ' + run_.where() + (others.empty() ? "" : ". " + others);
 }
 
+exit_code run_discover(const discover_options& options) {
+  return service_list{options}.run();
+}
+
+constexpr std::size_t types_max = 16;  // for which a beacon browses
+
 }  // namespace
 
-exit_code run(const discover_options& options) {
-  return service_list{options}.run();
+void add_discover_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<discover_options>();
+  CLI::App* discover = app.add_subcommand("discover", "List services on the network, and show changes");
+  discover->footer(
+      R"(On a terminal, shows a table that updates itself. Otherwise prints a line for each service that is found, changed or
+lost. Needs no agent. Agents announce themselves as artillery-node in their cluster, local-<user> by default.
+
+)" + provider_help() +
+      R"(
+
+Examples:
+  artillery discover
+  artillery discover printer --once -o json
+  artillery discover db --count 1 --timeout 30s      wait for a service
+  artillery discover --cluster shop artillery-node   list the agents of a cluster)");
+  const auto add_types = [options](const std::vector<std::string>& texts) {
+    for (const std::string& text : texts) options->types.push_back(parse_type(text));
+  };
+  discover->add_option_function<std::vector<std::string>>("TYPE", add_types, "Only services of these types")
+      ->type_name("TEXT");
+  discover->add_option_function<std::vector<std::string>>("--type", add_types, "The same as TYPE")
+      ->type_name("TEXT")
+      ->expected(1)
+      ->take_all();
+  discover->add_flag("--once", options->once,
+                     "Look for services for two seconds (or --timeout), list them, and end; exit code 4 if there are "
+                     "none");
+  add_stream_options(*discover, options->stream, nullptr);
+  add_discovery_options(*discover, options->common, "--discovery-port,--port");
+  discover->callback([options, &chosen] {
+    if (options->types.size() > types_max)
+      throw CLI::ValidationError(
+          "TYPE", std::to_string(options->types.size()) + " types: expected at most " + std::to_string(types_max));
+    chosen = make_command<run_discover>(*options);
+  });
+  take_one_value_each(*discover);
 }
 
 }  // namespace tool

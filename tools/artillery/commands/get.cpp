@@ -1,19 +1,25 @@
+#include "commands/get.hpp"
+
 #include <unistd.h>
 
+#include <cstdint>
 #include <functional>
+#include <string_view>
+#include <utility>
 
 #include "artillery/replication/large_values.hpp"
 #include "byte_json.hpp"
-#include "commands/commands.hpp"
-#include "commands/file_content.hpp"
-#include "commands/object_messages.hpp"
-#include "commands/progress_line.hpp"
+#include "command_line/object_options.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/client.hpp"
 #include "control/reply.hpp"
-#include "notation.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
+#include "output/progress_line.hpp"
 #include "output/table.hpp"
+#include "requests/object_messages.hpp"
+#include "system/file_content.hpp"
 
 namespace tool {
 
@@ -127,11 +133,44 @@ exit_code get_several(control::client& client, const get_options& options) {
   throw failure{exit_code::absent, "there is no object '" + output::printable(absent.front()) + "'" + others};
 }
 
-}  // namespace
-
-exit_code run(const get_options& options) {
+exit_code run_get(const get_options& options) {
   control::client client{options.common.socket_path()};
   return options.keys.size() == 1 ? get_one(client, options) : get_several(client, options);
+}
+
+}  // namespace
+
+void add_get_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<get_options>();
+  CLI::App* get = app.add_subcommand("get", "Read an object, or several at one moment");
+  get->footer(
+      R"(Consistency levels:
+  strong          linearizable (the default)
+  bounded:50ms    the value is at most 50 ms old
+  bounded:3       the value lacks at most 3 writes of the object
+  eventual        the newest value that this replica holds, acknowledged or not
+
+Examples:
+  artillery get limit
+  artillery get stock order/7
+  artillery get photo --output photo.jpg
+  artillery get limit --raw --consistency bounded:200ms)");
+  CLI::Option* keys = add_words(*get, "KEY", "Names of the objects")->required();
+  add_consistency_option(*get, options->consistency);
+  add_route_option(*get, options->route);
+  CLI::Option* raw = get->add_flag("--raw", options->raw, "Print only the value, byte for byte");
+  get->add_option("--output", options->output, "Write the value to this file")->type_name("FILE")->excludes(raw);
+  add_timeout_option(*get, options->common);
+  add_common_options(*get, options->common);
+  get->callback([options, keys, &chosen] {
+    for (const std::string& key : keys->results()) options->keys.push_back(checked_key("KEY", key));
+    if (options->keys.size() > 1 && (options->raw || !options->output.empty()))
+      throw CLI::ValidationError(options->raw ? "--raw" : "--output", "takes one value: expected one KEY");
+    if (options->raw && options->common.format != output_format::table)
+      throw CLI::ValidationError("--raw",
+                                 "prints only the value, so -o json and -o jsonl are not allowed: expected -o table");
+    chosen = make_command<run_get>(*options);
+  });
 }
 
 }  // namespace tool

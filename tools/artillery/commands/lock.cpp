@@ -1,21 +1,27 @@
+#include "commands/lock.hpp"
+
 #include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 
 #include "byte_json.hpp"
-#include "commands/caught_signals.hpp"
-#include "commands/commands.hpp"
-#include "commands/locked_program.hpp"
-#include "commands/object_messages.hpp"
-#include "commands/progress_line.hpp"
+#include "command_line/object_options.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
+#include "command_line/verbatim_words.hpp"
 #include "control/client.hpp"
 #include "control/lock_times.hpp"
 #include "control/reply.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
+#include "output/progress_line.hpp"
 #include "output/table.hpp"
+#include "requests/object_messages.hpp"
+#include "system/caught_signals.hpp"
+#include "system/locked_program.hpp"
 
 namespace tool {
 
@@ -138,9 +144,7 @@ void release_lock(control::client& client, const lock_options& options) {
   }
 }
 
-}  // namespace
-
-exit_code run(const lock_options& options) {
+exit_code run_lock(const lock_options& options) {
   control::client client{options.common.socket_path()};
   granted_lock held = acquire_lock(client, options);
   lock_deadlines deadlines{options.time_to_live};
@@ -159,6 +163,44 @@ exit_code run(const lock_options& options) {
     throw failure{exit_code::lock_lost, "the lock '" + output::printable(options.key) + "' is lost: " + failed.what() +
                                             (program ? ". The program was ended" : "")};
   }
+}
+
+}  // namespace
+
+void add_lock_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<lock_options>();
+  options->value = host_name() + ':' + std::to_string(::getpid());
+  CLI::App* lock = app.add_subcommand("lock", "Hold a lock while a program runs, or until the command is interrupted");
+  lock->footer(
+      R"(Waits until the object KEY is absent, and writes it. The object is erased when this command ends, or --ttl after its
+agent has failed. The command ends with the exit code of the program. Exit code 4: the lock was not free within --wait.
+Exit code 10: the lock was lost, and the program was ended.
+
+The program gets a fencing token, which is higher for each later holder: a version in $ARTILLERY_LOCK_TOKEN.
+
+Examples:
+  artillery lock nightly -- ./report.sh
+  artillery lock nightly --wait 0s -- ./report.sh
+  artillery lock maintenance --value "anna, until noon")");
+  add_object_key(*lock, options->key)->required();
+  CLI::Option* program = add_words(*lock, "PROGRAM", "Program to run, and its arguments; write -- before it");
+  const auto parse_ttl = duration_between(std::chrono::milliseconds{100});
+  add_parsed_option(*lock, "--ttl", options->time_to_live, parse_ttl, "100ms to 24h, such as 10s, 1m",
+                    "How long the lock outlasts a failed agent; choose well more than a failover takes")
+      ->type_name("DURATION")
+      ->default_str(to_text(options->time_to_live));
+  add_parsed_option(*lock, "--wait", options->wait, parse_duration, "0s to 24h, such as 0s, 30s, 5m",
+                    "How long to wait for another holder; by default there is no limit")
+      ->type_name("DURATION");
+  allow_any_text(
+      lock->add_option("--value", options->value, "Value of the object; by default the host's name and the process id"))
+      ->type_name("TEXT");
+  add_timeout_option(*lock, options->common);
+  add_common_options(*lock, options->common);
+  lock->callback([options, program, &chosen] {
+    options->program = program->results();
+    chosen = make_command<run_lock>(*options);
+  });
 }
 
 }  // namespace tool

@@ -1,8 +1,6 @@
-#include <nlohmann/json.hpp>
-#include <string>
-
 #include "artillery/prometheus.hpp"
-#include "commands/commands.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/client.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
@@ -14,6 +12,10 @@ namespace {
 
 using nlohmann::json;
 using output::field_text;
+
+struct metrics_options {
+  common_options common;
+};
 
 std::string metrics_text(const json& metrics) {
   output::table table{{"NAME", "VALUE", "KIND", "MEANING"}};
@@ -47,15 +49,29 @@ std::string prometheus_page(const json& reply) {
   return page.text();
 }
 
-}  // namespace
-
-exit_code run(const metrics_options& options) {
+exit_code run_metrics(const metrics_options& options) {
   control::client client{options.common.socket_path()};
   const json reply = client.request({{"op", "metrics"}}, options.common.timeout).head;
   const json metrics = reply.value("metrics", json::array());
   const bool is_page = options.common.format == output_format::prometheus;
   output::print_rows(options.common.format, metrics, is_page ? prometheus_page(reply) : metrics_text(metrics));
   return exit_code::done;
+}
+
+}  // namespace
+
+void add_metrics_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<metrics_options>();
+  CLI::App* metrics = app.add_subcommand("metrics", "Show all metrics of the agent, with their meaning");
+  metrics->footer(
+      R"(Prometheus reads the output of -o prometheus from a file, through the textfile collector of node_exporter.
+
+Examples:
+  artillery metrics
+  artillery metrics -o prometheus > artillery.prom.new && mv artillery.prom.new artillery.prom
+  artillery metrics -o jsonl | jq 'select(.name == "membership.dropped")')");
+  add_common_options_of_metrics(*metrics, options->common);
+  metrics->callback([options, &chosen] { chosen = make_command<run_metrics>(*options); });
 }
 
 }  // namespace tool

@@ -1,22 +1,19 @@
+#include "commands/reachability.hpp"
+
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
-#include <map>
-#include <nlohmann/json.hpp>
 #include <set>
-#include <string>
-#include <utility>
 
 #include "artillery/node/types.hpp"
 #include "byte_json.hpp"
-#include "commands/commands.hpp"
-#include "commands/inquiry.hpp"
-#include "commands/member_text.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/client.hpp"
-#include "notation.hpp"
 #include "output/event_text.hpp"
+#include "output/member_text.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
+#include "requests/inquiry.hpp"
 
 namespace tool {
 
@@ -122,9 +119,7 @@ std::string table_of(const findings& found) {
   return table.text();
 }
 
-}  // namespace
-
-exit_code run(const reachability_options& options) {
+exit_code run_reachability(const reachability_options& options) {
   const findings found = ask_all(options);
   const std::size_t silent = silent_in(found);
   json value{{"members", found.members},
@@ -135,6 +130,26 @@ exit_code run(const reachability_options& options) {
   for (const std::string& name : found.names_twice) value["names_twice"].push_back(bytes_to_json(name));
   output::print(options.common.format, value, table_of(found) + advice(found, options));
   return silent == 0 ? exit_code::done : exit_code::failed;
+}
+
+}  // namespace
+
+void add_reachability_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<reachability_options>();
+  options->common.timeout = std::chrono::seconds{5};
+  CLI::App* reachability = app.add_subcommand(
+      "reachability", "Send all members a query that each agent answers by itself, and list who did not answer");
+  reachability->footer(
+      R"(Checks that messages from this agent reach each member, and that the answers come back. The states of the members
+need not show that, because all members determine them together. Exit code 1: a member that is alive or suspected
+did not answer.
+
+Examples:
+  artillery reachability
+  artillery reachability --timeout 20s -o json | jq '.members[] | select(.after_ms == null)')");
+  add_query_timeout_option(*reachability, options->common);
+  add_common_options(*reachability, options->common);
+  reachability->callback([options, &chosen] { chosen = make_command<run_reachability>(*options); });
 }
 
 }  // namespace tool

@@ -1,7 +1,5 @@
-#include <nlohmann/json.hpp>
-#include <string>
-
-#include "commands/commands.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/arrival.hpp"
 #include "control/client.hpp"
 #include "output/event_text.hpp"
@@ -10,7 +8,15 @@
 
 namespace tool {
 
-exit_code run(const reload_options& options) {
+namespace {
+
+/// Makes the agent read its configuration file again.
+struct reload_options {
+  common_options common;
+  bool wait = false;  ///< for an agent that does not listen yet
+};
+
+exit_code run_reload(const reload_options& options) {
   const std::string path = options.common.socket_path();
   control::client agent = options.wait
                               ? control::connect_when_there(path, artillery::clock::now() + options.common.timeout)
@@ -19,6 +25,23 @@ exit_code run(const reload_options& options) {
   reply.erase("ok");
   output::print(options.common.format, reply, output::printable(output::field_text(reply, "explanation")) + '\n');
   return exit_code::done;
+}
+
+}  // namespace
+
+void add_reload_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<reload_options>();
+  CLI::App* reload = app.add_subcommand("reload", "Make the agent read its configuration file again");
+  reload->footer(
+      R"(Applies changes of advertise, log-level, on-event, on-event-timeout and tag, and new seeds. Names the other changes,
+which need a restart. A file with a mistake changes nothing. SIGHUP does the same, and reports to the agent's log.
+
+Examples:
+  artillery reload)");
+  reload->add_flag("--wait", options->wait, "Wait for an agent that does not listen yet");
+  add_timeout_option(*reload, options->common);
+  add_common_options(*reload, options->common);
+  reload->callback([options, &chosen] { chosen = make_command<run_reload>(*options); });
 }
 
 }  // namespace tool

@@ -1,13 +1,13 @@
-#include <nlohmann/json.hpp>
-#include <optional>
-#include <string>
-#include <system_error>
-#include <utility>
+#include "commands/seek.hpp"
 
-#include "commands/commands.hpp"
-#include "commands/discovery_run.hpp"
-#include "discovery_json.hpp"
-#include "notation.hpp"
+#include <system_error>
+
+#include "artillery/discovery/types.hpp"
+#include "command_line/network_options.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
+#include "network/discovery_run.hpp"
+#include "output/discovery_json.hpp"
 #include "output/print.hpp"
 
 namespace tool {
@@ -30,9 +30,7 @@ std::string addresses_text(const service& found, bool all) {
   return text;
 }
 
-}  // namespace
-
-exit_code run(const seek_options& options) {
+exit_code run_seek(const seek_options& options) {
   discovery_run discovery{options.common};
   std::optional<service> found;
   discovery.beacon().async_seek(options.type, options.timeout, [&](std::error_code error, service answer) {
@@ -44,6 +42,37 @@ exit_code run(const seek_options& options) {
   if (!found) throw failure{exit_code::timed_out, absence(options, discovery)};
   output::print(options.common.format, service_json(*found, {}), addresses_text(*found, options.all_addresses));
   return result;
+}
+
+}  // namespace
+
+void add_seek_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<seek_options>();
+  CLI::App* seek = app.add_subcommand("seek", "Find one service, and print its address");
+  seek->footer(
+      R"(Prints the address as HOST:PORT. If several services answer, prefers the one with the lowest load. Needs no agent.
+
+)" + provider_help() +
+      R"(
+
+Examples:
+  artillery seek printer
+  server=$(artillery seek db --timeout 10s) && psql "postgresql://$server/shop"
+  artillery seek db -o json)");
+  seek->add_option("TYPE", options->type, "Type of the service")->type_name("TEXT")->required();
+  const auto parse_timeout = duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1});
+  add_parsed_option(*seek, "--timeout", options->timeout, parse_timeout, "1ms to 1h, such as 500ms, 2s, 1m",
+                    "How long to look for a service; exit code 4 if there is none")
+      ->type_name("DURATION")
+      ->default_str(to_text(options->timeout));
+  seek->add_flag("--all-addresses", options->all_addresses,
+                 "Print all addresses of the service, a line for each, best first");
+  add_discovery_options(*seek, options->common, "--discovery-port,--port");
+  seek->callback([options, &chosen] {
+    (void)parse_type(options->type);
+    chosen = make_command<run_seek>(*options);
+  });
+  take_one_value_each(*seek);
 }
 
 }  // namespace tool

@@ -1,14 +1,11 @@
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-
 #include "byte_json.hpp"
-#include "commands/commands.hpp"
-#include "commands/replica_text.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/arrival.hpp"
 #include "control/client.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
+#include "output/replica_text.hpp"
 #include "output/table.hpp"
 
 namespace tool {
@@ -17,6 +14,12 @@ namespace {
 
 using nlohmann::json;
 using output::field_text;
+
+struct status_options {
+  common_options common;
+  bool wait = false;
+  bool counters = false;
+};
 
 json ask_status(control::client& agent, const status_options& options) {
   json reply = agent.request({{"op", "status"}, {"counters", options.counters}}, options.common.timeout).head;
@@ -38,7 +41,7 @@ std::string remark_of(bool is_formed, const std::string& remark) {
 }
 
 /// Prints what a command waits for, if that takes long.
-class progress_line {
+class wait_reporter {
 public:
   void show(const std::string& remark) {
     const artillery::time_point now = artillery::clock::now();
@@ -66,7 +69,7 @@ bool watch_chain(control::client& events, artillery::duration timeout) {
 
 /// Waits until the agent's chain serves. Returns nothing if the agent ended: another one may take its place.
 std::optional<json> wait_at(const std::string& path, const status_options& options, artillery::time_point deadline,
-                            progress_line& progress) {
+                            wait_reporter& progress) {
   // Subscribes to events before it reads the status, so that no change is missed.
   control::client agent = control::connect_when_there(path, deadline);
   control::client events{path};
@@ -93,7 +96,7 @@ std::optional<json> wait_at(const std::string& path, const status_options& optio
 /// Waits until the agent runs and its chain is in force, and returns the status.
 json wait_for_chain(const status_options& options) {
   const artillery::time_point deadline = artillery::clock::now() + options.common.timeout;
-  progress_line progress;
+  wait_reporter progress;
   while (true) {
     if (auto status = wait_at(options.common.socket_path(), options, deadline, progress)) return *status;
   }
@@ -146,15 +149,30 @@ std::string status_text(const json& status) {
   return listing.text();
 }
 
-}  // namespace
-
-exit_code run(const status_options& options) {
+exit_code run_status(const status_options& options) {
   const json status = options.wait ? wait_for_chain(options) : [&] {
     control::client agent{options.common.socket_path()};
     return ask_status(agent, options);
   }();
   output::print(options.common.format, status, status_text(status));
   return exit_code::done;
+}
+
+}  // namespace
+
+void add_status_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<status_options>();
+  CLI::App* status = app.add_subcommand("status", "Show the state of the agent and its chain");
+  status->footer(R"(Examples:
+  artillery status
+  artillery status --wait --timeout 1m        wait until the agent serves reads and writes
+  artillery status -o json | jq .replica.commit)");
+  status->add_flag("--wait", options->wait,
+                   "Wait until the agent has started and its chain is in force, at most --timeout");
+  status->add_flag("--counters", options->counters, "Also show all metrics");
+  add_timeout_option(*status, options->common);
+  add_common_options(*status, options->common);
+  status->callback([options, &chosen] { chosen = make_command<run_status>(*options); });
 }
 
 }  // namespace tool

@@ -1,22 +1,19 @@
+#include "commands/watch.hpp"
+
 #include <algorithm>
-#include <array>
-#include <chrono>
 #include <cstdint>
 #include <map>
-#include <nlohmann/json.hpp>
-#include <string>
 #include <utility>
-#include <vector>
 
-#include "commands/commands.hpp"
-#include "commands/follow.hpp"
-#include "commands/member_text.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "control/client.hpp"
-#include "notation.hpp"
 #include "output/event_text.hpp"
+#include "output/member_text.hpp"
 #include "output/print.hpp"
 #include "output/screen.hpp"
 #include "output/table.hpp"
+#include "requests/follow.hpp"
 
 namespace tool {
 
@@ -100,14 +97,30 @@ exit_code watch_as_lines(const watch_options& options, control::client& events, 
   });
 }
 
-}  // namespace
-
 /// Subscribes to events before it lists the members, so that no change is missed.
-exit_code run(const watch_options& options) {
+exit_code run_watch(const watch_options& options) {
   control::client events = subscribe(options.common, {{"kinds", {"member"}}});
   control::client asks{options.common.socket_path()};
   const bool is_live = options.common.format == output_format::table && output::screen();
   return is_live ? watch_on_screen(options, events, asks) : watch_as_lines(options, events, asks);
+}
+
+}  // namespace
+
+void add_watch_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<watch_options>();
+  CLI::App* watch = app.add_subcommand("watch", "Show a live table of the members, until interrupted");
+  watch->footer(
+      R"(On a terminal the table is redrawn with each change. It shows the state of each member, for how long it has been in
+that state, and its tags. Members that failed or left are shown until the agent forgets them. Without a terminal, or
+with -o json or jsonl, the command prints a line for each member, then a line for each change.
+
+Examples:
+  artillery watch
+  artillery watch -o jsonl | jq --unbuffered -r '.event + " " + .member.name')");
+  add_stream_options(*watch, options->stream, nullptr);
+  add_common_options(*watch, options->common);
+  watch->callback([options, &chosen] { chosen = make_command<run_watch>(*options); });
 }
 
 }  // namespace tool

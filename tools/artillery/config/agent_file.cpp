@@ -1,16 +1,17 @@
 #include "config/agent_file.hpp"
 
 #include <algorithm>
+#include <any>
 #include <cctype>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
-#include "command_line.hpp"
+#include "command_line/verbatim_words.hpp"
+#include "commands/agent.hpp"
 #include "config/settings.hpp"
 #include "suggestion.hpp"
-#include "verbatim_words.hpp"
 
 namespace tool::config {
 
@@ -19,7 +20,7 @@ namespace {
 /// The definitions of the agent's options, for one parse.
 struct agent_definitions {
   explicit agent_definitions(bool has_read_file) {
-    add_agent_command(program, chosen, has_read_file);
+    define_agent(program, chosen, has_read_file);
     keep_words_verbatim(program);
     agent = program.get_subcommand("agent");
   }
@@ -176,7 +177,7 @@ agent_options read_agent_options(const std::string& path, const std::vector<std:
     values = option->results();
     if (values.empty() && !option->get_default_str().empty()) values = {option->get_default_str()};
   }
-  agent_options options = std::get<agent_options>(std::move(all.chosen).value());
+  auto options = std::any_cast<agent_options>(std::move(all.chosen.value().options));
   options.config = std::move(source);
   return options;
 }

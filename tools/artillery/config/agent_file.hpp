@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "config/agent_options.hpp"
 #include "exit_code.hpp"
-#include "options.hpp"
 
 namespace tool::config {
 

@@ -28,7 +28,7 @@
 #include "http/node_facts.hpp"
 #include "http/page.hpp"
 #include "http/page_state.hpp"
-#include "local_address.hpp"
+#include "network/local_address.hpp"
 #include "output/table.hpp"
 
 namespace tool::http {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "options.hpp"
+#include "output/format.hpp"
 
 namespace tool::output {
 

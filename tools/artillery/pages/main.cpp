@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "command_line.hpp"
+#include "command_line/program.hpp"
 #include "pages/completion.hpp"
 #include "pages/manual_page.hpp"
 

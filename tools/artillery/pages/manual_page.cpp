@@ -5,7 +5,8 @@
 #include <vector>
 
 #include "artillery/version.hpp"
-#include "command_line.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
 #include "pages/description.hpp"
 
 namespace tool::pages {

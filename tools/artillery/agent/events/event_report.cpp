@@ -5,8 +5,8 @@
 
 #include "agent/events/report.hpp"
 #include "byte_json.hpp"
-#include "discovery_json.hpp"
 #include "notation.hpp"
+#include "output/discovery_json.hpp"
 
 namespace tool::agent {
 

@@ -4,7 +4,7 @@
 
 #include "agent/events/line_writer.hpp"
 #include "agent/events/report.hpp"
-#include "options.hpp"
+#include "output/format.hpp"
 
 namespace tool::agent {
 

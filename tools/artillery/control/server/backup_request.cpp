@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "artillery/node/backup.hpp"
-#include "backup_json.hpp"
 #include "control/reply.hpp"
 #include "control/server/handlers.hpp"
+#include "output/backup_json.hpp"
 
 // A backup of the chain, which a session sends piece by piece.
 

@@ -7,8 +7,8 @@
 #include "control/reply.hpp"
 #include "control/server/object_replies.hpp"
 #include "control/server/request_fields.hpp"
+#include "control/transaction_words.hpp"
 #include "notation.hpp"
-#include "transaction_words.hpp"
 
 namespace tool::agent {
 

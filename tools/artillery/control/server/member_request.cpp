@@ -14,7 +14,7 @@
 #include "control/server/handlers.hpp"
 #include "control/server/member_lookup.hpp"
 #include "control/server/request_fields.hpp"
-#include "local_address.hpp"
+#include "network/local_address.hpp"
 
 // Requests that show or change the member list, and this member's tags and address.
 

@@ -13,8 +13,8 @@
 #include "control/server/handlers.hpp"
 #include "control/server/object_replies.hpp"
 #include "control/server/request_fields.hpp"
+#include "control/transaction_words.hpp"
 #include "notation.hpp"
-#include "transaction_words.hpp"
 
 // Reads, scans, writes and transactions.
 

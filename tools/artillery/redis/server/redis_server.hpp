@@ -10,7 +10,7 @@
 
 #include "agent/connection_acceptor.hpp"
 #include "artillery/endpoint.hpp"
-#include "options.hpp"
+#include "config/agent_options.hpp"
 #include "redis/server/redis_service.hpp"
 #include "redis/server/redis_session.hpp"
 

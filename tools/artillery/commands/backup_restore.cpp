@@ -1,0 +1,223 @@
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <system_error>
+
+#include "artillery/node/backup.hpp"
+#include "command_line/program.hpp"
+#include "command_line/shared_options.hpp"
+#include "control/client.hpp"
+#include "control/reply.hpp"
+#include "output/backup_json.hpp"
+#include "output/event_text.hpp"
+#include "output/print.hpp"
+#include "output/progress_line.hpp"
+#include "output/table.hpp"
+#include "system/caught_signals.hpp"
+
+namespace tool {
+
+namespace {
+
+using artillery::replication::backup_result;
+using nlohmann::json;
+
+/// Writes a backup of the chain.
+struct backup_options {
+  common_options common;
+  std::string file;                      ///< `-`: standard output
+  std::optional<std::string> directory;  ///< is read in place of an agent's data
+  bool confirmed = false;                ///< --yes was given
+};
+
+/// Prepares a directory with a backup, or checks the backup. Needs no agent.
+struct restore_options {
+  std::string file;  ///< `-`: standard input
+  std::string directory;
+  bool checks = false;  ///< changes nothing
+  output_format format = output_format::table;
+};
+
+/// Prints what is in a backup, and then `advice`.
+void print_backup(output_format format, const json& backup, const std::string& advice) {
+  output::listing lines;
+  if (const std::string cluster = output::field_text(backup, "cluster"); !cluster.empty())
+    lines.add("cluster", cluster);
+  lines.add("begun at", backup.value("begun_at", ""));
+  lines.add("newest record", backup.value("last", ""));
+  lines.add("objects", std::to_string(backup.value("objects", std::uint64_t{0})));
+  lines.add("size", to_size_text(backup.value("bytes", std::uint64_t{0})));
+  output::print(format, backup, lines.text() + advice);
+}
+
+[[noreturn]] void fail_to_write(const std::string& file, std::error_code error) {
+  const std::string remedy = error == std::errc::operation_not_supported
+                                 ? ": it is not a regular file. `artillery backup -` writes to standard output"
+                             : error == artillery::errc::already_running ? ": another backup writes the same file"
+                                                                         : ": " + error.message();
+  throw failure{exit_code::failed, "cannot write " + file + remedy};
+}
+
+void show_reading(progress_line& progress, std::uint64_t bytes_read, std::uint64_t bytes_in_all) {
+  const std::string share =
+      bytes_in_all == 0 ? "" : " (" + std::to_string(100 * bytes_read / std::max(bytes_in_all, bytes_read)) + " %)";
+  progress.show("read " + to_size_text(bytes_read) + share);
+}
+
+std::string what_may_be_missing(const artillery::directory_backup& found) {
+  const artillery::replication::version& last = found.info.last;
+  std::string text = "The log in " + found.log + " ends with record " + std::to_string(last.seq) + " of epoch " +
+                     std::to_string(last.epoch) +
+                     ".\nThe backup lacks all writes that the chain acknowledged after that record. If other replicas "
+                     "have left\ndirectories, use the one with the highest epoch, and then the highest record.\n";
+  const std::uint64_t doubtful = last.seq - found.committed.seq;
+  if (doubtful == 0) return text;
+  return text + "The backup includes the last " + (doubtful == 1 ? "record" : std::to_string(doubtful) + " records") +
+         " of the log, which may never have been acknowledged.\n";
+}
+
+/// Keeps signals from ending the process, so that the command can remove its incomplete file.
+support::file_descriptor catch_interrupts() {
+  std::signal(SIGXFSZ, SIG_IGN);
+  return catch_signals({SIGINT, SIGTERM, SIGHUP});
+}
+
+exit_code back_up_without_agent(const backup_options& options, const std::string& directory) {
+  std::optional<progress_line> progress{std::in_place};
+  const bool writes_file = options.confirmed && options.file != "-";
+  const support::file_descriptor interrupts = writes_file ? catch_interrupts() : support::file_descriptor{};
+  const auto show = [&](std::uint64_t done, std::uint64_t all) {
+    if (pollfd caught{interrupts.number(), POLLIN, 0}; ::poll(&caught, 1, 0) > 0) throw control::interrupted{};
+    show_reading(*progress, done, all);
+  };
+  const auto pass_on = [&options](const artillery::bytes& piece) {
+    if (options.confirmed) output::write(piece.text());
+    return std::error_code{};
+  };
+  const artillery::directory_backup made = writes_file ? artillery::back_up_directory(directory, options.file, show)
+                                                       : artillery::back_up_directory(directory, pass_on, show);
+  progress.reset();
+  if (made.error) throw failure{exit_code::failed, made.explanation};
+  output::print_to_error(what_may_be_missing(made));
+  if (!options.confirmed) {
+    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
+    return exit_code::not_confirmed;
+  }
+  if (!writes_file) return exit_code::done;
+  json backup = to_json(made.info);
+  backup["file"] = options.file;
+  backup["log"] = made.log;
+  backup["unconfirmed_records"] = made.info.last.seq - made.committed.seq;
+  print_backup(options.common.format, backup, {});
+  return exit_code::done;
+}
+
+exit_code run_backup(const backup_options& options) {
+  const bool is_output = options.file == "-";
+  if (is_output && ::isatty(STDOUT_FILENO) == 1)
+    throw failure{exit_code::wrong_use, "a backup is not text: redirect standard output to a file or another program"};
+  if (options.directory) return back_up_without_agent(options, *options.directory);
+  const support::file_descriptor interrupts = catch_interrupts();
+  control::client client{options.common.socket_path()};
+  client.interrupt_on(interrupts.number());
+  artillery::replication::backup_file file{options.file};
+  progress_line progress;
+  std::uint64_t size = 0;
+  control::message reply = client.request({{"op", "backup"}}, options.common.timeout);
+  while (reply.head.value("more", false)) {
+    if (is_output) output::write(reply.body);
+    const auto error = is_output ? std::error_code{} : file.write(artillery::as_bytes(reply.body));
+    if (error) fail_to_write(options.file, error);
+    size += reply.body.size();
+    progress.show("backup: " + to_size_text(size));
+    reply = client.receive(artillery::clock::now() + options.common.timeout);
+    control::require_ok(reply.head);
+  }
+  if (is_output) return exit_code::done;
+  if (const auto error = file.finish()) fail_to_write(options.file, error);
+  reply.head.erase("ok");
+  reply.head["file"] = options.file;
+  print_backup(options.common.format, reply.head, {});
+  return exit_code::done;
+}
+
+exit_code run_restore(const restore_options& options) {
+  const std::string file = options.file == "-" ? "/dev/stdin" : options.file;
+  std::optional<progress_line> progress{std::in_place};
+  const auto show = [&progress](std::uint64_t done, std::uint64_t all) { show_reading(*progress, done, all); };
+  const backup_result result = options.checks ? artillery::replication::check_backup(file, show)
+                                              : artillery::restore_backup(file, options.directory, show);
+  progress.reset();
+  if (result.error) throw failure{exit_code::failed, result.explanation};
+  json backup = to_json(result.info);
+  backup["file"] = options.file;
+  if (!options.checks) backup["directory"] = options.directory;
+  const std::string advice = "Now start an agent with --dir " + options.directory +
+                             ", and the others of the new chain with empty directories. They copy the data.\n";
+  print_backup(options.format, backup, options.checks ? "" : advice);
+  return exit_code::done;
+}
+
+}  // namespace
+
+void add_backup_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<backup_options>();
+  options->common.timeout = std::chrono::minutes{1};
+  CLI::App* backup =
+      app.add_subcommand("backup", "Write all objects of the running chain, or of a directory, to a file");
+  backup->footer(
+      R"(The backup contains every write that was acknowledged before the command. Reads and writes continue. Run it at any
+agent that has a replica. FILE appears only when it is complete and on the disk; an existing one is then replaced.
+
+With --dir no agent is needed. The backup has what one replica had in its directory, which may be less than the chain
+has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and ends with 8.
+
+Examples:
+  artillery backup shop.backup
+  artillery backup - | zstd > shop.backup.zst
+  artillery backup shop.backup --dir /var/lib/artillery --yes
+  artillery restore shop.backup --check          check the file, and show what is in it)");
+  backup->add_option("FILE", options->file, "File to write; - writes to standard output")
+      ->type_name("FILE")
+      ->required();
+  CLI::Option* directory = backup
+                               ->add_option_function<std::string>(
+                                   "--dir", [options](const std::string& path) { options->directory = path; },
+                                   "Directory of an agent that does not run, or a folder aside-* that an alarm names")
+                               ->type_name("DIR");
+  backup->add_flag("--yes", options->confirmed, "Confirm --dir, after reading what may be missing")->needs(directory);
+  add_timeout_option(*backup, options->common);
+  add_common_options(*backup, options->common);
+  backup->callback([options, &chosen] { chosen = make_command<run_backup>(*options); });
+}
+
+void add_restore_command(CLI::App& app, std::optional<command>& chosen) {
+  auto options = std::make_shared<restore_options>();
+  CLI::App* restore = app.add_subcommand("restore", "Found a new chain with a backup, or check a backup");
+  restore->footer(
+      R"(Prepares the directory of one agent, which then founds a new chain with the data of the backup. Restore at one
+machine only: the other agents start with empty directories, and copy the data. No agent may run in the directory, and
+the old chain may not run in the same cluster.
+
+Examples:
+  artillery restore shop.backup --dir /var/lib/artillery
+  artillery agent --name a --expect 3 --dir /var/lib/artillery       likewise b and c, with empty directories
+  zstd -dc shop.backup.zst | artillery restore - --dir /var/lib/artillery
+  artillery restore shop.backup --check                              check the file, and show what is in it)");
+  restore->add_option("FILE", options->file, "The backup; - reads it from standard input")
+      ->type_name("FILE")
+      ->required();
+  CLI::Option* directory =
+      restore->add_option("--dir", options->directory, "Directory of the agent, empty or new")->type_name("DIR");
+  CLI::Option* check =
+      restore->add_flag("--check", options->checks, "Only read the file, and show what is in it")->excludes(directory);
+  add_format_option(*restore, options->format);
+  restore->callback([options, directory, check, &chosen] {
+    if (directory->empty() && check->empty()) throw CLI::RequiredError("--dir (or --check)");
+    chosen = make_command<run_restore>(*options);
+  });
+}
+
+}  // namespace tool
