@@ -30,7 +30,7 @@
 #include "artillery/replication/types.hpp"
 
 namespace artillery::detail {
-struct backup_access;
+struct replica_access;
 }
 
 /// Chain replication with apportioned queries (CRAQ: Terrace & Freedman, USENIX ATC 2009). Every replica of a chain
@@ -185,6 +185,10 @@ public:
   auto async_read(bytes key, consistency level, duration timeout, Token&& token);
   template <class Token>
   auto async_read(bytes key, consistency level, const session_token& after, duration timeout, Token&& token);
+  /// Overload that takes the timeout and the session token from `read_options`. It ignores `read_options::where`: this
+  /// replica answers.
+  template <std::convertible_to<read_options> Options, class Token>
+  auto async_read(bytes key, consistency level, const Options& options, Token&& token);
 
   /// Requests a change of the chain, in addition to the chain's own repairs. Send requests for `add` and `promote` to
   /// the tail. A replica accepts the request to remove itself.
@@ -247,12 +251,11 @@ private:
                           detail::completion<run_signature> done);
   static void start_next_event(const std::shared_ptr<replica_driver>& self, detail::completion<event_signature> done);
   static void start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
-                         const session_token& after, duration timeout, detail::completion<read_signature> done);
+                         const read_options& options, detail::completion<read_signature> done);
   static void start_change(const std::shared_ptr<replica_driver>& self, view_change what, duration timeout,
                            detail::completion<change_signature> done);
 
-  friend struct detail::backup_access;
-  friend class replica_driver;
+  friend struct detail::replica_access;
 
   std::shared_ptr<replica_driver> binding_;
 };
@@ -418,11 +421,16 @@ auto replica::async_read(bytes key, consistency level, duration timeout, Token&&
 
 template <class Token>
 auto replica::async_read(bytes key, consistency level, const session_token& after, duration timeout, Token&& token) {
-  return detail::initiate<read_signature>(
-      std::forward<Token>(token), get_executor(),
-      [self = binding_, key = std::move(key), level, after, timeout](detail::completion<read_signature> done) mutable {
-        start_read(self, std::move(key), level, after, timeout, std::move(done));
-      });
+  return async_read(std::move(key), level, read_options{timeout}.after(after), std::forward<Token>(token));
+}
+
+template <std::convertible_to<read_options> Options, class Token>
+auto replica::async_read(bytes key, consistency level, const Options& options, Token&& token) {
+  return detail::initiate<read_signature>(std::forward<Token>(token), get_executor(),
+                                          [self = binding_, key = std::move(key), level, given = read_options{options}](
+                                              detail::completion<read_signature> done) mutable {
+                                            start_read(self, std::move(key), level, given, std::move(done));
+                                          });
 }
 
 template <class Token>

@@ -28,8 +28,8 @@ artillery_library(replication
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
-    io/copier.cpp io/replica.cpp io/replica_backup.cpp io/replica_disk.cpp io/replica_driver.cpp io/replica_engine.cpp
-    io/replica_reads.cpp io/replica_store.cpp
+    io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/embedding.cpp io/engine_writer.cpp io/read_front.cpp
+    io/replica.cpp io/replica_driver.cpp io/store_session.cpp
     register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp

@@ -92,7 +92,7 @@ using backup_signature = void(std::error_code, backup_info);
 
 namespace artillery::detail {
 
-struct backup_access {
+struct replica_access {
   [[nodiscard]] static const auto& of(const replication::replica& one) noexcept { return one.binding_; }
 };
 void start_backup(const std::shared_ptr<replication::replica_driver>& from, replication::backup_sink to,
@@ -116,7 +116,7 @@ template <class Token>
 auto async_back_up(const replica& from, backup_sink to, Token&& token) {
   return detail::initiate<backup_signature>(
       std::forward<Token>(token), from.get_executor(),
-      [self = detail::backup_access::of(from), to = std::move(to)](detail::completion<backup_signature> done) mutable {
+      [self = detail::replica_access::of(from), to = std::move(to)](detail::completion<backup_signature> done) mutable {
         detail::start_backup(self, std::move(to), std::move(done));
       });
 }
@@ -125,7 +125,7 @@ auto async_back_up(const replica& from, backup_sink to, Token&& token) {
 template <class Token>
 auto async_back_up(const replica& from, std::string path, Token&& token) {
   return detail::initiate<backup_signature>(std::forward<Token>(token), from.get_executor(),
-                                            [self = detail::backup_access::of(from), path = std::move(path)](
+                                            [self = detail::replica_access::of(from), path = std::move(path)](
                                                 detail::completion<backup_signature> done) mutable {
                                               detail::start_backup(self, std::move(path), std::move(done));
                                             });

@@ -14,7 +14,7 @@ namespace artillery::replication {
 /// Default timeout of a read, a write or a change of the chain.
 inline constexpr duration default_timeout = std::chrono::seconds{5};
 
-/// Options of a client's read.
+/// Options of a read at a client or a replica.
 class read_options {
 public:
   read_options() noexcept {}

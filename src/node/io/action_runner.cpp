@@ -7,8 +7,7 @@
 #include <variant>
 
 #include "node/module_configs.hpp"
-#include "replication/client/io/client_driver.hpp"
-#include "replication/io/replica_driver.hpp"
+#include "replication/io/embedding.hpp"
 
 namespace artillery::detail {
 
@@ -140,7 +139,7 @@ void action_runner::perform(action::found_register& what) {
 void action_runner::perform(action::use_voters& what) {
   if (const auto error = modules_.authority->change_voters(std::move(what.voters)))
     modules_.log(log_level::error, "the chain's voters cannot be used: " + error.message());
-  if (what.is_other_chain) replication::replica_driver::of(*modules_.replica)->forget_view();
+  if (what.is_other_chain) replication::embedding::forget_view(*modules_.replica);
 }
 
 void action_runner::perform(action::follow_voters& what) {
@@ -190,9 +189,7 @@ void action_runner::perform(action::start_client& what) {
   const auto client = std::make_shared<replication::client>(modules_.executor, std::move(config),
                                                             replication::client_options{node.log, node.keys});
   client->set_detours(detours_);
-  if (modules_.replica != nullptr)
-    replication::client_driver::of(*client)->set_shortcut(what.own_replica,
-                                                          replication::replica_driver::of(*modules_.replica));
+  if (modules_.replica != nullptr) replication::embedding::set_shortcut(*client, what.own_replica, *modules_.replica);
   modules_.calls->inherit_writes_of(*client);
   modules_.set_client(client);
   life_.run_client(*client);
@@ -204,7 +201,7 @@ void action_runner::perform(action::move_client& what) {
 }
 
 void action_runner::perform(action::bind_client& what) {
-  replication::client_driver::of(*modules_.client())->stay_with_chain(what.epoch);
+  replication::embedding::stay_with_chain(*modules_.client(), what.epoch);
 }
 
 void action_runner::perform(action::drop_client& /*what*/) {

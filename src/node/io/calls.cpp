@@ -7,8 +7,7 @@
 #include <utility>
 
 #include "net/driver.hpp"
-#include "replication/client/io/client_driver.hpp"
-#include "replication/io/replica_driver.hpp"
+#include "replication/io/embedding.hpp"
 
 namespace artillery::detail {
 
@@ -107,10 +106,10 @@ public:
 
 private:
   void ask(const replication::replica& own, const replication::read_options& options, done then) override {
-    replication::replica_driver::of(own)->read(key_, level_, options.after(), options.timeout(), std::move(then));
+    replication::embedding::read(own, key_, level_, options, std::move(then));
   }
   void ask(const replication::client& others, const replication::read_options& options, done then) override {
-    replication::client_driver::of(others)->read(key_, level_, options, std::move(then));
+    replication::embedding::read(others, key_, level_, options, std::move(then));
   }
 
   bytes key_;
@@ -125,10 +124,10 @@ public:
 
 private:
   void ask(const replication::replica& own, const replication::read_options& options, done then) override {
-    replication::replica_driver::of(own)->run_query(asked_, level_, options, std::move(then));
+    replication::embedding::run_query(own, asked_, level_, options, std::move(then));
   }
   void ask(const replication::client& others, const replication::read_options& options, done then) override {
-    replication::client_driver::of(others)->run_query(asked_, level_, options, std::move(then));
+    replication::embedding::run_query(others, asked_, level_, options, std::move(then));
   }
 
   std::shared_ptr<const replication::query> asked_;
@@ -155,8 +154,8 @@ public:
       : call_of{options.timeout(), std::move(when_over)}, plan_{std::move(plan)}, options_{options} {}
 
   void begin(const call_targets& with, const std::shared_ptr<call_table>& table, std::uint64_t number) override {
-    replication::client_driver::of(*with.client)
-        ->run_plan(plan_, options_.timeout(time_left()), {handler(table, number), table->any_executor()});
+    replication::embedding::run_plan(*with.client, plan_, options_.timeout(time_left()),
+                                     {handler(table, number), table->any_executor()});
   }
 
 private:
@@ -196,17 +195,16 @@ void call_table::write(replication::write&& what, const replication::write_optio
                        completion<replication::write_signature> done) {
   if (!done.slot().is_connected() && submitted_writes_ == 0) {
     const std::lock_guard guard{mutex_};
-    if (direct_ != nullptr)
-      return replication::client_driver::of(*direct_)->write(std::move(what), options, std::move(done));
+    if (direct_ != nullptr) return replication::embedding::write(*direct_, std::move(what), options, std::move(done));
   }
   const auto number = reserve(done.slot());
   submit_write(number, std::make_shared<write_call>(std::move(what), options, std::move(done)));
 }
 
 void call_table::inherit_writes_of(const replication::client& client) {
-  replication::client_driver::of(client)->leave_writes_to(
-      [weak = weak_from_this()](replication::write what, duration left, completion<replication::write_signature> done,
-                                std::error_code why) {
+  replication::embedding::leave_writes_to(
+      client, [weak = weak_from_this()](replication::write what, duration left,
+                                        completion<replication::write_signature> done, std::error_code why) {
         const auto table = weak.lock();
         if (table == nullptr) return done(why, {});
         auto again = std::make_shared<write_call>(std::move(what), replication::write_options{left}, std::move(done));

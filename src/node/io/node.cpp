@@ -11,7 +11,7 @@
 #include "node/keys_tag.hpp"
 #include "node/module_configs.hpp"
 #include "node/procedures/key_changes.hpp"
-#include "replication/io/replica_driver.hpp"
+#include "replication/io/embedding.hpp"
 
 namespace artillery {
 
@@ -195,7 +195,7 @@ void node::start_read(detail::node_impl& impl, bytes key, replication::consisten
   if (is_here && level == replication::strong && options.after().is_none()) {
     // Most reads end here, on the caller's thread. Only the replica's strand can report that an object is absent: just
     // there, `as_of` is sure to include the erase.
-    const replication::local_read here = replication::replica_driver::of(*modules.replica)->try_read(key.text(), false);
+    const replication::local_read here = replication::embedding::try_read(*modules.replica, key.text());
     if (here.found()) {
       replication::read_result result;
       result.value = here.value;

@@ -13,7 +13,7 @@
 #include "net/driver.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
-#include "replication/io/replica_driver.hpp"
+#include "replication/io/embedding.hpp"
 
 namespace artillery::detail {
 
@@ -338,8 +338,7 @@ std::optional<replication::view> node_impl::chain() const {
   if (client == nullptr || !snapshot_now().report.is_serving) return std::nullopt;
   replication::view known = client->view();
   if (modules_.replica != nullptr) {
-    const auto& replica = replication::replica_driver::of(*modules_.replica);
-    if (auto newer = replica->view_from(known.epoch + 1)) known = *std::move(newer);
+    if (auto newer = replication::embedding::view_from(*modules_.replica, known.epoch + 1)) known = *std::move(newer);
   }
   return known.epoch == 0 ? std::nullopt : std::optional{std::move(known)};
 }

@@ -53,8 +53,8 @@ void replica::start_next_event(const std::shared_ptr<replica_driver>& self, deta
 }
 
 void replica::start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
-                         const session_token& after, duration timeout, detail::completion<read_signature> done) {
-  self->read(std::move(key), level, after, timeout, std::move(done));
+                         const read_options& options, detail::completion<read_signature> done) {
+  self->read(std::move(key), level, options, std::move(done));
 }
 
 void replica::start_change(const std::shared_ptr<replica_driver>& self, view_change what, duration timeout,
@@ -89,11 +89,11 @@ void replica::hint(const node_id& about, peer_hint what) {
 }
 
 local_read replica::try_read(std::string_view key) const {
-  return binding_->try_read(key);
+  return binding_->front().try_read(key);
 }
 
 void replica::try_read(std::span<const std::string_view> keys, std::span<local_read> into) const {
-  binding_->try_read(keys, into);
+  binding_->front().try_read(keys, into);
 }
 
 endpoint replica::local_endpoint() const {

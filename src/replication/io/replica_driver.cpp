@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <asio/post.hpp>
 #include <chrono>
-#include <string>
+#include <iterator>
+#include <string_view>
+#include <variant>
 
-#include "base/assert.hpp"
 #include "base/entropy.hpp"
 #include "net/shortage.hpp"
 #include "replication/deadline.hpp"
-#include "replication/io/lane_reads.hpp"
 #include "replication/metrics.hpp"
+#include "replication/storage/io/saved_data.hpp"
 #include "replication/views/authority_calls.hpp"
 
 namespace artillery::replication {
@@ -20,6 +21,8 @@ constexpr std::size_t early_adoptions_max = 16;
 constexpr duration flush_delay_max = std::chrono::microseconds{100};
 /// A disk that is busy for this many times `stopped_after`, and finishes nothing, hangs.
 constexpr int busy_disk_max = 5;
+/// Number of records that take effect at once. Other work of this thread goes on in between.
+constexpr std::size_t records_at_once = 1000;
 /// Connections besides those of clients: of other replicas, and of peers that have not said yet what they are.
 constexpr std::size_t other_links_max = 124;
 
@@ -43,6 +46,44 @@ net::driver_options driver_options_for(const replica_config& config, const repli
 
 }  // namespace
 
+template <class Function>
+void replica_driver::with_core(time_point now, Function&& function) {
+  const std::lock_guard guard{mutex_};
+  if (store_.is_detached()) return;
+  const step_context at = store_.context(now, sink_);
+  if (has_authority_ && std::exchange(checked_at_, now) != now) check_clock(at);  // once for all frames of a read
+  function(core_, at);
+}
+
+template <class Function>
+bool replica_driver::step(Function&& function) {
+  return input([&](time_point now) { with_core(now, function); });
+}
+
+/// Posts `function()` to the strand. It is not called if this object is destroyed before.
+template <class Function>
+void replica_driver::post_weak(Function function) {
+  asio::post(executor(), [weak = weak_from_this(), function = std::move(function)]() mutable {
+    if (const auto alive = weak.lock()) function();
+  });
+}
+
+/// Posts `function(replica_driver&)` to the strand, from any thread. It is not called if the replica ends before.
+template <class Function>
+void replica_driver::post_while_in_use(const std::weak_ptr<driver_base>& to, Function function) {
+  const auto alive = std::static_pointer_cast<replica_driver>(to.lock());
+  if (alive == nullptr) return;
+  asio::post(alive->executor(), [alive, function = std::move(function)]() mutable {
+    if (alive->is_in_use()) function(*alive);
+  });
+}
+
+/// The driver still runs for a moment after its handle was destroyed.
+bool replica_driver::is_in_use() const {
+  const std::lock_guard guard{mutex_};
+  return running() && !store_.is_detached();
+}
+
 replica_driver::replica_driver(asio::any_io_executor executor, replica_config config, replica_options options,
                                authority* decides, store* objects)
     : driver_base{std::move(executor), driver_options_for(config, options)},
@@ -50,47 +91,41 @@ replica_driver::replica_driver(asio::any_io_executor executor, replica_config co
       options_{std::move(options)},
       fault_{core::check(config_)},
       has_authority_{decides != nullptr},
-      own_objects_{objects == nullptr ? std::make_unique<memory_store>() : nullptr},
-      objects_{
-          objects == nullptr ? *own_objects_ : *objects, config_.backlog_bytes_max,
-          [this](std::string_view call, std::string_view key, std::string_view text) { store_threw(call, key, text); }},
-      inbox_{config_.waiting_reads_max},
-      user_objects_{objects == nullptr ? own_objects_.get() : objects},
-      engine_{engine_buffer::of(*user_objects_)},
+      store_{objects, config_, options_.copies_on,
+             [this](log_level level, std::string line) {
+               post_weak([this, level, line = std::move(line)] { log(level, line); });
+             }},
       decides_{decides},
-      copier_{options_.copies_on},
-      engine_writer_{options_.copies_on},
+      engine_{store_.find_engine(), options_.copies_on},
       core_{config_, detail::random{detail::entropy()}, kept_in()},
-      disk_watch_{busy_disk_max * config_.stopped_after},
+      front_{store_.objects()},
+      reads_{config_.waiting_reads_max},
+      disk_{options_.directory, busy_disk_max * config_.stopped_after,
+            [this](log_level level, std::string_view line) { log(level, line); }},
       sink_{*this},
       events_{options_.events_max, [](std::uint64_t lost) { return event{event::kind::overflow, 0, {}, lost}; }},
       advertised_{options_.advertise} {
-  if (own_objects_ != nullptr)
-    own_objects_->limit(config_.store_bytes_max, [this](bool is_full) { memory_changed(is_full); });
-  const lane_reads::sources shared{objects_, published_, wall_lead_, local_reads_, stale_reads_};
   for (const asio::any_io_executor& each : options_.clients_on) {
     add_lane(std::make_shared<net::lane>(each ? each : user_executor(), driver_options_for(config_, options_).streams,
-                                         std::make_unique<lane_reads>(shared)));
+                                         front_.make_responder()));
   }
 }
 
 void replica_driver::let_go() noexcept {
   stop_lanes();
-  std::shared_ptr<chain_disk> disk;
   {
     const std::lock_guard guard{mutex_};
-    disk = disk_;
-    user_objects_ = nullptr;
+    store_.detach();
     decides_ = nullptr;
-    published_.publish({});
+    front_.publish({});
   }
   // The executor may never run again. No thread of this object may post to it, or keep the directory locked.
-  if (disk != nullptr) disk->close();
-  copier_.stop();
-  engine_writer_.stop();
+  disk_.close();
+  store_.stop();
+  engine_.stop();
   {
     const std::lock_guard guard{mutex_};
-    claim_.release();
+    store_.release();
   }
   shut_down();
 }
@@ -118,12 +153,9 @@ void replica_driver::after_read(const connection& from) {
 
 /// While many clients send, each of them a little, the flush waits for a pause between their requests.
 void replica_driver::post_flush() {
-  asio::post(executor(), [weak = weak_from_this(), seen = inputs_] {
-    const auto alive = weak.lock();
-    if (!alive) return;
-    auto& self = static_cast<replica_driver&>(*alive);
-    if (self.inputs_ != seen && clock::now() < self.flush_by_) return self.post_flush();
-    self.flush();
+  post_weak([this, seen = inputs_] {
+    if (inputs_ != seen && clock::now() < flush_by_) return post_flush();
+    flush();
   });
 }
 
@@ -135,14 +167,14 @@ void replica_driver::flush() {
   send_at_once([this, gathers] {
     step([this, gathers](core& c, const step_context& at) {
       c.flush(at, gathers);
-      if (engine_queue_) write_to_engine(at.now);
-      published_.publish(c.serving());
+      if (engine_.queue() != nullptr) engine_.write(c.committed(), c.engine_may_have(), at.now);
+      front_.publish(c.serving());
     });
     is_flush_due_ = false;  // this step needs no further flush, but a link that fails while sending does
   });
   tend_backup();
   // Only now, since the thread that writes would take the processor, and delay the successor.
-  if (!gathers && disk_ != nullptr && disk_->bytes_waiting() != 0) disk_->flush();
+  if (!gathers) disk_.flush();
 }
 
 void replica_driver::report_client_limit(time_point now) {
@@ -158,16 +190,12 @@ bool replica_driver::gathers_writes(time_point now) {
   const view& chain = core_.in_force();
   const bool is_head = !chain.replicas.empty() && chain.replicas.front().id == core_.self();
   if (!has_disk() || !is_head || chain.storage == storage_mode::memory) return false;
-  const std::uint64_t last = core_.log().last_seq();
-  const auto waiting = static_cast<std::size_t>(last - std::min(last, passed_on_));
-  if (gathering_.wait_for_more(waiting, core_.log().size(), disk_watch_.usual(), now)) return true;
-  passed_on_ = last;
-  return false;
+  return disk_.gathers_writes(core_.log().last_seq(), core_.log().size(), now);
 }
 
 void replica_driver::core_receive(const connection& from, const bytes& message, time_point now) {
   with_core(now, [&](core& c, const step_context& at) {
-    reading_ ? reading_->receive(from, message, percent_read_, now, at.out) : c.receive(from, message, at);
+    reading_ ? reading_->receive(from, message, disk_.percent_read(), now, at.out) : c.receive(from, message, at);
   });
 }
 
@@ -187,11 +215,17 @@ void replica_driver::core_transfer(const connection& which, transfer what, time_
 void replica_driver::core_completed(operation /*op*/, std::error_code /*error*/, time_point /*now*/) {}
 
 void replica_driver::core_expire(time_point now) {
-  gathering_.expire(now);
   settle_store(now);
-  tend_disk(now);
+  if (disk_.expire(now)) with_core(now, [](core& c, const step_context& /*at*/) { c.disk_hangs(); });
   check_alarms(now);
   with_core(now, [](core& c, const step_context& at) { c.expire(at); });
+}
+
+/// Returns nothing after `let_go`: the core takes no more steps, even while the last copy is still running.
+std::optional<time_point> replica_driver::core_deadline() const {
+  const std::lock_guard guard{mutex_};
+  if (store_.is_detached()) return std::nullopt;
+  return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline());
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.
@@ -201,13 +235,12 @@ void replica_driver::check_clock(const step_context& at) {
   const bool doubts = pauses_.has_missed_time(before, wall, clock::now()) && core_.serving().lease_until > before;
   if (doubts) {
     core_.doubt_lease(at);
-    published_.publish(core_.serving());
+    front_.publish(core_.serving());
   }
-  wall_lead_.publish(pauses_.lead());
+  front_.publish_lead(pauses_.lead());
   if (!doubts) return;
-  asio::post(executor(), [weak = weak_from_this()] {  // not under the mutex
-    if (const auto self = std::static_pointer_cast<replica_driver>(weak.lock()))
-      self->log(log_level::info, "the wall clock was set forward, or this machine was paused: requests a new lease");
+  post_weak([this] {  // not under the mutex
+    log(log_level::info, "the wall clock was set forward, or this machine was paused: requests a new lease");
   });
 }
 
@@ -250,13 +283,12 @@ void replica_driver::on_stop(std::error_code why) {
   {
     const std::lock_guard guard{mutex_};
     is_over_ = true;
-    published_.publish({});
+    front_.publish({});
     release_store();  // otherwise when the last copy or write has ended
   }
   close_disk();
   events_.close(why);
-  reads_.complete_all(why, read_result{});
-  queries_.complete_all(why, query_result{});
+  reads_.close(why);
   changes_.complete_all(why);
   end_backup(why);
   for (adoption& each : std::exchange(early_adoptions_, {})) each.done(why);
@@ -265,10 +297,9 @@ void replica_driver::on_stop(std::error_code why) {
 // --- the view ---
 
 void replica_driver::adopt(view chosen, detail::completion<run_signature> done) {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
-         [asked = adoption{std::move(chosen), std::move(done)}](replica_driver& self) mutable {
-           self.adopt_here(std::move(asked));
-         });
+  submit(shared(), [asked = adoption{std::move(chosen), std::move(done)}](replica_driver& self) mutable {
+    self.adopt_here(std::move(asked));
+  });
 }
 
 void replica_driver::adopt_here(adoption asked) {
@@ -322,7 +353,7 @@ void replica_driver::told(std::error_code fault, const authority_answer& answer)
   if (fault || !is_ours) return stop(make_error_code(errc::invalid_configuration));
   step([&](core& c, const step_context& at) {
     c.answered(answer, at);
-    published_.publish(c.serving());  // from now on no reader uses a lease of the epoch before
+    front_.publish(c.serving());  // from now on no reader uses a lease of the epoch before
   });
 }
 
@@ -331,18 +362,15 @@ void replica_driver::heard(const event& what) {
   events_.push(what);
   const bool is_displaced = what.what == event::kind::displaced;
   if (what.what != event::kind::removed && !is_displaced) return;
-  asio::post(executor(), [weak = weak_from_this(), is_displaced] {
-    const auto alive = weak.lock();
-    if (!alive) return;
-    auto& self = static_cast<replica_driver&>(*alive);
-    if (is_displaced) return self.stop(make_error_code(errc::node_id_in_use));
-    self.begin_anew();
+  post_weak([this, is_displaced] {
+    if (is_displaced) return stop(make_error_code(errc::node_id_in_use));
+    begin_anew();
   });
 }
 
 /// Readers on other threads have already been notified that this replica serves nothing.
 void replica_driver::begin_anew() {
-  copies_.clear();
+  store_.drop_copies();
   step([](core& c, const step_context& at) { c.begin_anew(c.next_incarnation(), at); });
 }
 
@@ -351,7 +379,7 @@ void replica_driver::begin_anew() {
 void replica_driver::change(const view_change& what, duration timeout, detail::completion<change_signature> done) {
   if (timeout <= duration{0}) return done(errc::invalid_argument);
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
-  const auto self = std::static_pointer_cast<replica_driver>(shared_from_this());
+  const auto self = shared();
   detail::on_cancel(done.slot(), self, [number](replica_driver& own) { own.cancel_change(number); });
   submit(self, [number, what, timeout, done = std::move(done)](replica_driver& own) mutable {
     own.change_here(number, what, timeout, std::move(done));
@@ -373,26 +401,25 @@ void replica_driver::cancel_change(request_id number) {
 }
 
 void replica_driver::retire() {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
-         [](replica_driver& self) { self.step([](core& c, const step_context&) { c.retire(); }); });
+  submit(shared(), [](replica_driver& self) { self.step([](core& c, const step_context&) { c.retire(); }); });
 }
 
 void replica_driver::stay() {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()),
+  submit(shared(),
          [](replica_driver& self) { self.step([&self](core& c, const step_context&) { c.stay(self.reached_at()); }); });
 }
 
 void replica_driver::forget_view() {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [](replica_driver& self) {
+  submit(shared(), [](replica_driver& self) {
     self.step([&self](core& c, const step_context& at) {
       c.forget_view(at);
-      self.published_.publish(c.serving());
+      self.front_.publish(c.serving());
     });
   });
 }
 
 void replica_driver::change_address(const endpoint& to) {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [to](replica_driver& self) {
+  submit(shared(), [to](replica_driver& self) {
     const bool is_known = self.advertised_ == to;
     self.advertised_ = to;
     if (is_known || !self.running() || !self.is_listening_) return;  // `listen` uses the address
@@ -407,23 +434,411 @@ void replica_driver::change_address(const endpoint& to) {
 }
 
 void replica_driver::hint(const node_id& about, peer_hint what) {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [about, what](replica_driver& self) {
+  submit(shared(), [about, what](replica_driver& self) {
     self.step([&](core& c, const step_context& at) { c.hint(about, what, at); });
   });
 }
 
 void replica_driver::set_tags(std::map<std::string, std::string> tags) {
-  submit(std::static_pointer_cast<replica_driver>(shared_from_this()), [tags = std::move(tags)](replica_driver& self) {
+  submit(shared(), [tags = std::move(tags)](replica_driver& self) {
     self.tags_ = tags;
     self.step([&](core& c, const step_context& at) { c.set_tags(tags, at); });
   });
+}
+
+// --- reads of this process that need the core ---
+
+void replica_driver::read(bytes key, consistency level, const read_options& options,
+                          detail::completion<read_signature> done) {
+  if (options.timeout() <= duration{0}) return done(errc::invalid_argument, read_result{});
+  pending_reads::call call{0, std::move(key), level, options.after(), options.timeout(), std::move(done)};
+  put_read(call, call.done.slot());
+}
+
+void replica_driver::run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
+                               detail::completion<query_signature> done) {
+  pending_reads::call call{0, {}, level, options.after(), options.timeout(), {}, std::move(asked), std::move(done)};
+  put_read(call, call.query_done.slot());
+}
+
+void replica_driver::put_read(pending_reads::call& call, asio::cancellation_slot slot) {
+  call.number = next_request_.fetch_add(1, std::memory_order_relaxed);
+  const auto self = shared();
+  detail::on_cancel(slot, self, [number = call.number](replica_driver& own) { own.cancel_read(number); });
+  if (reads_.put(call)) asio::post(executor(), [self] { self->take_reads(); });
+}
+
+void replica_driver::take_reads() {
+  reads_.take([this](const std::vector<pending_reads::call>& calls) {
+    step([&calls](core& c, const step_context& at) {
+      for (const pending_reads::call& call : calls) {
+        const auto deadline = deadline_after(at.now, call.timeout);
+        if (call.asked) {
+          c.query(call.number, call.asked, call.level, call.after, deadline, at);
+        } else {
+          c.read(call.number, call.key.compact(), call.level, call.after, deadline, at);
+        }
+      }
+    });
+  });
+}
+
+void replica_driver::cancel_read(request_id number) {
+  step([number](core& c, const step_context&) { c.cancel(number); });
+  reads_.answer(number, asio::error::operation_aborted, {});
+}
+
+// --- the disk ---
+
+storage replica_driver::kept_in() const noexcept {
+  if (!has_disk()) return storage::memory;
+  return engine_.has_engine() ? storage::engine : storage::disk;
+}
+
+chain_disk::events replica_driver::disk_events() {
+  const auto post = [weak = weak_from_this()](auto function) { post_while_in_use(weak, std::move(function)); };
+  chain_disk::events on;
+  on.synced = [post](std::uint64_t items) { post([items](replica_driver& self) { self.disk_synced(items); }); };
+  on.failed = [post](const disk_problem& problem) {
+    post([problem](replica_driver& self) { self.disk_failed(problem); });
+  };
+  on.full = [post](const disk_problem& problem) {
+    post([problem](replica_driver& self) { self.disk_troubled(event::kind::disk_full, problem.explanation); });
+  };
+  on.free_again = [post] { post([](replica_driver& self) { self.disk_troubled(event::kind::disk_free, {}); }); };
+  on.saved_log = [post](const std::string& name) {
+    post([name](replica_driver& self) { self.raise_alarm(full_path(self.options_.directory, name)); });
+  };
+  on.saved_records = [post](const std::string& name) {
+    post([name](replica_driver& self) {
+      self.log(log_level::warning, unconfirmed_warning(full_path(self.options_.directory, name)));
+    });
+  };
+  return on;
+}
+
+/// Reads on another thread, since a large directory takes long. The replica listens when it has its data.
+void replica_driver::read_disk() {
+  const std::lock_guard guard{mutex_};  // `let_go` either finds the disk and the thread, or prevents them
+  if (store_.is_detached() || is_over_) return;
+  store_.load([this, disk = disk_.begin_reading(disk_events(), options_.disk_on)](store& objects) {
+    const disk_problem problem = open_disk(*disk, objects);
+    asio::post(executor(), [self = shared(), problem] {
+      {
+        const std::lock_guard ended{self->mutex_};
+        self->store_.end_load();
+        self->release_store();
+      }
+      if (self->is_in_use()) self->disk_read(problem);
+    });
+  });
+}
+
+/// Runs on the thread that reads.
+disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
+  const auto report = disk_.track_reading([this] {
+    post_while_in_use(weak_from_this(),
+                      [](replica_driver& self) { self.log(log_level::info, self.status().disk_remark); });
+  });
+  memory_store of_engine;
+  store& into = engine_.has_engine() ? of_engine : objects;
+  return disk.open(options_.directory, {config_.chain, config_.self.node}, into, report, [&] {
+    disk_problem problem = report_saved_data();
+    return problem ? problem : engine_.join(disk, of_engine, options_.directory, disk_.was_set_aside());
+  });
+}
+
+/// Reports what earlier processes have saved. Runs on the thread that reads.
+disk_problem replica_driver::report_saved_data() {
+  const saved_paths saved = saved_in(options_.directory);
+  if (saved.error)
+    return {saved.error, "the replica's directory " + options_.directory +
+                             " cannot be listed: " + saved.error.message() + ". Check its disk"};
+  post_while_in_use(weak_from_this(), [saved](replica_driver& self) {
+    for (const std::string& folder : saved.logs) self.raise_alarm(folder);
+    for (const std::string& file : saved.unconfirmed) self.log(log_level::warning, unconfirmed_warning(file));
+  });
+  return {};
+}
+
+void replica_driver::disk_read(const disk_problem& problem) {
+  disk_.end_reading(problem);
+  if (problem.code == errc::damaged_data && has_authority_) {
+    if (const auto error = disk_.set_aside(problem)) return stop(error);
+    events_.push({event::kind::data_set_aside, 0, {}, 0});
+    return read_disk();
+  }
+  if (problem) {
+    log(log_level::error, problem.explanation);
+    return stop(problem.code);
+  }
+  if (!is_in_use()) return;  // the log's sink may have ended this replica
+  if (engine_.has_engine()) begin_engine();
+  chain_disk::contents& found = disk_.found();
+  if (found.was_used && found.incarnation != 0) {
+    replica_config config = config_;
+    config.self.incarnation = found.incarnation;
+    {
+      const std::lock_guard guard{mutex_};
+      core_ = core{config, detail::random{detail::entropy()}, kept_in()};
+    }
+    std::vector<record> records = std::exchange(found.data.records, {});
+    const bool goes_on = step([&](core& c, const step_context& at) {
+      store_.objects().list_keys();
+      c.restore(std::move(found.data), at);
+    });
+    if (goes_on) restore_records(std::move(records), 0);
+    return;
+  }
+  disk_.begin_log(config_.self.incarnation);
+  has_data();
+}
+
+/// Lets the records of the log take effect, from this one on.
+void replica_driver::restore_records(std::vector<record> all, std::size_t next) {
+  const std::size_t end = std::min(all.size(), next + records_at_once);
+  const auto at_index = [&all](std::size_t i) {
+    return std::make_move_iterator(all.begin() + static_cast<std::ptrdiff_t>(i));
+  };
+  std::vector<record> part(at_index(next), at_index(end));
+  if (!step([&](core& c, const step_context& at) { c.restore_records(std::move(part), at); })) return;
+  if (end == all.size()) {
+    step([](core& c, const step_context& at) { c.end_restore(at); });
+    return has_data();
+  }
+  disk_.track_restore(end, all.size());
+  post_while_in_use(weak_from_this(), [all = std::move(all), end](replica_driver& self) mutable {
+    self.restore_records(std::move(all), end);
+  });
+}
+
+void replica_driver::has_data() {
+  disk_.end_restore();
+  if (!is_in_use()) return;
+  if (engine_.only_in_engine().seq != 0)
+    step([this](core& c, const step_context&) { c.found_in_engine(engine_.only_in_engine()); });
+  if (const auto error = listen()) stop(error);
+}
+
+void replica_driver::keep(const kept_item& what) {
+  if (engine_queue* queue = engine_.queue()) return queue->keep(what);
+  disk_.keep(what);
+}
+
+void replica_driver::disk_synced(std::uint64_t items) {
+  const std::uint64_t of_core = disk_.synced(items);
+  const bool flushes_here = !std::exchange(is_flush_due_, true);  // the successor waits for this news
+  step([&](core& c, const step_context& at) {
+    if (of_core != 0) c.synced(of_core, at);
+    if (disk_.needs_copy()) static_cast<void>(c.copy_to_disk(at));
+  });
+  if (flushes_here) flush();
+}
+
+void replica_driver::raise_alarm(const std::string& folder) {
+  bool is_new = false;
+  step([&](core& /*c*/, const step_context& at) { is_new = disk_.raise_alarm(folder, at.now); });
+  if (is_new) log(log_level::error, aside_alarm(folder));
+}
+
+void replica_driver::check_alarms(time_point now) {
+  disk_.check_alarms(now, executor(), [weak = weak_from_this()](const disk_session::folders& gone) {
+    post_while_in_use(weak, [gone](replica_driver& self) {
+      std::vector<std::string> ended;
+      self.step([&](core& /*c*/, const step_context& at) { ended = self.disk_.end_alarms(gone, at.now); });
+      for (const std::string& each : ended)
+        self.log(log_level::info, "the alarm about " + each + " has ended: it is gone");
+    });
+  });
+}
+
+/// Nothing is tried again on files that could not be synced: a later sync could succeed without the data.
+void replica_driver::disk_failed(const disk_problem& problem) {
+  disk_troubled(event::kind::disk_failed, problem.explanation +
+                                              ". This replica has ended, and the others of the chain go on. Restart "
+                                              "this process when the disk works");
+  stop(problem.code);
+}
+
+void replica_driver::disk_troubled(event::kind what, const std::string& explanation) {
+  disk_.note_trouble(what, explanation);
+  events_.push({what, core_.in_force().epoch, {}, 0});
+}
+
+/// Ends the reading, or writes what waits. Afterwards the directory is unlocked, and the store is not filled any more.
+void replica_driver::close_disk() {
+  const bool has_closed = disk_.close();
+  {
+    const std::lock_guard guard{mutex_};
+    disk_.reset();
+    if (has_closed) store_.end_load();
+    release_store();
+  }
+  if (has_closed) return;
+  log(log_level::warning, "the disk hangs: this replica has ended without waiting for it. Its directory " +
+                              options_.directory + " is in use until the disk works again, or the process ends");
+}
+
+// --- the store and its engine ---
+
+/// Claims the store and clears it, since its content is from an earlier life.
+std::error_code replica_driver::begin_store() {
+  const std::lock_guard guard{mutex_};
+  if (store_.is_detached()) return asio::error::operation_aborted;
+  if (!store_.claim()) {
+    log(log_level::error, "another replica uses this store: give each replica its own");
+    return errc::invalid_configuration;
+  }
+  if (engine_.has_engine() && !has_disk()) {
+    log(log_level::error, "a store with an engine needs `directory`, where the replica keeps its log");
+    return errc::invalid_configuration;
+  }
+  try {
+    store_.objects().begin();
+  } catch (const store_failure& failed) {
+    return failed.code();
+  }
+  return {};
+}
+
+void replica_driver::settle_store(time_point now) {
+  const auto due = store_.next_deadline();
+  if (!due || *due > now) return;
+  with_core(now, [&](core& c, const step_context& at) {
+    store_.objects().settle(at.now);
+    c.store_ready(at);
+  });
+  copy_next();
+}
+
+/// Called in a step of the core, under the mutex. So the result is passed to the core as a later input.
+void replica_driver::asked_for_copy(const copy_request& what) {
+  if (!store_.objects().has_small_parts()) {
+    store_.queue_copy(what);
+    return post_weak([this] { copy_next(); });
+  }
+  post_weak([this, which = what.which, result = store_.copy_now(what)]() mutable { copied(which, std::move(result)); });
+}
+
+void replica_driver::copy_next() {
+  const std::lock_guard guard{mutex_};
+  if (store_.is_detached() || is_over_) return;
+  store_.copy_next(core_.serving().commit, [this](copy_id which, store_session::copy_result result) {
+    post_weak([this, which, result = std::move(result)]() mutable {
+      {
+        const std::lock_guard ended{mutex_};
+        store_.objects().end_copy();
+        release_store();
+      }
+      copied(which, std::move(result));
+      copy_next();
+    });
+  });
+}
+
+void replica_driver::copied(copy_id which, std::optional<copied_range> result) {
+  step([&](core& c, const step_context& at) {
+    if (result) return c.copied(which, std::move(*result));
+    c.copy_failed(which, at);
+  });
+}
+
+/// Lets another replica use the store, if this one has ended and nothing is read or written any more. Call this under
+/// the mutex.
+void replica_driver::release_store() noexcept {
+  if (is_over_ && !store_.is_busy() && !engine_.is_writing()) store_.release();
+}
+
+/// Called when the data on disk were read.
+void replica_driver::begin_engine() {
+  const std::lock_guard guard{mutex_};
+  if (store_.is_detached()) return;
+  engine_.begin([this](const kept_item& what) { disk_.keep(what); },
+                [this](const std::exception_ptr& failure) { post_weak([this, failure] { engine_written(failure); }); });
+}
+
+void replica_driver::sync_engine(copy_id which) {
+  engine_.queue()->sync(core_.committed(),
+                        [this, which] { post_weak([this, which] { copied(which, copied_range{}); }); });
+}
+
+void replica_driver::engine_written(const std::exception_ptr& failure) {
+  std::unique_lock guard{mutex_};
+  if (store_.is_detached()) return;  // the engine may no longer exist
+  const auto [was_full, is_full, text] = engine_.end_write(failure);
+  release_store();
+  guard.unlock();
+  if (is_full) {
+    if (!was_full)
+      disk_troubled(event::kind::disk_full, "the disk of the storage engine is full: " + text +
+                                                ". Free space there: the replica tries again by itself");
+    step([](core& /*c*/, const step_context& /*at*/) {});  // sets the timer for the next try
+  } else if (failure) {
+    log(log_level::error, "the storage engine failed, and this replica ends: " + text);
+    stop(make_error_code(errc::store_failed));
+  } else {
+    if (was_full) disk_troubled(event::kind::disk_free, {});
+    step([](core& c, const step_context& at) { c.store_ready(at); });
+  }
+}
+
+// --- the backup ---
+
+void replica_driver::back_up(const std::shared_ptr<backup_job>& job) {
+  detail::on_cancel(job->slot(), shared(), [weak = std::weak_ptr{job}](replica_driver& own) {
+    if (own.is_current(weak)) own.end_backup(asio::error::operation_aborted);
+  });
+  submit(shared(), [job](replica_driver& own) { own.begin_backup(job); });
+}
+
+void replica_driver::begin_backup(const std::shared_ptr<backup_job>& job) {
+  if (!running()) return job->refuse(errc::not_running);
+  if (backup_ != nullptr) return job->refuse(errc::already_running);
+  backup_ = job;
+  std::error_code error = errc::not_running;
+  step([&error](core& c, const step_context& at) { error = c.begin_backup(at); });
+  if (error) end_backup(error);
+}
+
+/// Passes on what is ready, and requests more from the core.
+void replica_driver::tend_backup() {
+  if (backup_ == nullptr) return;
+  const std::shared_ptr<backup_job> job = backup_;  // a step that fails ends the backup
+  if (const auto why = job->failure()) return end_backup(why);
+  if (job->request_part() && !step([](core& c, const step_context&) { c.continue_backup(); })) return;
+  if (job->is_busy()) return;
+  const std::weak_ptr<replica_driver> weak = shared();
+  const std::weak_ptr<backup_job> which = job;
+  if (auto piece = job->next_piece()) {
+    job->deliver(*std::move(piece), user_executor(), [weak, which](std::error_code error) {
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      asio::post(self->executor(), [self, which, error] {
+        if (!self->is_current(which)) return;
+        self->backup_->piece_taken();
+        if (error) return self->end_backup(error);
+        self->tend_backup();
+      });
+    });
+  } else if (job->is_complete()) {
+    job->finish(executor(), [weak, which](std::error_code error) {
+      if (const auto self = weak.lock(); self != nullptr && self->is_current(which)) self->end_backup(error);
+    });
+  }
+}
+
+void replica_driver::end_backup(std::error_code why) {
+  const auto ended = std::exchange(backup_, nullptr);
+  if (ended == nullptr) return;
+  if (!ended->is_complete()) with_core(clock::now(), [why](core& c, const step_context& at) { c.end_backup(why, at); });
+  ended->end(why);
 }
 
 // --- other threads ---
 
 void replica_driver::next_event(detail::completion<event_signature> done) {
   const auto number = events_.reserve();
-  const auto self = std::static_pointer_cast<replica_driver>(shared_from_this());
+  const auto self = shared();
   detail::on_cancel(done.slot(), self, [number](replica_driver& own) { own.events_.cancel(number); });
   submit(self,
          [number, done = std::move(done)](replica_driver& own) mutable { own.events_.next(number, std::move(done)); });
@@ -442,12 +857,8 @@ endpoint replica_driver::local_endpoint() const {
 replica_status replica_driver::status() const {
   const std::lock_guard guard{mutex_};
   replica_status now = core_.status();
-  if (own_objects_ != nullptr) now.memory_bytes = own_objects_->bytes_held();
-  now.disk_remark = disk_remark_;
-  now.disk_failed = has_disk_failed_;
-  for (std::string& each : alarms_.texts()) now.alarms.push_back(std::move(each));
-  if (const std::uint32_t percent = percent_read_.load(std::memory_order_relaxed); percent < 100)
-    now.disk_remark = "reading the data from disk: " + std::to_string(percent) + " %";
+  store_.add_to(now);
+  disk_.add_to(now);
   if (is_over_) {
     now.epoch = 0;
     now.role = role::none;
@@ -464,9 +875,8 @@ std::optional<view> replica_driver::view_from(std::uint64_t epoch) const {
 replica_counters replica_driver::counters() const {
   const std::lock_guard guard{mutex_};
   replica_counters all = core_.counters();
-  all.local_reads += local_reads_.sum();
-  all.stale_reads += stale_reads_.sum();
-  all.store_failures = store_failures_.load(std::memory_order_relaxed);
+  front_.add_to(all);
+  all.store_failures = store_.failures();
   return all;
 }
 
@@ -474,7 +884,7 @@ void replica_driver::visit_metrics(const metric_sink& visit) const {
   std::size_t objects = 0;
   {
     const std::lock_guard guard{mutex_};
-    if (!is_reading_) objects = objects_.size();
+    objects = store_.size();
   }
   visit_counters(counters(), visit);
   visit_state(status(), objects, visit);
@@ -482,3 +892,18 @@ void replica_driver::visit_metrics(const metric_sink& visit) const {
 }
 
 }  // namespace artillery::replication
+
+namespace artillery::detail {
+
+void start_backup(const std::shared_ptr<replication::replica_driver>& from, replication::backup_sink to,
+                  completion<replication::backup_signature> done) {
+  from->back_up(std::make_shared<replication::backup_job>(from->configuration(), std::move(to), std::move(done)));
+}
+
+void start_backup(const std::shared_ptr<replication::replica_driver>& from, std::string path,
+                  completion<replication::backup_signature> done) {
+  from->back_up(std::make_shared<replication::backup_job>(from->configuration(), std::move(path), from->executor(),
+                                                          std::move(done)));
+}
+
+}  // namespace artillery::detail

@@ -8,6 +8,7 @@
 #include "artillery/replication/backup.hpp"
 #include "catch.hpp"
 #include "loopback_chain.hpp"
+#include "replication/io/backup_job.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "tool/scratch_directory.hpp"
 
@@ -142,6 +143,19 @@ TEST_CASE("a replica that is not in the chain makes no backup", "[replication]")
   async_back_up(alone, "/nowhere", done);
   REQUIRE(net::runs_until(io, [&] { return done.done(); }));
   CHECK(done.error() == errc::not_serving);
+}
+
+TEST_CASE("a backup job requests one part at a time, and none after the last item", "[replication][backup]") {
+  const memory_store objects;
+  backup_job job{config_of(0), backup_sink{}, {}};
+  CHECK(job.request_part());
+  CHECK_FALSE(job.request_part());
+  job.add(kept_part{}, objects);
+  CHECK(job.request_part());
+  job.add(kept_part{}, objects);
+  job.add(kept_copied{}, objects);
+  CHECK(job.is_complete());
+  CHECK_FALSE(job.request_part());
 }
 
 }  // namespace artillery::replication

@@ -322,4 +322,17 @@ TEST_CASE("replicas and clients report their metrics under stable names", "[repl
   REQUIRE(chain.client().view() == chain.view());
 }
 
+TEST_CASE("a replica's read uses the timeout and the token of its options", "[replication][chain]") {
+  loopback_chain chain{2};
+  const version written = chain.put("k", "v").result().version;
+  const auto read_with = [&](const read_options& options) {
+    return chain.wait([&](read_outcome done) { chain.at(1).async_read("k", eventual, options, done); }, read_outcome{});
+  };
+  require_value(read_with({}), "v");
+  require_value(read_with(read_options{routing::to(name_of(7).node)}), "v");
+  CHECK(read_with(read_options{0s}).error() == errc::invalid_argument);
+  const session_token ahead{{written.epoch, written.seq + 100}, {}};
+  CHECK(read_with(read_options{20ms}.after(ahead)).error() == errc::timed_out);
+}
+
 }  // namespace artillery::replication

@@ -9,6 +9,8 @@
 #include "base/random.hpp"
 #include "catch.hpp"
 #include "loopback_chain.hpp"
+#include "replication/io/disk_session.hpp"
+#include "replication/io/read_front.hpp"
 #include "tool/scratch_directory.hpp"
 
 // Peers that send malformed data, and replicas that fail.
@@ -281,6 +283,45 @@ TEST_CASE("pending reads continue on other replicas when a replica fails", "[rep
     REQUIRE(read.error() == std::error_code{});
     REQUIRE(read.result().value == bytes{"v"});
   }
+}
+
+TEST_CASE("the read front answers only for a clean object and with a lease", "[replication]") {
+  memory_store behind;
+  guarded_store objects{behind, 1024, {}};
+  objects.begin();
+  stored written;
+  written.value = bytes{"v"};
+  written.version = {1, 1};
+  objects.apply("k", written);
+  read_front front{objects};
+  const auto finds = [&front](std::uint64_t commit, time_point lease_until) {
+    front.publish({1, commit, lease_until, 0, true});
+    return front.try_read("k").found();
+  };
+  CHECK_FALSE(finds(0, time_point::max()));
+  CHECK_FALSE(finds(1, clock::now()));
+  CHECK(finds(1, time_point::max()));
+  CHECK(front.try_read("other", false).absent());
+  replica_counters counted;
+  front.add_to(counted);
+  CHECK(counted.local_reads == 1);
+}
+
+TEST_CASE("a disk session reports its progress, then the disk's latest trouble", "[replication]") {
+  disk_session disk{"unused", 1s, [](log_level, std::string_view) {}};
+  const auto reported = [&disk] {
+    replica_status status;
+    disk.add_to(status);
+    return status;
+  };
+  disk.note_trouble(event::kind::disk_full, "full");
+  disk.track_restore(1, 2);
+  CHECK(reported().disk_remark == "reading the data from disk: 75 %");
+  disk.end_restore();
+  CHECK(reported().disk_remark == "full");
+  CHECK_FALSE(reported().disk_failed);
+  disk.note_trouble(event::kind::disk_failed, "broken");
+  CHECK(reported().disk_failed);
 }
 
 }  // namespace artillery::replication

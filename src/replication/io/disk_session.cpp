@@ -1,0 +1,184 @@
+#include "replication/io/disk_session.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "net/detached_calls.hpp"
+#include "net/file/durable_file.hpp"
+#include "replication/storage/io/saved_data.hpp"
+
+namespace artillery::replication {
+namespace {
+
+/// A new copy begins when the log since the last one exceeds a quarter of that copy and this many bytes. While it is
+/// written, the directory has two copies and that log.
+constexpr std::uint64_t log_bytes_min = std::uint64_t{64} << 20U;
+
+/// The part of the start in which files are read. Then the records of the log take effect.
+constexpr std::uint32_t percent_of_files = 50;
+/// A start that takes long is logged this often.
+constexpr std::chrono::seconds logged_every{10};
+
+std::string seconds_of(duration time) {
+  return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(time).count()) + " s";
+}
+
+}  // namespace
+
+disk_session::disk_session(std::string directory, duration hangs_after, logger report)
+    : directory_{std::move(directory)}, log_{std::move(report)}, watch_{hangs_after} {}
+
+std::shared_ptr<chain_disk> disk_session::begin_reading(chain_disk::events on, asio::any_io_executor writes_on) {
+  const std::lock_guard guard{mutex_};
+  disk_ = std::make_shared<chain_disk>(std::move(on), std::move(writes_on));
+  percent_read_ = 0;
+  return disk_;
+}
+
+chain_disk::progress disk_session::track_reading(std::function<void()> takes_long) {
+  return [this, takes_long = std::move(takes_long), logged_at = clock::now()](std::uint64_t bytes_read,
+                                                                              std::uint64_t bytes_in_all) mutable {
+    if (bytes_in_all != 0) percent_read_ = static_cast<std::uint32_t>(bytes_read * percent_of_files / bytes_in_all);
+    if (clock::now() < logged_at + logged_every) return;
+    logged_at = clock::now();
+    takes_long();
+  };
+}
+
+void disk_session::end_reading(const disk_problem& problem) {
+  percent_read_ = problem ? percent_max : percent_of_files;
+  if (problem) return;
+  if (net::is_in_memory(directory_)) {
+    log_(log_level::warning, "the directory " + directory_ +
+                                 " is in memory, not on a disk: a restart of the machine removes the data in it. Use a "
+                                 "directory on a disk");
+  }
+  if (disk_->found().torn_bytes != 0) {
+    log_(log_level::warning,
+         "the log in " + directory_ +
+             " ends within a write, which is ignored. After a crash, that is normal. If the file was "
+             "cut short later, this replica lacks acknowledged writes: start the other replicas, too");
+  }
+}
+
+void disk_session::track_restore(std::size_t done, std::size_t all) noexcept {
+  percent_read_ = percent_of_files + static_cast<std::uint32_t>(done * (percent_max - percent_of_files) / all);
+}
+
+std::error_code disk_session::set_aside(const disk_problem& problem) {
+  was_set_aside_ = true;
+  std::string where;
+  if (const disk_problem failed = chain_disk::set_aside(directory_, where)) {
+    log_(log_level::error, problem.explanation);
+    log_(log_level::error, failed.explanation);
+    return failed.code;
+  }
+  log_(log_level::error,
+       (problem.cause.empty() ? problem.explanation : problem.cause) + ". The files were moved to " + where +
+           ", and this replica gets a copy from the chain. If no other replica has the data, stop the "
+           "nodes, and put back the files from a replica whose disk is intact");
+  return {};
+}
+
+void disk_session::begin_log(std::uint64_t incarnation) {
+  disk_->keep(kept_name{incarnation});
+  kept_before_ = 1;
+}
+
+void disk_session::keep(const kept_item& what) {
+  if (disk_ == nullptr) return;
+  disk_->keep(what);
+  if (!watch_.is_busy()) watch_.begins(clock::now());
+}
+
+bool disk_session::gathers_writes(std::uint64_t last, std::size_t open, time_point now) {
+  const auto waiting = static_cast<std::size_t>(last - std::min(last, passed_on_));
+  if (gathering_.wait_for_more(waiting, open, watch_.usual(), now)) return true;
+  passed_on_ = last;
+  return false;
+}
+
+std::uint64_t disk_session::synced(std::uint64_t items) {
+  if (const auto hung = watch_.finishes(disk_->bytes_waiting() != 0, clock::now())) {
+    set_remark({});
+    log_(log_level::warning, "the disk works again: it has finished a write after " + seconds_of(*hung));
+  }
+  return items - std::min(items, kept_before_);
+}
+
+bool disk_session::needs_copy() const noexcept {
+  const std::uint64_t copy = disk_->copy_bytes();
+  return disk_->bytes_since_copy() > copy + copy / 4 + log_bytes_min;
+}
+
+bool disk_session::expire(time_point now) {
+  gathering_.expire(now);
+  if (!watch_.begins_to_hang(now)) return false;
+  if (!remark_.empty()) {  // it is full
+    static_cast<void>(watch_.finishes(true, now));
+    return false;
+  }
+  set_remark("the disk hangs: for " + seconds_of(watch_.patience()) + " it has not finished a write to " + directory_ +
+             ". Check the disk. The other replicas go on without this one until it works again");
+  log_(log_level::warning, remark_);
+  return true;
+}
+
+void disk_session::set_remark(std::string text) {
+  const std::lock_guard guard{mutex_};
+  remark_ = std::move(text);
+}
+
+void disk_session::note_trouble(event::kind what, const std::string& explanation) {
+  {
+    const std::lock_guard guard{mutex_};
+    if (what == event::kind::disk_failed) has_failed_ = true;
+    remark_ = explanation;
+  }
+  log_(what == event::kind::disk_failed ? log_level::error : log_level::warning,
+       explanation.empty() ? "the disk has space again" : explanation);
+}
+
+bool disk_session::raise_alarm(const std::string& folder, time_point now) {
+  const std::lock_guard guard{mutex_};
+  return alarms_.raise(folder, now);
+}
+
+void disk_session::check_alarms(time_point now, const net::strand& on, std::function<void(const folders&)> done) {
+  const std::lock_guard guard{mutex_};
+  const folders due = alarms_.begin_check(now);
+  if (due.empty()) return;
+  const auto gone = std::make_shared<folders>();
+  const auto error = net::detached_calls::run(
+      on, [due, gone] { *gone = missing_paths(due); }, [gone, done = std::move(done)] { done(*gone); });
+  if (error) static_cast<void>(alarms_.end_check({}, now));
+}
+
+disk_session::folders disk_session::end_alarms(const folders& gone, time_point now) {
+  const std::lock_guard guard{mutex_};
+  return alarms_.end_check(gone, now);
+}
+
+void disk_session::add_to(replica_status& status) const {
+  const std::lock_guard guard{mutex_};
+  status.disk_remark = remark_;
+  status.disk_failed = has_failed_;
+  for (std::string& each : alarms_.texts()) status.alarms.push_back(std::move(each));
+  if (const std::uint32_t percent = percent_read_.load(std::memory_order_relaxed); percent < percent_max)
+    status.disk_remark = "reading the data from disk: " + std::to_string(percent) + " %";
+}
+
+bool disk_session::close() {
+  std::unique_lock guard{mutex_};
+  const std::shared_ptr<chain_disk> disk = disk_;
+  guard.unlock();
+  return disk == nullptr || disk->close();
+}
+
+void disk_session::reset() {
+  const std::lock_guard guard{mutex_};
+  disk_.reset();
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,65 @@
+#include "replication/io/embedding.hpp"
+
+#include <utility>
+
+#include "artillery/replication/backup.hpp"
+#include "replication/client/io/client_driver.hpp"
+#include "replication/io/replica_driver.hpp"
+
+namespace artillery::replication::embedding {
+
+local_read try_read(const replica& own, std::string_view key) {
+  return detail::replica_access::of(own)->front().try_read(key, false);
+}
+
+void read(const replica& own, bytes key, consistency level, const read_options& options,
+          detail::completion<read_signature> done) {
+  detail::replica_access::of(own)->read(std::move(key), level, options, std::move(done));
+}
+
+void run_query(const replica& own, std::shared_ptr<const query> asked, consistency level, const read_options& options,
+               detail::completion<query_signature> done) {
+  detail::replica_access::of(own)->run_query(std::move(asked), level, options, std::move(done));
+}
+
+std::optional<view> view_from(const replica& own, std::uint64_t epoch) {
+  return detail::replica_access::of(own)->view_from(epoch);
+}
+
+void forget_view(const replica& own) {
+  detail::replica_access::of(own)->forget_view();
+}
+
+void read(const client& through, bytes key, consistency level, const read_options& options,
+          detail::completion<read_signature> done) {
+  client_driver::of(through)->read(std::move(key), level, options, std::move(done));
+}
+
+void run_query(const client& through, std::shared_ptr<const query> asked, consistency level,
+               const read_options& options, detail::completion<query_signature> done) {
+  client_driver::of(through)->run_query(std::move(asked), level, options, std::move(done));
+}
+
+void write(const client& through, replication::write&& what, const write_options& options,
+           detail::completion<write_signature> done) {
+  client_driver::of(through)->write(std::move(what), options, std::move(done));
+}
+
+void run_plan(const client& through, bytes plan, const write_options& options,
+              detail::completion<plan_signature> done) {
+  client_driver::of(through)->run_plan(std::move(plan), options, std::move(done));
+}
+
+void stay_with_chain(const client& through, std::uint64_t epoch) {
+  client_driver::of(through)->stay_with_chain(epoch);
+}
+
+void set_shortcut(const client& through, const endpoint& at, const replica& own) {
+  client_driver::of(through)->set_shortcut(at, detail::replica_access::of(own));
+}
+
+void leave_writes_to(const client& through, write_heir heir) {
+  client_driver::of(through)->leave_writes_to(std::move(heir));
+}
+
+}  // namespace artillery::replication::embedding

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <system_error>
+
+#include "artillery/replication.hpp"
+#include "replication/client/io/chain_access.hpp"
+
+// What a node needs of its replica and its client beyond their public interfaces. Any thread may call these functions.
+// `chain_access` has the conditions for queries and plans.
+
+namespace artillery::replication::embedding {
+
+// --- a replica ---
+
+/// Like `replica::try_read`, but does not count the read of an absent object: the caller reads it again.
+[[nodiscard]] local_read try_read(const replica& own, std::string_view key);
+void read(const replica& own, bytes key, consistency level, const read_options& options,
+          detail::completion<read_signature> done);
+void run_query(const replica& own, std::shared_ptr<const query> asked, consistency level, const read_options& options,
+               detail::completion<query_signature> done);
+/// Returns the view in force, unless its epoch is below `epoch`. Cheaper than `replica::status`.
+[[nodiscard]] std::optional<view> view_from(const replica& own, std::uint64_t epoch);
+/// See `core::forget_view`.
+void forget_view(const replica& own);
+
+// --- a client ---
+
+void read(const client& through, bytes key, consistency level, const read_options& options,
+          detail::completion<read_signature> done);
+void run_query(const client& through, std::shared_ptr<const query> asked, consistency level,
+               const read_options& options, detail::completion<query_signature> done);
+void write(const client& through, replication::write&& what, const write_options& options,
+           detail::completion<write_signature> done);
+void run_plan(const client& through, bytes plan, const write_options& options, detail::completion<plan_signature> done);
+/// See `client_core::stay_with_chain`.
+void stay_with_chain(const client& through, std::uint64_t epoch);
+/// Connects to `own`, which listens at `at`, without a socket. Both must have the same executor. Call this before the
+/// client runs.
+void set_shortcut(const client& through, const endpoint& at, const replica& own);
+
+/// Takes over a write that did not happen, since the client was shut down. See `client_driver::heir`.
+using write_heir =
+    std::function<void(replication::write, duration, detail::completion<write_signature>, std::error_code)>;
+/// Call this before the client runs.
+void leave_writes_to(const client& through, write_heir heir);
+
+}  // namespace artillery::replication::embedding

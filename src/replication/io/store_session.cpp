@@ -1,0 +1,89 @@
+#include "replication/io/store_session.hpp"
+
+#include <chrono>
+#include <exception>
+#include <utility>
+
+#include "replication/model/request.hpp"
+
+namespace artillery::replication {
+namespace {
+
+constexpr duration failure_log_pause = std::chrono::seconds{1};
+
+template <class Copy>
+store_session::copy_result try_copy(Copy copy) {
+  try {
+    return copy();
+  } catch (const store_failure&) {  // it was logged
+    return std::nullopt;
+  }
+}
+
+}  // namespace
+
+store_session::store_session(store* given, const replica_config& config, asio::any_io_executor copies_on, logger report)
+    : log_{std::move(report)},
+      own_{given == nullptr ? std::make_unique<memory_store>() : nullptr},
+      behind_{given == nullptr ? own_.get() : given},
+      objects_{
+          *behind_, config.backlog_bytes_max,
+          [this](std::string_view call, std::string_view key, std::string_view text) { store_threw(call, key, text); }},
+      worker_{std::move(copies_on)} {
+  const auto most = config.store_bytes_max;
+  if (own_ != nullptr) own_->limit(most, [this, most](bool is_full) { memory_changed(is_full, most); });
+}
+
+void store_session::load(std::function<void(store&)> fill) {
+  is_loading_ = true;
+  worker_.run([into = behind_, fill = std::move(fill)] { fill(*into); });
+}
+
+store_session::copy_result store_session::copy_now(const copy_request& what) const {
+  return try_copy([&] { return objects_.copy_range(what.part, what.from, what.watermark); });
+}
+
+void store_session::copy_next(std::uint64_t watermark, std::function<void(copy_id, copy_result)> done) {
+  if (copies_.empty() || !objects_.may_copy()) return;
+  const copy_request next = std::move(copies_.front());
+  copies_.pop_front();
+  worker_.run([this, which = next.which, job = objects_.begin_copy(next.part, next.from, watermark),
+               done = std::move(done)] { done(which, try_copy([&] { return objects_.copy(job); })); });
+}
+
+void store_session::add_to(replica_status& status) const {
+  if (own_ != nullptr) status.memory_bytes = own_->bytes_held();
+}
+
+/// May be called on any thread.
+void store_session::store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept {
+  const std::uint64_t count = failures_.fetch_add(1, std::memory_order_relaxed) + 1;
+  const duration::rep now = clock::now().time_since_epoch().count();
+  duration::rep told_at = failures_told_at_.load(std::memory_order_relaxed);
+  const bool is_told = told_at != 0 && now - told_at < failure_log_pause.count();
+  if (is_told || !failures_told_at_.compare_exchange_strong(told_at, now, std::memory_order_relaxed)) return;
+  try {
+    std::string line = "the store threw an exception in " + std::string{call};
+    if (!key.empty()) line += " of " + text_of_key(key);
+    line +=
+        ": " + std::string{text} + " (exception " + std::to_string(count) +
+        "). The replica continues: new writes that the store does not accept are refused, and writes that are already "
+        "in the log stay in memory until the store accepts them. Repair the store, or refuse such objects in "
+        "store::admits";
+    log_(log_level::error, std::move(line));
+  } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; it is counted
+  }
+}
+
+/// Logs that the memory store refuses objects, or accepts them again.
+void store_session::memory_changed(bool is_full, std::uint64_t bytes_max) noexcept {
+  try {
+    const std::string most = std::to_string(bytes_max) + " bytes (store_bytes_max)";
+    if (!is_full) return log_(log_level::warning, "a tenth of the " + most + " is free again");
+    log_(log_level::error, "writes are refused: keys and values would need more than the allowed " + most +
+                               ". Erase objects, or raise the limit at all replicas");
+  } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; the status has it, too
+  }
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "artillery/logging.hpp"
+#include "artillery/replication/memory_store.hpp"
+#include "replication/core_effects.hpp"
+#include "replication/io/copier.hpp"
+#include "replication/io/store_claim.hpp"
+#include "replication/store/guarded_store.hpp"
+
+namespace artillery::replication {
+
+/// A replica's use of its store: the exclusive right to it, reports of its exceptions, and long work on another thread.
+/// `detach` may come from any thread, so hold the driver's mutex for each call that reaches the store.
+class store_session {
+public:
+  /// Called on any thread, also within a call of the store.
+  using logger = std::function<void(log_level, std::string)>;
+  /// Nothing if the store threw an exception.
+  using copy_result = std::optional<copied_range>;
+
+  /// Without `given` it creates a store.
+  store_session(store* given, const replica_config& config, asio::any_io_executor copies_on, logger report);
+
+  [[nodiscard]] guarded_store& objects() noexcept { return objects_; }
+  [[nodiscard]] engine_buffer* find_engine() const { return engine_buffer::of(*behind_); }
+  [[nodiscard]] step_context context(time_point now, core_effects& out) noexcept {
+    return {now, objects_, out, &objects_.for_new_writes(), direct_};
+  }
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return objects_.next_settling(); }
+
+  /// Returns false if another replica uses the store.
+  [[nodiscard]] bool claim() noexcept { return claim_.take(*behind_); }
+  void release() noexcept { claim_.release(); }
+  /// The store may end after this call, `stop` and `release`. Start no further use of it.
+  void detach() noexcept { behind_ = nullptr; }
+  [[nodiscard]] bool is_detached() const noexcept { return behind_ == nullptr; }
+  /// Waits for the other thread. Call this without the mutex.
+  void stop() noexcept { worker_.stop(); }
+  /// Whether the other thread may use the store.
+  [[nodiscard]] bool is_busy() const noexcept { return is_loading_ || objects_.is_copying(); }
+
+  /// Runs `fill` on the other thread. Call `end_load` afterwards.
+  void load(std::function<void(store&)> fill);
+  void end_load() noexcept { is_loading_ = false; }
+
+  /// Copies on this thread, for a store with small parts.
+  [[nodiscard]] copy_result copy_now(const copy_request& what) const;
+  void queue_copy(const copy_request& what) { copies_.push_back(what); }
+  void drop_copies() noexcept { copies_.clear(); }
+  /// Starts the next copy. Only one runs at a time, and only when the store has what was written during the last one.
+  /// The other thread calls `done`. Call `objects().end_copy()` afterwards.
+  void copy_next(std::uint64_t watermark, std::function<void(copy_id, copy_result)> done);
+
+  [[nodiscard]] std::size_t size() const { return is_loading_ ? 0 : objects_.size(); }
+  [[nodiscard]] std::uint64_t failures() const noexcept { return failures_.load(std::memory_order_relaxed); }
+  void add_to(replica_status& status) const;
+
+private:
+  void store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept;
+  void memory_changed(bool is_full, std::uint64_t bytes_max) noexcept;
+
+  const logger log_;
+  const std::unique_ptr<memory_store> own_;  // null: the user gave a store
+  direct_store* const direct_ = own_ == nullptr ? nullptr : &direct_store::of(*own_);
+  store* behind_;  // null after `detach`
+  guarded_store objects_;
+  std::atomic<std::uint64_t> failures_{0};
+  std::atomic<duration::rep> failures_told_at_{0};  // when a failure was last logged
+  store_claim claim_;
+  std::deque<copy_request> copies_;  // waiting for the store
+  bool is_loading_ = false;
+  copier worker_;  // last, since its work uses the other members
+};
+
+}  // namespace artillery::replication
