@@ -11,6 +11,7 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication/types.hpp"
 #include "node/chain_tags.hpp"
+#include "node/procedures/replica_table.hpp"
 
 namespace artillery::detail {
 
@@ -122,32 +123,11 @@ public:
   [[nodiscard]] const std::string& remark() const noexcept { return remark_; }
   /// Names the nodes that have another `expect` or `leases`, so that they form no chain with this one. Empty if there
   /// are none.
-  [[nodiscard]] std::string other_expectations() const;
+  [[nodiscard]] std::string other_expectations() const { return table_.other_expectations(); }
   /// Returns the number of members whose tags could not be read.
-  [[nodiscard]] std::size_t malformed() const noexcept { return malformed_; }
+  [[nodiscard]] std::size_t malformed() const noexcept { return table_.malformed(); }
 
 private:
-  /// One run of a node, as described by its tags.
-  struct life {
-    replication::member who;
-    std::string name;
-    std::uint16_t voter_port = 0;
-    std::size_t expect = 0;
-    chain_list confirmed;       ///< empty: none, or the chain has been founded
-    std::uint64_t genesis = 0;  ///< of the chain that it belongs to; 0: none
-    bool present = false;       ///< alive or suspected
-    bool uses_leases = true;
-    std::uint32_t restored = 0;
-    /// Either it or this node is bound to loopback, and it has not answered this node. So it runs on another machine.
-    bool is_out_of_reach = false;
-    bool waits = false;  ///< for the chain of its directory
-
-    [[nodiscard]] std::uint64_t incarnation() const noexcept { return who.id.incarnation; }
-  };
-
-  void learn(const std::vector<membership::member>& others);
-  void learn_one(const membership::member& other);
-  void drop_ambiguous_lives();
   void refresh_self();
   void settle_address();
   void decide(time_point now);
@@ -159,40 +139,19 @@ private:
   void judge(time_point now);
   void wake_at(time_point when);
 
-  [[nodiscard]] const life* find(std::uint64_t incarnation) const noexcept;
-  [[nodiscard]] bool relevant(const life& one) const noexcept;
-  [[nodiscard]] bool wants_same_chain(const life& one) const noexcept;
-  [[nodiscard]] bool can_take_part(const life& one) const noexcept;
-  [[nodiscard]] std::vector<const life*> single_nodes() const;
+  [[nodiscard]] std::vector<const node_run*> single_nodes() const;
   [[nodiscard]] std::string missing_chain() const;
-  [[nodiscard]] std::string out_of_reach() const;
-  [[nodiscard]] std::vector<std::uint64_t> chains() const;
-  [[nodiscard]] std::vector<chain_list> lists() const;
-  [[nodiscard]] bool held_by_present(const chain_list& list) const;
   [[nodiscard]] bool can_confirm(const chain_list& list) const;
-  [[nodiscard]] chain_list list_to_propose(std::vector<const life*> known) const;
+  [[nodiscard]] chain_list list_to_propose(std::vector<const node_run*> known) const;
   [[nodiscard]] bool is_unused_backup() const noexcept {
     return config_.restored != 0 && config_.expect > 1 && own_ == 0 && voted_ == 0;
   }
   [[nodiscard]] bool is_bound() const noexcept { return config_.earlier && config_.earlier->is_binding; }
-  [[nodiscard]] std::vector<node_id> waiting_nodes() const;
-  [[nodiscard]] std::vector<const life*> restored_nodes() const;
-  [[nodiscard]] bool have_other_backups() const;
-  [[nodiscard]] std::optional<chain_conflict> find_conflict_of_backups() const;
-  [[nodiscard]] std::vector<const life*> candidates() const;
-  [[nodiscard]] std::optional<chain_conflict> find_conflict() const;
-  [[nodiscard]] std::optional<chain_conflict> find_conflict_of_lists() const;
-  [[nodiscard]] std::optional<chain_conflict::reason> why_dead(const chain_list& list) const;
-  template <class Predicate>
-  [[nodiscard]] std::vector<node_id> present_nodes(Predicate of) const;
-  [[nodiscard]] std::vector<node_id> lost_of(const std::vector<chain_list>& lists) const;
   [[nodiscard]] std::string missing_confirmations() const;
-  [[nodiscard]] std::string name_of(const node_id& who) const;
-  [[nodiscard]] std::string names_of(const std::vector<node_id>& all) const;
 
   bootstrap_config config_;
-  endpoint moved_to_;                                   ///< an address that is not published yet
-  std::vector<life> lives_;                             ///< ascending by id; includes this node if it may be a replica
+  endpoint moved_to_;  ///< an address that is not published yet
+  replica_table table_;
   chain_list confirmed_;                                ///< the list that this node confirmed; never changes
   std::vector<replication::replica_id> confirmed_who_;  ///< the nodes on that list
   std::vector<founder> founders_;
@@ -212,8 +171,6 @@ private:
   std::optional<chain_conflict> conflict_;
   std::optional<time_point> deadline_;
   std::string remark_;
-  std::size_t malformed_ = 0;
-  std::vector<std::string> ambiguous_;  ///< names of the present nodes that share an incarnation
 };
 
 }  // namespace artillery::detail
