@@ -12,11 +12,11 @@ artillery_library(replication
     model/session_keeper.cpp model/short_deadlines.cpp model/waiting_watches.cpp
     reads/backup_stream.cpp reads/read_path.cpp reads/read_step.cpp reads/tokens.cpp reads/watch_service.cpp
     reads/watermark_queries.cpp
-    register/acceptor.cpp register/electorate.cpp register/epoch_polls.cpp register/force_procedure.cpp
-    register/forced_view.cpp register/next_voters.cpp register/proposer.cpp register/proposer_ballots.cpp
-    register/proposer_genesis.cpp register/proposer_looks.cpp register/proposer_terms.cpp register/quorum_core.cpp
-    register/quorum_texts.cpp register/register_codec.cpp register/register_core.cpp register/register_message.cpp
-    register/voter_change_procedure.cpp register/voter_state.cpp register/voter_survey.cpp
+    register/acceptor.cpp register/ballot_schedule.cpp register/electorate.cpp register/epoch_polls.cpp
+    register/force_procedure.cpp register/forced_view.cpp register/founding_procedure.cpp register/next_voters.cpp
+    register/proposer.cpp register/question_queue.cpp register/quorum_core.cpp register/quorum_texts.cpp
+    register/register_codec.cpp register/register_core.cpp register/register_message.cpp register/voter_census.cpp
+    register/voter_change_procedure.cpp register/voter_monitor.cpp register/voter_state.cpp register/voter_survey.cpp
     storage/backup_codec.cpp storage/disk_problem.cpp storage/kept_codec.cpp storage/replay.cpp storage/saved_data.cpp
     storage/segment.cpp
     store/check_readers.cpp store/check_store.cpp store/engine_buffer.cpp store/engine_queue.cpp store/engine_store.cpp

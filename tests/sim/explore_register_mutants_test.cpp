@@ -97,7 +97,8 @@ bool does_a_lease_outlive_an_early_end() {
 /// reports. Then it accepts epoch 1 again and grants a lease in it, as voter 2 does. Voter 1 accepts epoch 2 from
 /// another proposer, and reports, too. Only then is epoch 2 chosen. Returns whether the tail of epoch 2 opens because
 /// of these reports, while a replica that is not in it may still read in epoch 1.
-bool does_a_lease_outlive_reports_from_before() {
+/// `asks_early`: the tail breaks R8, and asks for the reports before the view is chosen.
+bool does_a_lease_outlive_reports_from_before(bool asks_early) {
   using namespace std::chrono_literals;
   using replication::register_question;
   small_register table;
@@ -110,6 +111,7 @@ bool does_a_lease_outlive_reports_from_before() {
   table.ask(0, replication::authority_cas{2, 1, second});
   while (table.disk(0).value.epoch == 1 && table.deliver_one()) continue;
   table.cut(1);
+  if (asks_early) table.ask(0, replication::authority_quiet{3, 2, {}, small_register::lease, {}});
   table.pass(50ms);  // voter 0 reports
   table.pause(0);
   for (const std::size_t voter : {1U, 2U}) table.say(voter, said(table, register_question::prepare, 100));
@@ -129,7 +131,8 @@ bool does_a_lease_outlive_reports_from_before() {
   for (const std::size_t voter : {0U, 2U}) table.mend(voter);
   table.pass(200ms);
   const auto swapped = table.answer<replication::authority_cas_done>(0);
-  table.ask(0, replication::authority_quiet{3, 2, swapped.value().now.value().chosen_in, small_register::lease, {}});
+  const replication::ballot chosen_in = swapped.value().now.value().chosen_in;
+  if (!asks_early) table.ask(0, replication::authority_quiet{3, 2, chosen_in, small_register::lease, {}});
   table.pass(200ms);
   const auto quiet = table.answer<replication::authority_quieted>(0);
   return quiet && quiet->yes && renewed && renewed->yes;
@@ -298,9 +301,10 @@ TEST_CASE("mutant: reports of voters that accepted another ballot end the wait f
 TEST_CASE("mutant: reports that voters sent before a view was chosen end the wait for old leases too early",
           "[sim][register][mutants]") {
   detail::plant(register_mutation::none);
-  CHECK_FALSE(does_a_lease_outlive_reports_from_before());
-  detail::plant(register_mutation::reports_before_adoption);
-  CHECK(does_a_lease_outlive_reports_from_before());
+  CHECK_FALSE(does_a_lease_outlive_reports_from_before(false));
+  detail::plant(register_mutation::reports_of_any_ballot);
+  CHECK_FALSE(does_a_lease_outlive_reports_from_before(false));
+  CHECK(does_a_lease_outlive_reports_from_before(true));
   detail::plant(register_mutation::none);
 }
 

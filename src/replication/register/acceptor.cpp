@@ -22,12 +22,6 @@ bool is_answered_late(register_question what) noexcept {
   return what == register_question::renew || what == register_question::report;
 }
 
-/// For mutants: whether a voter answers this question whatever its term is.
-bool ignores_term(const register_request& question) noexcept {
-  if (question.what == register_question::found) return mutant(register_mutation::takes_earlier_term);
-  return mutant(register_mutation::messages_without_term);
-}
-
 }  // namespace
 
 acceptor::acceptor(std::uint32_t cluster, voter_state durable, time_point started)
@@ -157,14 +151,17 @@ voter_verdict acceptor::fence(const register_request& question) const noexcept {
   if (question.what == register_question::identify) return voter_verdict::yes;
   const bool is_of_this_chain = state_.is_founded() && question.genesis == state_.genesis;
   const bool is_behind = is_of_this_chain && question.term < state_.term;
-  if (is_behind && !ignores_term(question)) return voter_verdict::later_term;
+  const bool ignores_term =
+      mutant(question.what == register_question::found ? register_mutation::takes_earlier_term
+                                                       : register_mutation::messages_without_term);
+  if (is_behind && !ignores_term) return voter_verdict::later_term;
   const bool is_this_life =
       question.voter == state_.self.incarnation || mutant(register_mutation::votes_without_its_disk);
   if (!is_this_life) return voter_verdict::other_voter;
   if (question.what == register_question::found) return voter_verdict::yes;
   if (!state_.is_founded()) return voter_verdict::not_founded;
   if (!is_of_this_chain) return voter_verdict::other_genesis;
-  const bool is_ahead = question.term > state_.term && !ignores_term(question);
+  const bool is_ahead = question.term > state_.term && !ignores_term;
   return is_ahead ? voter_verdict::earlier_term : voter_verdict::yes;
 }
 

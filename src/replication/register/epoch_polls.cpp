@@ -9,13 +9,6 @@
 
 namespace artillery::replication {
 
-namespace {
-
-/// Id of polls whose answer nobody waits for. Only a mutant uses them.
-constexpr question_id unowned_poll = 0;
-
-}  // namespace
-
 epoch_polls::poll& epoch_polls::add(question_id id, register_question what, const replica_id& who, std::uint64_t epoch,
                                     time_point deadline) {
   poll one;
@@ -33,7 +26,7 @@ std::optional<question_id> epoch_polls::make_room() {
   if (polls_.size() < polls_max) return std::nullopt;
   const question_id oldest = polls_.front().id;
   polls_.erase(polls_.begin());
-  return oldest == unowned_poll ? std::nullopt : std::optional{oldest};
+  return oldest;
 }
 
 void epoch_polls::renew(const replica_id& who, const authority_renew& question, time_point deadline) {
@@ -41,22 +34,10 @@ void epoch_polls::renew(const replica_id& who, const authority_renew& question, 
 }
 
 void epoch_polls::ask_quiet(const replica_id& who, const authority_quiet& question, time_point deadline) {
-  tally early;
-  for (const poll& earlier : polls_) {
-    if (earlier.id == unowned_poll && earlier.epoch == question.epoch) early = earlier.yes;
-  }
   poll& one = add(question.id, register_question::report, who, question.epoch, deadline);
   one.chosen_in = question.chosen_in;
   one.at_least = question.quiet;
   if (question.whom.size() <= report_whom_max) one.whom = known_of(question.whom);
-  one.yes = early;
-}
-
-void epoch_polls::ask_before_adoption(const replica_id& who, const view& proposed, time_point deadline) {
-  constexpr std::int64_t million = 1'000'000;
-  const std::int64_t drift = proposed.drift_ppm;
-  poll& one = add(unowned_poll, register_question::report, who, proposed.epoch, deadline);
-  one.at_least = proposed.lease * (million + drift) / (million - drift);
 }
 
 void epoch_polls::cancel(question_id question) {
@@ -84,7 +65,6 @@ void epoch_polls::expire(electorate& voters, time_point now, detail::random& ran
     const bool is_report = one.what == register_question::report;
     const question_id id = one.id;
     polls_.erase(polls_.begin() + static_cast<std::ptrdiff_t>(i));
-    if (id == unowned_poll) continue;
     out.deliver(is_report ? register_event{authority_answer{authority_quieted{id, false}}}
                           : register_event{given_up{id, true}});
   }
@@ -110,8 +90,7 @@ void epoch_polls::count(poll& one, const register_reply& answer, std::size_t vot
   }
   // A voter that accepted the new epoch in a lower ballot may still accept the epoch before it, in another low ballot.
   // Then it would say yes to that epoch again. In a later term than that of the new epoch, it cannot.
-  const bool is_by_epoch_alone =
-      mutant(register_mutation::reports_of_any_ballot) || mutant(register_mutation::reports_before_adoption);
+  const bool is_by_epoch_alone = mutant(register_mutation::reports_of_any_ballot);
   const bool has_accepted =
       is_by_epoch_alone ? answer.epoch >= one.epoch : one.epoch < term || answer.at >= one.chosen_in;
   // After this ballot a voter never says yes to an earlier epoch again. So its earlier reports count, too.
@@ -139,7 +118,7 @@ void epoch_polls::take(const register_reply& answer, const electorate& voters, e
   if (mutant(register_mutation::reply_to_earlier_question) && !polls_.empty()) one = std::prev(polls_.end());
   if (!voter || one == polls_.end() || one->what != answer.what) return;
   count(*one, answer, *voter, voters.term());
-  auto said = one->id == unowned_poll ? std::nullopt : answer_to(*one, voters);
+  auto said = answer_to(*one, voters);
   if (!said) return;
   polls_.erase(one);
   out.deliver(std::move(*said));

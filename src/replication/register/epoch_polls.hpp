@@ -43,9 +43,6 @@ public:
 
   [[nodiscard]] std::uint64_t hash(time_point now) const;
 
-  /// For a mutant: asks for reports although the view is only proposed.
-  void ask_before_adoption(const replica_id& who, const view& proposed, time_point deadline);
-
 private:
   struct poll {
     question_id id = 0;

@@ -17,12 +17,11 @@ proposer::proposer(const proposer_config& config, detail::random random)
       random_{random.fork("jitter")},
       voters_{detail::cluster_tag(config.cluster), config.chain, config.voters, config.paths},
       self_{config.node, 0},
-      incarnation_{random.fork("incarnation").next()},
-      rounds_(config.voters.size(), 0),
+      ballots_{config.node,
+               mutant(register_mutation::ballots_without_incarnation) ? 0 : random.fork("incarnation").next(),
+               config.voters.size(), config.contention},
       next_number_{random.fork("numbers").next()},
-      contention_{config.contention},
       polls_{config.resend, random.fork("polls").next()} {
-  if (mutant(register_mutation::ballots_without_incarnation)) incarnation_ = 0;
   if (config.genesis != 0) voters_.learn(config.genesis, config.voters);
 }
 
@@ -76,32 +75,18 @@ void proposer::ask(const replica_id& who, const authority_question& question, ti
     ++counters_.dropped;
     return out.deliver(given_up{std::visit([](const auto& one) { return one.id; }, question), false});
   } else if (const auto* read = std::get_if<authority_read>(&question)) {
-    waiting_question& asked = questions_.emplace_back();
-    asked.id = read->id;
-    asked.deadline = deadline;
-    if (mutant(register_mutation::read_joins_ballot_under_way)) asked.is_under_way = round_.what >= phase::prepare;
+    const bool joins = mutant(register_mutation::read_joins_ballot_under_way) && round_.what >= phase::prepare;
+    questions_.add({.id = read->id, .deadline = deadline, .is_under_way = joins});
   } else if (const auto* cas = std::get_if<authority_cas>(&question)) {
-    waiting_question& asked = questions_.emplace_back();
-    asked.id = cas->id;
-    asked.is_cas = true;
-    asked.expected = cas->expected;
-    asked.next = cas->next;
-    asked.deadline = deadline;
+    questions_.add({.id = cas->id, .is_cas = true, .expected = cas->expected, .next = cas->next, .deadline = deadline});
   }
   expire(now, out);
 }
 
 void proposer::forget(question_id question) {
   polls_.cancel(question);
-  std::erase_if(questions_, [question](const waiting_question& one) { return one.id == question; });
-  if (!is_asked_for()) round_ = {};
-}
-
-/// Whether anything still waits for the result of the current round.
-bool proposer::is_asked_for() const noexcept {
-  if (round_.what == phase::identify || round_.what == phase::found) return first_ || !voters_.is_known();
-  return confirms_founding_ || std::any_of(questions_.begin(), questions_.end(),
-                                           [](const waiting_question& one) { return one.is_under_way; });
+  questions_.cancel(question);
+  drop_unneeded_round();
 }
 
 void proposer::receive(const connection& from, bytes_view datagram, time_point now, effects<register_event>& out) {
@@ -116,7 +101,7 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
   // Two nodes have the same id, or a node listens at the address of another voter. So questions would not reach the
   // intended voter.
   if (const auto there = voters_.find_at(from.peer); there && there != voter && !config_.voters_move) {
-    return alarm(voter_alarm::kind::wrong_node, *there, answer->voter, answer->genesis, out);
+    return monitor_.alarm(voter_alarm::kind::wrong_node, *there, answer->voter, answer->genesis, voters_, out);
   }
   if (!voter) return;
   voters_.heard(*voter, from);
@@ -124,19 +109,17 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
   // The question was meant for the voter that listened at this address before.
   if (answer->verdict == voter_verdict::other_voter && answer->voter.incarnation == expected.id.incarnation) return;
   if (answer->what != register_question::identify && voters_.is_known()) {
-    const auto tell = [&](voter_alarm::kind what) { alarm(what, *voter, answer->voter, answer->genesis, out); };
-    if (answer->verdict == voter_verdict::other_genesis) tell(voter_alarm::kind::other_genesis);
-    if (answer->verdict == voter_verdict::other_voter) tell(voter_alarm::kind::lost);
-    std::erase_if(lost_,
-                  [&](const replica_id& each) { return each.node == expected.id.node || !voters_.find(each.node); });
-    if (answer->verdict == voter_verdict::other_voter) lost_.push_back(expected.id);
-    if (answer->verdict == voter_verdict::no && answer->at.round + 1 == 0) tell(voter_alarm::kind::out_of_rounds);
+    monitor_.check(*voter, *answer, voters_, out);
+    // In the chain's first term, a voter that never took the first view still has the incarnation that the view names.
+    // It has promised and accepted nothing yet. (Founders of the first release continued without such voters.)
     const bool is_behind =
         answer->verdict == voter_verdict::not_founded || answer->verdict == voter_verdict::earlier_term;
-    if (is_behind) send_first_view(*voter, out);
+    if (is_behind && (voters_.term() != 0 || founding_.founded()))
+      voters_.ask(*voter, first_view_request(genesis()), out);
     const bool is_that_voter =
         answer->voter.incarnation == expected.id.incarnation || mutant(register_mutation::votes_without_its_disk);
-    if (!is_that_voter || !is_of_this_term(*answer)) return;
+    const bool is_of_this_term = answer->term == voters_.term() || mutant(register_mutation::messages_without_term);
+    if (!is_that_voter || !is_of_this_term) return;
   }
   const bool is_poll = answer->what == register_question::renew || answer->what == register_question::report;
   if (is_poll && !(round_.what == phase::look && answer->number == round_.number)) {
@@ -149,57 +132,69 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
     case phase::identify: met(*voter, *answer, now, out); break;
     case phase::found: taken(*voter, *answer, now, out); break;
     case phase::look: looked(*voter, *answer, now, out); break;
-    case phase::prepare: promised(*voter, *answer, now, out); break;
-    case phase::accept:
-      if (answer->verdict == voter_verdict::no) refused(*voter, *answer, now);
-      if (answer->verdict == voter_verdict::yes) round_.yes.add(*voter);
-      if (is_accepted()) chosen({round_.value, round_.at}, now, out);
-      break;
+    case phase::prepare: on_promise(*voter, *answer, now, out); break;
+    case phase::accept: on_accepted(*voter, *answer, now, out); break;
   }
   go_on(now, out);
 }
 
 void proposer::expire(time_point now, effects<register_event>& out) {
-  give_up_late(now, out);
-  if (resting_until_ && now >= *resting_until_) {
-    resting_until_.reset();
-    is_rested_ = true;
-  }
-  if (round_.what == phase::look && now >= round_.next_send && is_undecided_look()) fall_back_to_ballot(now, out);
+  std::vector<register_event> late = questions_.expire(now);
+  counters_.given_up += late.size();
+  if (!late.empty()) needs_ballot_ = false;
+  drop_unneeded_round();
+  for (register_event& each : late) out.deliver(std::move(each));
+  ballots_.expire(now);
+  // A majority has answered, but some of these voters hold an older epoch.
+  const bool is_undecided = round_.what == phase::look && round_.yes.count() + round_.no.count() >= voters_.majority();
+  if (is_undecided && now >= round_.next_send) fall_back_to_ballot(now, out);
   if (round_.what != phase::idle && now >= round_.next_send) resend(now, out);
   go_on(now, out);
   polls_.expire(voters_, now, random_, out);
   go_on_surveying(now, out);
 }
 
-void proposer::give_up_late(time_point now, effects<register_event>& out) {
-  std::vector<question_id> swaps;
-  std::vector<question_id> reads;
-  std::erase_if(questions_, [&](const waiting_question& one) {
-    if (now < one.deadline) return false;
-    ++counters_.given_up;
-    (one.is_cas ? swaps : reads).push_back(one.id);
-    return true;
-  });
-  if (!swaps.empty() || !reads.empty()) needs_ballot_ = false;
-  if (!is_asked_for()) round_ = {};
-  for (const question_id id : swaps) {
-    out.deliver(authority_answer{authority_cas_done{id, authority_cas_done::outcome::unknown, std::nullopt}});
-  }
-  for (const question_id id : reads) out.deliver(given_up{id, true});
+std::optional<time_point> proposer::next_deadline() const noexcept {
+  std::optional<time_point> next = polls_.next_deadline(voters_);
+  const auto at = [&next](time_point when) { next = next ? std::min(*next, when) : when; };
+  if (const auto due = questions_.next_deadline()) at(*due);
+  if (round_.what != phase::idle) at(round_.next_send);
+  if (const auto due = ballots_.paused_until()) at(*due);
+  if (survey_) at(survey_->next_deadline());
+  return next;
 }
+
+std::uint64_t proposer::hash(time_point now) const {
+  detail::state_hash h;
+  const auto add_ballot = [&h](const ballot& b) { h.add(b.round).add(b.proposer).add(b.incarnation); };
+  h.add(voters_.genesis()).add(voters_.term()).add(has_open_proposal_).add(known_.view.epoch).add(needs_ballot_);
+  ballots_.hash(h, now);
+  founding_.hash(h);
+  monitor_.hash(h);
+  for (const member& one : voters_.voters()) h.add(one.id.incarnation);
+  questions_.hash(h, now);
+  h.add(round_.what).add(next_number_ - round_.number).add(round_.yes.bits()).add(round_.no.bits()).add(round_.agreed);
+  add_ballot(round_.at);
+  add_ballot(round_.highest.chosen_in);
+  if (round_.asks_first_voter) h.add(true);
+  if (round_.value.epoch != 0) h.add(genesis_of(round_.value));
+  h.add(round_.highest.view.epoch);
+  round_.census.hash(h);
+  if (round_.what != phase::idle) h.add(round_.next_send, now).add(round_.again.failures());
+  h.add(polls_.hash(now)).add(survey_.has_value());
+  voters_.hash(h);
+  return h.value();
+}
+
+// ---- Rounds: one question to all voters at a time ----
 
 /// Begins the next round that is due, if none is in progress.
 void proposer::go_on(time_point now, effects<register_event>& out) {
-  if (round_.what != phase::idle || resting_until_ || voters_.size() == 0) return;
-  if (first_ || (!voters_.is_known() && (!questions_.empty() || !polls_.is_empty())))
-    return begin(phase::identify, now, out);
+  if (round_.what != phase::idle || ballots_.paused_until() || voters_.size() == 0) return;
+  if (founding_.is_under_way() || (!voters_.is_known() && (!questions_.is_empty() || !polls_.is_empty())))
+    return identify(0, now, out);
   if (may_look()) return begin_look(now, out);
-  if (!questions_.empty() || confirms_founding_) begin_ballot(now, out);
-}
-
-std::size_t proposer::enough() const noexcept {
-  return voters_.majority() - (mutant(register_mutation::minority_counts) ? 1U : 0U);
+  if (!questions_.is_empty() || founding_.needs_ballot()) prepare(now, out);
 }
 
 void proposer::begin(phase what, time_point now, network_effects& out) {
@@ -209,8 +204,7 @@ void proposer::begin(phase what, time_point now, network_effects& out) {
   round_.no.clear();
   round_.again = detail::backoff{config_.resend};
   round_.next_send = now;
-  if (what == phase::identify) round_.met.assign(voters_.size(), {});
-  if (what == phase::identify || what == phase::found) founding_until_ = now + config_.patience;
+  round_.until = now + config_.patience;
   resend(now, out);
 }
 
@@ -218,16 +212,15 @@ void proposer::begin(phase what, time_point now, network_effects& out) {
 void proposer::resend(time_point now, network_effects& out) {
   // A voter has promised a higher ballot, and the others have not made a majority. So this ballot will hardly get one.
   if (round_.what != phase::look && round_.no.count() > 0) return step_back(now);
-  if (round_.what == phase::found && now >= founding_until_) {
+  if (round_.what == phase::found && now >= round_.until) {
     round_ = {};
     return;
   }
   // The voters of a later term do not answer. Another voter may know a newer one.
   const bool tries_term = round_.what == phase::identify && voters_.term() != 0 && !voters_.is_known();
-  if (tries_term && now >= founding_until_) {
+  if (tries_term && now >= round_.until) {
     use({detail::cluster_tag(config_.cluster), config_.chain, config_.voters, config_.paths});
-    round_ = {};
-    return begin(phase::identify, now, out);
+    return identify(0, now, out);
   }
   round_.next_send = now + round_.again.next(random_);
   register_request question;
@@ -240,7 +233,8 @@ void proposer::resend(time_point now, network_effects& out) {
     case phase::identify:
       question.what = register_question::identify;
       question.asks_features = true;
-      if (round_.genesis != 0 && voters_.term() == 0) ask_for_use(out);
+      if (round_.census.candidate() != 0 && voters_.term() == 0)
+        round_.census.ask_for_use(round_.number, self_, voters_, out);
       break;
     case phase::found:
       question.what = register_question::found;
@@ -260,45 +254,351 @@ void proposer::resend(time_point now, network_effects& out) {
   voters_.ask_all(question, asks_again ? tally{} : round_.yes, out);
 }
 
-std::optional<time_point> proposer::next_deadline() const noexcept {
-  std::optional<time_point> next = polls_.next_deadline(voters_);
-  const auto at = [&next](time_point when) { next = next ? std::min(*next, when) : when; };
-  for (const waiting_question& one : questions_) at(one.deadline);
-  if (round_.what != phase::idle) at(round_.next_send);
-  if (resting_until_) at(*resting_until_);
-  if (survey_) at(survey_->next_deadline());
-  return next;
+void proposer::abort_round() {
+  round_ = {};
+  questions_.deselect();
 }
 
-std::uint64_t proposer::hash(time_point now) const {
-  detail::state_hash h;
-  const auto add_ballot = [&h](const ballot& b) { h.add(b.round).add(b.proposer).add(b.incarnation); };
-  h.add(voters_.genesis())
-      .add(voters_.term())
-      .add(last_round_)
-      .add(first_.has_value())
-      .add(has_open_proposal_)
-      .add(alarmed_.bits());
-  // Promises below this process's own ballots make no difference.
-  for (const std::uint64_t promised : rounds_) h.add(std::max(promised, last_round_));
-  h.add(confirms_founding_).add(known_.view.epoch).add(needs_ballot_);
-  for (const member& one : voters_.voters()) h.add(one.id.incarnation);
-  for (const waiting_question& one : questions_) {
-    h.add(one.id).add(one.is_cas).add(one.expected).add(one.deadline, now).add(one.is_under_way).add(one.is_proposed);
-    if (one.is_cas) h.add(genesis_of(one.next));
+/// Ends the round if nothing waits for its result any more.
+void proposer::drop_unneeded_round() {
+  const bool is_for_genesis = round_.what == phase::identify || round_.what == phase::found;
+  const bool is_needed = is_for_genesis ? founding_.is_under_way() || !voters_.is_known()
+                                        : founding_.needs_ballot() || questions_.selected() != nullptr;
+  if (!is_needed) round_ = {};
+}
+
+// ---- CASPaxos ----
+
+std::size_t proposer::quorum() const noexcept {
+  return voters_.majority() - (mutant(register_mutation::minority_counts) ? 1U : 0U);
+}
+
+/// Phase 1a: asks all voters to promise a new ballot.
+void proposer::prepare(time_point now, network_effects& out) {
+  questions_.select();
+  round_ = {};
+  monitor_.forget_view();
+  const std::optional<ballot> next = ballots_.next(voters_.majority());
+  if (!next) return step_back(now);
+  ++counters_.ballots;
+  round_.at = *next;
+  begin(phase::prepare, now, out);
+}
+
+/// Phase 1b: counts a promise, and keeps the view that was accepted in the highest ballot.
+void proposer::on_promise(std::size_t voter, const register_reply& answer, time_point now,
+                          effects<register_event>& out) {
+  if (answer.verdict == voter_verdict::no) return refused(voter, answer, now);
+  if (answer.verdict != voter_verdict::yes || round_.yes.has(voter)) return;
+  round_.yes.add(voter);
+  ballots_.note_promise(voter, round_.at);
+  monitor_.note_view(answer.value);
+  const bool is_first = round_.agreed == 0;
+  const bool takes_any = mutant(register_mutation::ignores_ballots_of_values);
+  if (is_first || answer.at > round_.highest.chosen_in || takes_any) {
+    round_.highest = {answer.value, answer.at};
+    round_.agreed = 1;
+  } else if (answer.at == round_.highest.chosen_in) {
+    ++round_.agreed;
   }
-  h.add(round_.what).add(next_number_ - round_.number).add(round_.yes.bits()).add(round_.no.bits()).add(round_.agreed);
-  add_ballot(round_.at);
-  add_ballot(round_.highest.chosen_in);
-  if (round_.asks_first_voter) h.add(true);
-  if (round_.value.epoch != 0) h.add(genesis_of(round_.value));
-  h.add(round_.highest.view.epoch);
-  for (const acquaintance& one : round_.met) h.add(one.incarnation).add(one.genesis);
-  h.add(round_.genesis).add(round_.unused.bits());
-  if (round_.what != phase::idle) h.add(round_.next_send, now).add(round_.again.failures());
-  h.add(resting_until_, now).add(is_rested_).add(contention_.failures()).add(polls_.hash(now)).add(survey_.has_value());
-  voters_.hash(h);
-  return h.value();
+  if (round_.yes.count() >= quorum()) choose_value(now, out);
+}
+
+/// A majority has promised. So no lower ballot can choose a view any more, and the promises have reported every view
+/// that a lower one may have chosen.
+void proposer::choose_value(time_point now, effects<register_event>& out) {
+  const chosen_view found = round_.highest;
+  const bool is_chosen = round_.agreed >= quorum() || mutant(register_mutation::answers_unfinished_read);
+  waiting_question* const front = questions_.selected();
+  if (front == nullptr && !founding_.needs_ballot()) {
+    round_ = {};
+    return;
+  }
+  // The term has ended, or will with this view: its voters take no step from it.
+  if (ends_term(found.view)) return is_chosen ? chosen(found, now, out) : propose(found.view, now, out);
+  const bool swaps = front != nullptr && front->is_cas;
+  const bool may_swap =
+      swaps && (found.view.epoch == front->expected ||
+                (mutant(register_mutation::ignores_accepted_values) && found.view.epoch <= front->expected + 1));
+  const bool fits = swaps && is_same_register(front->next, found.view) && !front->next.voters.empty();
+  if (may_swap && fits && front->next.epoch == front->expected + 1) {
+    front->is_proposed = true;
+    return propose(front->next, now, out);
+  }
+  // If all promises reported the same ballot, its view was chosen in it, and there was no higher ballot before this one
+  // was prepared. But a voter that has not answered may hold an earlier proposal of this process, and a later ballot
+  // could find and choose it. Only a view that a majority accepts in a higher ballot prevents that.
+  const bool fences = !has_open_proposal_ || mutant(register_mutation::short_read_fences);
+  if (is_chosen && fences) {
+    ++counters_.short_reads;
+    return chosen(found, now, out);
+  }
+  propose(found.view, now, out);
+}
+
+/// Phase 2a: asks all voters to accept a view in the prepared ballot.
+void proposer::propose(const view& value, time_point now, effects<register_event>& out) {
+  if (mutant(register_mutation::hand_over_before_chosen) && voters_.is_hand_over(value))
+    return begin_term(value, now, out);
+  round_.value = value;
+  if (value.epoch > round_.highest.view.epoch) has_open_proposal_ = true;
+  begin(phase::accept, now, out);
+}
+
+/// Phase 2b: the view is chosen once a majority has accepted it. A hand-over, too, is chosen by the voters whose term
+/// it ends.
+void proposer::on_accepted(std::size_t voter, const register_reply& answer, time_point now,
+                           effects<register_event>& out) {
+  if (answer.verdict == voter_verdict::no) refused(voter, answer, now);
+  if (answer.verdict == voter_verdict::yes) round_.yes.add(voter);
+  const bool counts_next = mutant(register_mutation::hand_over_by_next_voters) && round_.yes.has(voter) &&
+                           voters_.is_hand_over(round_.value);
+  if (round_.yes.count() + (counts_next ? 1U : 0U) >= quorum()) chosen({round_.value, round_.at}, now, out);
+}
+
+/// A hand-over answers no question: the next term may already have newer views.
+void proposer::chosen(const chosen_view& value, time_point now, effects<register_event>& out) {
+  const bool is_last = ends_term(value.view);
+  if (!is_last || mutant(register_mutation::reads_in_ended_term)) answer_questions(value, out);
+  if (is_last) return begin_term(value.view, now, out);
+  go_on(now, out);
+}
+
+void proposer::answer_questions(const chosen_view& value, effects<register_event>& out) {
+  // This ballot is this process's own, and above all its earlier ones. So their proposals are void, or led to this
+  // view.
+  if (round_.what == phase::accept) has_open_proposal_ = false;
+  round_ = {};
+  known_ = value;
+  needs_ballot_ = false;
+  ballots_.on_chosen();
+  for (authority_answer& each : questions_.answer(value, voters_.first())) out.deliver(std::move(each));
+  if (founding_.confirm()) out.deliver(founding{founding::outcome::founded, *founding_.founded(), voters_.genesis()});
+}
+
+void proposer::refused(std::size_t voter, const register_reply& answer, time_point now) {
+  round_.no.add(voter);
+  ballots_.note_promise(voter, answer.at);
+  if (voters_.is_lost(round_.no)) step_back(now);
+}
+
+void proposer::step_back(time_point now) {
+  ++counters_.contentions;
+  ballots_.on_refused(round_.what == phase::prepare, now, random_);
+  abort_round();
+}
+
+// ---- Reads without a ballot: a majority still holds the view that this process knows ----
+
+/// Not while the outcome of a view that was proposed here is open. A read must settle that outcome, and only a ballot
+/// can.
+bool proposer::may_look() const noexcept {
+  const bool has_ended = !has_open_proposal_ || mutant(register_mutation::looks_past_own_proposal);
+  return questions_.is_read_next() && has_ended && !needs_ballot_ && !founding_.needs_ballot() &&
+         known_.view.epoch != 0;
+}
+
+void proposer::begin_look(time_point now, network_effects& out) {
+  questions_.select();
+  ++counters_.looks;
+  round_ = {};
+  monitor_.forget_view();
+  begin(phase::look, now, out);
+}
+
+/// If a newer view was chosen before this question was asked, every majority has a voter that accepted it or a later
+/// one, and reports that. So if a majority reports the known epoch, that epoch is the newest.
+void proposer::looked(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out) {
+  if (answer.what != register_question::report || answer.verdict != voter_verdict::yes) return;
+  if (answer.epoch > known_.view.epoch) return fall_back_to_ballot(now, out);
+  (answer.epoch == known_.view.epoch ? round_.yes : round_.no).add(voter);
+  const std::size_t enough = voters_.majority() - (mutant(register_mutation::looks_by_minority) ? 1U : 0U);
+  if (round_.yes.count() >= enough) return chosen(chosen_view{known_}, now, out);
+  if (round_.yes.count() + round_.no.count() == voters_.size()) fall_back_to_ballot(now, out);
+}
+
+/// Switches to ballots until a question is answered. If a read without a ballot came before each of them, this process
+/// would always be too late where others ask all the time.
+void proposer::fall_back_to_ballot(time_point now, network_effects& out) {
+  needs_ballot_ = true;
+  prepare(now, out);
+}
+
+// ---- The first view: `founding_procedure` has the rules ----
+
+void proposer::found(view first, std::optional<std::uint64_t> time_of_day, time_point now,
+                     effects<register_event>& out) {
+  founding_.begin(std::move(first), time_of_day);
+  if (round_.what != phase::identify) round_ = {};
+  questions_.deselect();
+  expire(now, out);
+}
+
+std::vector<member> proposer::missing() const {
+  std::vector<member> silent;
+  for (std::size_t i = 0; founding_.is_under_way() && i < voters_.size(); ++i) {
+    if (!round_.yes.has(i)) silent.push_back(voters_.voters()[i]);
+  }
+  return silent;
+}
+
+/// Asks all voters who they are. `candidate`: the genesis that they are expected to hold; 0: none.
+void proposer::identify(std::uint64_t candidate, time_point now, network_effects& out) {
+  round_ = {};
+  round_.census = {voters_.size(), candidate};
+  begin(phase::identify, now, out);
+}
+
+void proposer::met(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out) {
+  if (voters_.term() != 0) return met_in_term(voter, answer, now, out);
+  if (answer.what == register_question::accept) round_.census.on_use(voter, answer);
+  if (answer.what == register_question::identify && answer.verdict == voter_verdict::yes) {
+    const bool has_other_voters = answer.genesis != 0 && !voters_.are_those(answer.value.voters);
+    if (has_other_voters)
+      monitor_.alarm(voter_alarm::kind::voters_disagree, voter, answer.voter, answer.genesis, voters_, out);
+    if (has_other_voters && !founding_.is_under_way()) return;
+    round_.yes.add(voter);
+    round_.census.add(voter, answer);
+    monitor_.note_view(answer.value);
+    monitor_.note_lost_votes(round_.census, round_.yes, voters_);
+  }
+  founding_step next = founding_.judge(round_.census, round_.yes, now >= round_.until, voters_, monitor_, out);
+  switch (next.what) {
+    case founding_step::kind::wait: return;
+    case founding_step::kind::ask_for_use: return round_.census.ask_for_use(round_.number, self_, voters_, out);
+    case founding_step::kind::offer_to_all: return ask_all_to_take(std::move(next.first), false, now, out);
+    case founding_step::kind::offer_to_first_voter: return ask_all_to_take(std::move(next.first), true, now, out);
+    case founding_step::kind::end: return end_founding(std::move(next.result), out);
+  }
+}
+
+void proposer::ask_all_to_take(view first, bool asks_first_voter, time_point now, network_effects& out) {
+  for (const member& one : first.voters) {
+    if (const auto at = voters_.find(one.id.node)) voters_.meet(*at, one.id.incarnation);
+  }
+  round_ = {};
+  round_.value = std::move(first);
+  round_.asks_first_voter = asks_first_voter;
+  begin(phase::found, now, out);
+}
+
+void proposer::taken(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out) {
+  if (answer.what != register_question::found) return;
+  if (answer.verdict == voter_verdict::yes) {
+    round_.yes.add(voter);
+    if (round_.yes.count() == voters_.size()) {
+      founding_.all_have_taken(std::move(round_.value), voters_);
+      round_ = {};
+    } else if (std::exchange(round_.asks_first_voter, false)) {
+      resend(now, out);
+    }
+    return;
+  }
+  // A voter has another incarnation than it reported before, or the first voter may have taken this view with another
+  // time. So the founding begins again.
+  const bool is_met_anew = answer.verdict == voter_verdict::other_voter ||
+                           (answer.verdict == voter_verdict::other_genesis && round_.asks_first_voter);
+  if (founding_.is_under_way() && !is_met_anew) {
+    const bool is_other = answer.verdict == voter_verdict::other_genesis;
+    const auto outcome = is_other ? founding::outcome::other_genesis : founding::outcome::unfit;
+    return end_founding(founding{outcome, {}, is_other ? answer.genesis : 0}, out);
+  }
+  round_ = {};
+  if (!founding_.is_under_way()) ballots_.pause(now, random_);
+}
+
+void proposer::end_founding(std::optional<founding> result, effects<register_event>& out) {
+  founding_.end();
+  round_ = {};
+  if (result) out.deliver(*std::move(result));
+}
+
+/// Returns a request to take the first view of this term. A voter that has taken it already changes nothing.
+register_request proposer::first_view_request(std::uint64_t of_genesis) {
+  register_request question;
+  question.what = register_question::found;
+  question.number = next_number_++;
+  question.asker = self_;
+  question.genesis = of_genesis;
+  question.value = voters_.term() == 0 && founding_.founded() ? *founding_.founded() : voters_.first();
+  return question;
+}
+
+// ---- Changes of the voters ----
+
+bool proposer::ends_term(const view& value) const noexcept {
+  return voters_.is_hand_over(value) && !mutant(register_mutation::stays_in_ended_term);
+}
+
+void proposer::use(electorate voters) {
+  voters_ = std::move(voters);
+  ballots_.forget_promises(voters_.size());
+  monitor_.reset_alarms();
+}
+
+/// Handles an answer that reports the first view of a later term. That view was chosen, since no voter begins a term
+/// earlier. Returns whether there was one.
+///
+/// A process that knows the genesis of the chain continues in that term at once. Another one first asks its voters for
+/// the genesis: the chain may have been replaced by force, and this voter may belong to the lost one.
+bool proposer::learns_of_term(const register_reply& answer, time_point now, effects<register_event>& out) {
+  const bool is_introduction = answer.what == register_question::identify && answer.verdict == voter_verdict::yes;
+  const bool tells_first = answer.verdict == voter_verdict::later_term || is_introduction;
+  if (!tells_first || answer.term <= voters_.term() || answer.value.epoch != answer.term) return false;
+  if (voters_.is_known()) {
+    if (answer.genesis != voters_.genesis()) return false;
+    begin_term(answer.value, now, out);
+    return true;
+  }
+  const bool is_asked = round_.what == phase::identify && answer.number == round_.number;
+  if (!is_asked && !(survey_ && survey_->is_answer(answer))) return false;
+  use(voters_.next(answer.value));
+  identify(answer.genesis, now, out);
+  return true;
+}
+
+/// Handles the introduction of a voter of a later term, while the genesis is not known.
+void proposer::met_in_term(std::size_t voter, const register_reply& answer, time_point now,
+                           effects<register_event>& out) {
+  if (answer.what != register_question::identify || answer.verdict != voter_verdict::yes) return;
+  round_.yes.add(voter);
+  round_.census.add(voter, answer);
+  const std::uint64_t genesis = voters_.is_known() ? voters_.genesis() : round_.census.candidate();
+  if (round_.census.common_genesis() == genesis) {
+    voters_.learn(genesis, voters_.first().voters);
+    return begin_term(voters_.first(), now, out);
+  }
+  if (answer.genesis == 0) voters_.ask(voter, first_view_request(genesis), out);
+}
+
+/// Continues with the voters of the term that begins with `first`, a chosen view. The earlier term chooses nothing
+/// more, so every proposal that was made in it is void, or led to `first`. Ballots and answers of the earlier term do
+/// not count any more. What still waits for an answer is asked again.
+void proposer::begin_term(const view& first, time_point now, effects<register_event>& out) {
+  known_ = {first, {}};
+  use(voters_.next(known_.view));
+  if (!mutant(register_mutation::keeps_tally_across_terms)) abort_round();
+  has_open_proposal_ = false;
+  needs_ballot_ = false;
+  ballots_.begin_term();
+  polls_.begin_term();
+  voters_.ask_all(first_view_request(genesis()), {}, out);
+  if (founding_.is_under_way()) end_founding(founding{founding::outcome::founded, known_.view, voters_.genesis()}, out);
+  go_on(now, out);
+}
+
+void proposer::survey(question_id id, std::vector<member> whom, time_point now, effects<register_event>& out) {
+  survey_.emplace(id, voters_.others(std::move(whom)), next_number_++, config_.resend, now + config_.patience);
+  go_on_surveying(now, out);
+}
+
+void proposer::go_on_surveying(time_point now, effects<register_event>& out) {
+  if (!survey_) return;
+  if (auto result = survey_->result(now)) {
+    survey_.reset();
+    return out.deliver(std::move(*result));
+  }
+  survey_->expire(now, random_, out);
 }
 
 }  // namespace artillery::replication

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -15,9 +14,14 @@
 #include "artillery/effects.hpp"
 #include "base/backoff.hpp"
 #include "base/random.hpp"
+#include "replication/register/ballot_schedule.hpp"
 #include "replication/register/electorate.hpp"
 #include "replication/register/epoch_polls.hpp"
+#include "replication/register/founding_procedure.hpp"
+#include "replication/register/question_queue.hpp"
 #include "replication/register/register_event.hpp"
+#include "replication/register/voter_census.hpp"
+#include "replication/register/voter_monitor.hpp"
 #include "replication/register/voter_survey.hpp"
 
 namespace artillery::replication {
@@ -109,30 +113,14 @@ public:
   /// During a founding: the voters that have not answered yet.
   [[nodiscard]] std::vector<member> missing() const;
   /// Voters whose nodes have answered last that they do not have that vote.
-  [[nodiscard]] const std::vector<replica_id>& lost() const noexcept { return lost_; }
+  [[nodiscard]] const std::vector<replica_id>& lost() const noexcept { return monitor_.lost(); }
   /// The newest view that voters reported when they were last asked, chosen or not; epoch 0: none.
-  [[nodiscard]] const view& newest_told() const noexcept { return newest_told_; }
+  [[nodiscard]] const view& newest_told() const noexcept { return monitor_.newest_view(); }
   [[nodiscard]] const proposer_counters& counters() const noexcept { return counters_; }
   [[nodiscard]] std::uint64_t hash(time_point now) const;
 
 private:
-  struct waiting_question {
-    question_id id = 0;
-    bool is_cas = false;
-    std::uint64_t expected = 0;
-    view next;
-    time_point deadline;
-    bool is_under_way = false;  // the current ballot answers it
-    bool is_proposed = false;   // a voter may have accepted `next`
-  };
   enum class phase : std::uint8_t { idle, identify, found, look, prepare, accept };
-  /// A voter's answer to `identify`.
-  struct acquaintance {
-    std::uint64_t incarnation = 0;  // 0: no answer yet
-    std::uint64_t genesis = 0;
-    view value;
-    std::uint8_t features = 0;
-  };
   /// One question to all voters, and their answers.
   struct round {
     phase what = phase::idle;
@@ -144,100 +132,68 @@ private:
     tally no;
     time_point next_send;
     detail::backoff again;
-    chosen_view highest;            // for `prepare`: accepted in the highest ballot that promises reported
-    std::size_t agreed = 0;         // for `prepare`: number of promises that reported that ballot
-    std::vector<acquaintance> met;  // for `identify`, by voter
-    std::uint64_t genesis = 0;      // for `identify`: taken by a majority of the voters; 0: none yet
-    bool is_used = false;           // for `identify`: a voter has promised a ballot of that genesis
-    tally unused;                   // for `identify`: voters that took that genesis and never promised a ballot
+    chosen_view highest;     // for `prepare`: accepted in the highest ballot that promises reported
+    std::size_t agreed = 0;  // for `prepare`: number of promises that reported that ballot
+    voter_census census;     // for `identify`
+    time_point until;        // for `identify` and `found`: when the round times out
   };
 
-  // proposer.cpp: questions, time
+  // Rounds
   void go_on(time_point now, effects<register_event>& out);
-  void give_up_late(time_point now, effects<register_event>& out);
-  [[nodiscard]] bool is_asked_for() const noexcept;
   void begin(phase what, time_point now, network_effects& out);
   void resend(time_point now, network_effects& out);
-  [[nodiscard]] std::size_t enough() const noexcept;
+  void abort_round();
+  void drop_unneeded_round();
 
-  // proposer_ballots.cpp: reads and compare-and-swaps
-  void begin_ballot(time_point now, network_effects& out);
-  void take_questions();
-  [[nodiscard]] std::uint64_t next_round() const;
-  void promised(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  // CASPaxos
+  [[nodiscard]] std::size_t quorum() const noexcept;
+  void prepare(time_point now, network_effects& out);
+  void on_promise(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  void choose_value(time_point now, effects<register_event>& out);
+  void propose(const view& value, time_point now, effects<register_event>& out);
+  void on_accepted(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  void chosen(const chosen_view& value, time_point now, effects<register_event>& out);
+  void answer_questions(const chosen_view& value, effects<register_event>& out);
   void refused(std::size_t voter, const register_reply& answer, time_point now);
   void step_back(time_point now);
-  void decide(time_point now, effects<register_event>& out);
-  void propose(const view& value, time_point now, effects<register_event>& out);
-  void chosen(const chosen_view& value, time_point now, effects<register_event>& out);
-  [[nodiscard]] authority_answer answer_to(const waiting_question& question, const chosen_view& value) const;
 
-  // proposer_looks.cpp: reads without a ballot
+  // Reads without a ballot
   [[nodiscard]] bool may_look() const noexcept;
-  void fall_back_to_ballot(time_point now, network_effects& out);
-  [[nodiscard]] bool is_undecided_look() const noexcept;
   void begin_look(time_point now, network_effects& out);
   void looked(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  void fall_back_to_ballot(time_point now, network_effects& out);
 
-  // proposer_genesis.cpp: who the voters are
+  // The first view
+  void identify(std::uint64_t candidate, time_point now, network_effects& out);
   void met(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
-  void note_lost_votes();
-  void judge_geneses(time_point now, effects<register_event>& out);
-  [[nodiscard]] std::uint64_t common_genesis() const noexcept;
-  [[nodiscard]] const acquaintance& holder_of(std::uint64_t genesis) const;
-  [[nodiscard]] bool is_used(std::uint64_t genesis) const;
-  [[nodiscard]] bool can_all_take(const view& first) const;
-  [[nodiscard]] std::optional<view> own_founding(const acquaintance& holder, const std::vector<member>& voters) const;
-  [[nodiscard]] bool do_all_support(std::uint8_t feature) const noexcept;
-  void ask_for_use(network_effects& out);
-  void go_by(std::uint64_t genesis, effects<register_event>& out);
-  void found_with_all(time_point now, effects<register_event>& out);
   void ask_all_to_take(view first, bool asks_first_voter, time_point now, network_effects& out);
   void taken(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
-  void all_have_taken();
-  void send_first_view(std::size_t voter, network_effects& out);
-  void give_up_half_founded(const view& first, effects<register_event>& out);
-  void end_founding(founding result, effects<register_event>& out);
+  void end_founding(std::optional<founding> result, effects<register_event>& out);
+  [[nodiscard]] register_request first_view_request(std::uint64_t of_genesis);
 
-  // proposer_terms.cpp: changes of the voters
+  // Changes of the voters
+  [[nodiscard]] bool ends_term(const view& value) const noexcept;
   void use(electorate voters);
   [[nodiscard]] bool learns_of_term(const register_reply& answer, time_point now, effects<register_event>& out);
+  void met_in_term(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
   void begin_term(const view& first, time_point now, effects<register_event>& out);
   void go_on_surveying(time_point now, effects<register_event>& out);
-  void met_in_term(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
-  void announce(electorate& to, network_effects& out);
-  [[nodiscard]] bool is_of_this_term(const register_reply& answer) const noexcept;
-  [[nodiscard]] bool is_accepted() const noexcept;
-
-  void alarm(voter_alarm::kind what, std::size_t voter, const replica_id& who, std::uint64_t genesis,
-             effects<register_event>& out);
 
   proposer_config config_;
   detail::random random_;
   electorate voters_;
-  replica_id self_;                    // as in its last question
-  std::uint64_t incarnation_;          // of this process, in its ballots
-  std::uint64_t last_round_ = 0;       // of this process's ballots
-  std::vector<std::uint64_t> rounds_;  // the highest round that each voter is known to have promised
+  replica_id self_;  // as in its last question
+  ballot_schedule ballots_;
   std::uint64_t next_number_;
-  std::deque<waiting_question> questions_;
-  std::optional<view> first_;                   // view to be founded
-  std::optional<std::uint64_t> founding_time_;  // time of day for its epoch
-  std::optional<view> founded_;                 // view that this process has founded
-  bool confirms_founding_ = false;              // only a ballot is missing to complete the founding
-  time_point founding_until_{};                 // when the round `found` returns to `identify`, which may then give up
-  bool has_open_proposal_ = false;              // a view was proposed here, and its outcome is not known
+  question_queue questions_;
   round round_;
-  chosen_view known_;                        // the newest view that this process knows; epoch 0: none
-  bool needs_ballot_ = false;                // a read without a ballot did not answer the current questions
-  view newest_told_;                         // not part of the state: no decision here depends on it
-  std::optional<time_point> resting_until_;  // set during the pause after a contention
-  bool is_rested_ = true;                    // no ballot was refused since the last pause or success
-  detail::backoff contention_;
+  chosen_view known_;               // the newest view that this process knows; epoch 0: none
+  bool has_open_proposal_ = false;  // a view was proposed here, and its outcome is not known
+  bool needs_ballot_ = false;       // a read without a ballot did not answer the current questions
+  founding_procedure founding_;
   epoch_polls polls_;
   std::optional<voter_survey> survey_;
-  tally alarmed_;
-  std::vector<replica_id> lost_;  // only for the status
+  voter_monitor monitor_;
   proposer_counters counters_;
 };
 

@@ -29,7 +29,6 @@ enum class register_mutation : std::uint8_t {
   renews_by_minority,           ///< R6: one yes less than a majority is enough
   reply_to_earlier_question,    ///< R6: a yes to an earlier question counts for the newest one
   restart_forgets_yes,          ///< R8: a voter's start does not count as a yes
-  reports_before_adoption,      ///< R8: reports count by epoch alone, even if they were requested before it was chosen
   reports_by_minority,          ///< R8: one report less than a majority is enough
   yes_forgotten_on_accept,      ///< R8: a voter that accepts another epoch forgets when it last said yes
   ballots_without_incarnation,  ///< a restarted process uses the ballots of its earlier incarnation again
@@ -42,7 +41,7 @@ enum class register_mutation : std::uint8_t {
   repeats_first_epoch,        ///< a chain that is founded again repeats the versions of the former one
   draws_first_epoch,          ///< a founding ignores the time of day, so a later chain may have lower versions
   forced_in_memory,           ///< a forced chain acknowledges its first writes before they are on disk
-  hand_over_by_next_voters,   ///< a majority of the next voters chooses the hand-over
+  hand_over_by_next_voters,   ///< one of the next voters counts for the majority that chooses the hand-over
   hand_over_before_chosen,    ///< the next voters begin their term when the hand-over is proposed
   stays_in_ended_term,        ///< a proposer takes steps from a hand-over with the voters of the ended term
   reads_in_ended_term,        ///< a read is answered with a hand-over that was found in the ended term
@@ -59,14 +58,13 @@ enum class register_mutation : std::uint8_t {
 
 inline constexpr std::size_t register_mutations =
     static_cast<std::size_t>(register_mutation::messages_without_term) + 1;
-/// Whether runs of seeds find this mutant. Four mutants need an order of messages that does not occur in thousands of
+/// Whether runs of seeds find this mutant. Three mutants need an order of messages that does not occur in thousands of
 /// seeds, and two need a register that is founded twice. tests/sim/explore_register_mutants_test.cpp finds them.
 /// Only the simulation of whole nodes finds `forced_in_memory`.
 [[nodiscard]] constexpr bool is_found_by_seeds(register_mutation which) noexcept {
   return which != register_mutation::ballots_without_incarnation && which != register_mutation::reports_of_any_ballot &&
-         which != register_mutation::reports_before_adoption && which != register_mutation::repeats_first_epoch &&
-         which != register_mutation::draws_first_epoch && which != register_mutation::forced_in_memory &&
-         which != register_mutation::keeps_ballot_across_terms;
+         which != register_mutation::repeats_first_epoch && which != register_mutation::draws_first_epoch &&
+         which != register_mutation::forced_in_memory && which != register_mutation::keeps_ballot_across_terms;
 }
 
 /// Whether a chain that uses the register soon shows the mistake, too: by leases that outlive gates (I6), or by two
