@@ -309,10 +309,7 @@ void core::answer(const pending_answer& what, time_point now, core_effects& out)
     }
     budget -= datagram.size();
     ++counters_.offers_sent;
-    if (mutant(mutation::answers_to_all)) {
-      broadcast(offer, 0, out);
-      continue;
-    }
+    if (mutant(mutation::answers_to_all)) return broadcast(offer, 0, out);
     out.send(what.to, datagram);
   }
 }

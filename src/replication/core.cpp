@@ -192,7 +192,8 @@ void core::write(const asker& who, write_request& request, const write_step& at)
   try {
     record next;
     if (!write_path::evaluate(who, request, next, at)) return;
-    if (request.is_acked_by_head) {
+    if (request.is_acked_by_head || mutant(mutation::commit_before_tail) ||
+        (mutant(mutation::failed_condition_answered_early) && !next.result.applied)) {
       const record answer{.result = next.result, .effects = {}, .outcome = next.outcome};
       append(std::move(next), {}, at);
       write_path::answer(who, answer, at);
@@ -234,8 +235,8 @@ void core::handle_append(const connection& from, const bytes& frame, const repli
     if (!ledger_.admit(next, at)) return damaged(from, at);
     // R4: take only the very next record, from the predecessor, in this epoch. Missing records are sent again over a
     // new link.
-    if (!mutant(mutation::no_seq_check) && next.seq != log().last_seq() + 1) return malformed(from, at);
     if (mutant(mutation::no_seq_check)) next.seq = log().last_seq() + 1;
+    if (next.seq != log().last_seq() + 1) return malformed(from, at);
     ++counters_.appended_records;
     append(std::move(next), {}, at);
   }
@@ -254,10 +255,6 @@ void core::append(record&& next, detail::short_list<asker> waiting, const replic
     note_committed(next, at);
     for (const asker& who : waiting) write_path::answer(who, next, at);
     return;
-  }
-  if (mutant(mutation::commit_before_tail) && place_.is_head()) {
-    for (const asker& who : waiting) write_path::answer(who, next, at);
-    waiting.clear();
   }
   ledger_.append({.record = std::move(next), .arrived = at.now, .waiting = std::move(waiting)});
   if (commits) return commit_to(seq, at);

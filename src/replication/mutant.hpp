@@ -31,30 +31,30 @@ enum class mutation : std::uint8_t {
   dedup_off,                   ///< R10: the head does not look up requests in its table
   dedup_committed_only,        ///< R10: the head's table covers committed records only
   sessions_at_head_only,       ///< R10: only the head keeps the table of sessions
-  failed_condition_not_recorded,  ///< R10: a failed condition is answered at once from the head's state
-  retry_is_new_request,           ///< R10: a client retries under another number
-  unknown_said_as_failed,         ///< R10: a client that gives up a write reports that it did not happen
-  resends_after_session,          ///< R10: a write that was tried in a session that ended is repeated in the next one
-  cas_on_stale_state,             ///< conditions are evaluated against committed state
-  versions_by_seq,                ///< versions are compared by seq alone
-  drops_version_early,            ///< R11: a commit drops all but the newest version, committed or not
-  keeps_old_versions,             ///< R11: the store is not notified of commits
-  no_window,                      ///< the head accepts writes without a limit
-  no_waiting_limit,               ///< any number of reads may wait for the tail
-  results_never_dropped,          ///< results are kept though their client no longer waits for them
-  no_client_limit,                ///< any number of clients is accepted
-  keeps_older_reader,             ///< a member's old links for queries stay open
-  cancel_ignored,                 ///< a cancelled read is answered all the same
-  no_gate,                        ///< R8: a new tail opens at once, though others may still hold a lease
-  commits_before_opening,         ///< R8: a new tail commits new records before its gate ends
-  exposes_before_opening,         ///< R8: a new tail reports its watermark before it opens, even without the right to
-  right_by_position,              ///< R8: the former tail may report its watermark, even if it never had the right to
-  right_kept_while_frozen,        ///< R8: a tail that was frozen in the epoch before counts as open there
-  opens_without_committing,       ///< R8: a tail opens without committing what it holds in the same step
-  opens_while_frozen,             ///< R8: a frozen tail opens when its gate ends
-  append_without_gate,            ///< R8: an appended tail ignores the gate that it inherits
-  early_before_adoption,          ///< R8: a report of the voters from before this epoch was adopted ends its gate early
-  one_confirms_for_all,           ///< R8: one of the awaited readers confirms, and all count as confirmed
+  failed_condition_answered_early,  ///< R10: a failed condition is answered before its record is committed
+  retry_is_new_request,             ///< R10: a client retries under another number
+  unknown_said_as_failed,           ///< R10: a client that gives up a write reports that it did not happen
+  resends_after_session,            ///< R10: a write that was tried in a session that ended is repeated in the next one
+  cas_on_stale_state,               ///< conditions are evaluated against committed state
+  versions_by_seq,                  ///< versions are compared by seq alone
+  drops_version_early,              ///< R11: a commit drops all but the newest version, committed or not
+  keeps_old_versions,               ///< R11: the store is not notified of commits
+  no_window,                        ///< the head accepts writes without a limit
+  no_waiting_limit,                 ///< any number of reads may wait for the tail
+  results_never_dropped,            ///< results are kept though their client no longer waits for them
+  no_client_limit,                  ///< any number of clients is accepted
+  keeps_older_reader,               ///< a member's old links for queries stay open
+  cancel_ignored,                   ///< a cancelled read is answered all the same
+  no_gate,                          ///< R8: a new tail opens at once, though others may still hold a lease
+  commits_before_opening,           ///< R8: a new tail commits new records before its gate ends
+  exposes_before_opening,           ///< R8: a new tail reports its watermark before it opens, even without the right to
+  right_by_position,                ///< R8: the former tail may report its watermark, even if it never had the right to
+  right_kept_while_frozen,          ///< R8: a tail that was frozen in the epoch before counts as open there
+  opens_without_committing,         ///< R8: a tail opens without committing what it holds in the same step
+  opens_while_frozen,               ///< R8: a frozen tail opens when its gate ends
+  append_without_gate,              ///< R8: an appended tail ignores the gate that it inherits
+  early_before_adoption,      ///< R8: a report of the voters from before this epoch was adopted ends its gate early
+  one_confirms_for_all,       ///< R8: one of the awaited readers confirms, and all count as confirmed
   readers_left_out,           ///< R1: the readers of the epoch before are left out though its tail may not have opened
   adopts_unchosen,            ///< R2: a proposed view is taken for a chosen one
   token_by_seq,               ///< session tokens are compared by seq alone

@@ -42,7 +42,7 @@ sim::chain_scope scope_for(mutation mistake) {
       scope.reads = 0;
       scope.writes = {put("a"), put("b", condition::absent())};
       break;
-    case mutation::failed_condition_not_recorded:
+    case mutation::failed_condition_answered_early:
       scope.reads = 0;
       scope.writes = {put("a"), put("b", condition::absent())};
       break;
@@ -72,7 +72,7 @@ TEST_CASE("exploring a small chain detects each mutant with a short trace", "[si
       GENERATE(mutation::no_seq_check, mutation::no_resend, mutation::no_fence, mutation::commit_before_tail,
                mutation::commit_in_the_middle, mutation::joins_sent_query, mutation::skips_dirty_check,
                mutation::answers_clean_when_dirty, mutation::answers_newest_after_query, mutation::dedup_off,
-               mutation::dedup_committed_only, mutation::failed_condition_not_recorded, mutation::cas_on_stale_state,
+               mutation::dedup_committed_only, mutation::failed_condition_answered_early, mutation::cas_on_stale_state,
                mutation::drops_version_early);
   const sim::explore_report report = report_of(mistake);
   INFO(replication::mutation_names[static_cast<std::size_t>(mistake)]);

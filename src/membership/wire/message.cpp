@@ -316,13 +316,6 @@ void put_any_body(std::vector<std::byte>& buffer, const message_body& body) {
       body);
 }
 
-/// The cluster tag that a datagram contains.
-std::uint32_t tag_of(bytes_view datagram) noexcept {
-  reader in{datagram};
-  static_cast<void>(in.take_raw(detail::wire_prefix_size + 1));
-  return in.take<std::uint32_t>();
-}
-
 }  // namespace
 
 std::string_view to_string(verdict what) noexcept {
@@ -416,8 +409,9 @@ std::size_t event_entries_max(std::size_t datagram_max) noexcept {
 }
 
 read_message read_datagram(bytes_view datagram, std::uint32_t cluster) {
-  const auto opened = detail::open_datagram(datagram, detail::module::membership,
-                                            mutant(mutation::believes_any_cluster) ? tag_of(datagram) : cluster);
+  if (mutant(mutation::believes_any_cluster) && datagram.size() > detail::wire_prefix_size)
+    cluster = reader{datagram.subspan(detail::wire_prefix_size + 1)}.take<std::uint32_t>();
+  const auto opened = detail::open_datagram(datagram, detail::module::membership, cluster);
   if (opened.error) return {opened.error, {}};
   const auto kind = static_cast<message_kind>(opened.prefix.kind);
   const bool is_frame = kind == message_kind::push_pull || kind == message_kind::event_request ||

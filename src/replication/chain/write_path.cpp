@@ -94,15 +94,7 @@ std::uint64_t draw_session(const write_step& at) {
 
 /// R10: returns whether the request is new. Otherwise it gets the result of its first attempt, now or at the commit.
 bool is_first_attempt(const asker& who, const write_request& request, const write_step& at) {
-  sessions::lookup earlier = at.data.sessions().find(request.session, request.number, request.lowest);
-  if (earlier.what == sessions::finding::known &&
-      (mutant(mutation::dedup_off) ||
-       (mutant(mutation::dedup_committed_only) && earlier.found.seq > at.data.commit()))) {
-    earlier.what = sessions::finding::fresh;
-  }
-  if (mutant(mutation::plan_applied_again) && earlier.what == sessions::finding::known &&
-      request.what == write_request::kind::plan)
-    earlier.what = sessions::finding::fresh;
+  const sessions::lookup earlier = at.data.sessions().find(request.session, request.number, request.lowest);
   // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.
   const auto release = [&](const asker& each) {
     if (at.links.is_successor(each.stream, at.place)) refuse_write(each, reply_status::unsettled, at);
@@ -115,6 +107,9 @@ bool is_first_attempt(const asker& who, const write_request& request, const writ
       break;
     case sessions::finding::no_room: refuse_write(who, reply_status::busy, at); break;
     case sessions::finding::known:
+      if (mutant(mutation::dedup_off)) return true;
+      if (mutant(mutation::dedup_committed_only) && earlier.found.seq > at.data.commit()) return true;
+      if (mutant(mutation::plan_applied_again) && request.what == write_request::kind::plan) return true;
       ++at.counters.duplicate_writes;
       if (earlier.found.seq <= at.data.commit() || request.is_acked_by_head) {
         write_path::answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome}, at);
@@ -167,8 +162,7 @@ reply_status record_object(write_request& request, record& next, const write_ste
   if (!next.result.applied) {
     next.result.version = newest.value ? newest.version : version{};
     ++at.counters.failed_conditions;
-    return window_takes(next, at) || mutant(mutation::failed_condition_not_recorded) ? reply_status::ok
-                                                                                     : reply_status::busy;
+    return window_takes(next, at) ? reply_status::ok : reply_status::busy;
   }
   next.result.version = next.version();
   if (request.what == write_request::kind::put) {
@@ -230,10 +224,6 @@ bool write_path::evaluate(const asker& who, write_request& request, record& next
   if (status == reply_status::ok) status = is_plan ? record_plan(request, next, at) : record_object(request, next, at);
   if (status != reply_status::ok) {
     status == reply_status::busy ? refuse_busy(who, at) : refuse_write(who, status, at);
-    return false;
-  }
-  if (mutant(mutation::failed_condition_not_recorded) && !is_plan && !next.result.applied) {
-    answer(who, next, at);
     return false;
   }
   return true;

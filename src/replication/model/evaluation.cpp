@@ -56,10 +56,10 @@ public:
 
   void operator()(const transaction& plan) {
     expect_no(check_transaction(plan, on().value_size_max));
-    has_succeeded = std::all_of(plan.conditions().begin(), plan.conditions().end(),
-                                [&](const transaction::test& each) { return is_met(each, changes_.get(each.key)); });
-    if (mutant(mutation::one_condition_suffices) && plan.conditions().size() > 1)
-      has_succeeded = is_met(plan.conditions().front(), changes_.get(plan.conditions().front().key));
+    has_succeeded = std::all_of(plan.conditions().begin(), plan.conditions().end(), [&](const transaction::test& each) {
+      if (mutant(mutation::one_condition_suffices) && &each != &plan.conditions().front()) return true;
+      return is_met(each, changes_.get(each.key));
+    });
     const std::vector<transaction::operation>& chosen = has_succeeded ? plan.on_success() : plan.on_failure();
     outcome.numbers.reserve(chosen.size());
     for (const transaction::operation& each : chosen) outcome.numbers.push_back(apply(each));

@@ -64,12 +64,7 @@ void authority_client::on_renewed(const authority_renewed& told, const replica_s
 void authority_client::propose(const view& next, const replica_step& at) {
   proposal_ = view_proposal{.cas = {next_question_++, at.now}};
   ++at.counters.proposals;
-  if (mutant(mutation::early_before_adoption)) {
-    asking_quiet_ = inquiry{next_question_++, at.now};
-    quiet_at_ = at.now + at.config.authority_timeout;
-    at.out.ask(authority_quiet{
-        asking_quiet_->id, next.epoch, {}, gate_length(at.place.view().lease, at.place.view().drift_ppm), {}});
-  }
+  if (mutant(mutation::early_before_adoption)) ask_quiet(next.epoch, {}, {}, at);
   at.out.ask(authority_cas{proposal_->cas.id, at.place.view().epoch, next});
 }
 
@@ -90,10 +85,11 @@ void authority_client::give_up_proposal(const replica_step& at) {
   propose_at_ = at.now + propose_pause_.next(at.random);
 }
 
-void authority_client::ask_quiet(const std::vector<replica_id>& readers, const replica_step& at) {
+void authority_client::ask_quiet(std::uint64_t epoch, const ballot& chosen_in, const std::vector<replica_id>& readers,
+                                 const replica_step& at) {
   asking_quiet_ = inquiry{next_question_++, at.now};
   quiet_at_ = at.now + at.config.authority_timeout;
-  at.out.ask(authority_quiet{asking_quiet_->id, at.place.view().epoch, at.place.chosen_in(),
+  at.out.ask(authority_quiet{asking_quiet_->id, epoch, chosen_in,
                              gate_length(at.place.view().lease, at.place.view().drift_ppm), readers});
 }
 

@@ -83,7 +83,8 @@ public:
 
   // --- whether excluded readers still hold leases ---
 
-  void ask_quiet(const std::vector<replica_id>& readers, const replica_step& at);
+  void ask_quiet(std::uint64_t epoch, const ballot& chosen_in, const std::vector<replica_id>& readers,
+                 const replica_step& at);
   [[nodiscard]] bool is_asking_quiet() const noexcept { return asking_quiet_.has_value(); }
   /// When to ask again.
   [[nodiscard]] time_point quiet_at() const noexcept { return quiet_at_; }

@@ -36,12 +36,13 @@ bool tail_role::begin_epoch(const view_transition& from, authority_client& autho
   awaited_ = at.place.view().readers;
   std::erase_if(awaited_, [&](const replica_id& reader) { return is_replica(at.place.view(), reader); });
   if (mutant(mutation::early_before_adoption) && authority.is_asking_quiet()) return false;
-  authority.ask_quiet(awaited_, at);
+  authority.ask_quiet(at.place.view().epoch, at.place.chosen_in(), awaited_, at);
   return false;
 }
 
 void tail_role::ask_quiet(authority_client& authority, const replica_step& at) const {
-  if (is_gated(at.place) && !awaited_.empty() && authority.quiet_at() <= at.now) authority.ask_quiet(awaited_, at);
+  if (is_gated(at.place) && !awaited_.empty() && authority.quiet_at() <= at.now)
+    authority.ask_quiet(at.place.view().epoch, at.place.chosen_in(), awaited_, at);
 }
 
 bool tail_role::on_quieted(const authority_quieted& told, authority_client& authority, const replica_step& at) {
