@@ -23,13 +23,12 @@ if(artillery_has_CLI11 AND artillery_has_json)
 endif()
 
 # The explorer's chain, compiled with the mutants of replication's mutant.hpp.
-set(explore_sources explore_chain.cpp explore_chain_monitor.cpp explore_chain_nodes.cpp explore_chain_words.cpp
+set(explore_sources explore_chain.cpp explore_chain_monitor.cpp
   explore_network.cpp)
 list(TRANSFORM explore_sources PREPEND "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/")
 artillery_test(explore_mutants TIER long SOURCES explore_mutants_test.cpp ${explore_sources} LINKS artillery_mutated_chain)
 # The same for chains whose view changes.
-set(explore_views_sources explore_answers.cpp explore_network.cpp explore_views.cpp explore_views_checks.cpp
-  explore_views_nodes.cpp)
+set(explore_views_sources explore_answers.cpp explore_network.cpp explore_views.cpp)
 list(TRANSFORM explore_views_sources PREPEND "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/")
 artillery_test(explore_views_mutants TIER long SOURCES explore_views_mutants_test.cpp ${explore_views_sources}
   LINKS artillery_mutated_chain)

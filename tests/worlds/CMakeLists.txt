@@ -42,7 +42,7 @@ artillery_world(chain
     history/session_checks.cpp ${adapters}/plain_authority.cpp ${adapters}/simulated_authority.cpp
     history/version_witness.cpp views/view_checks.cpp views/view_forcing.cpp views/view_histories.cpp
     views/staged_faults.cpp views/view_rest.cpp views/view_swarm.cpp views/view_world.cpp authority/voted_authority.cpp
-    authority/voted_force.cpp views/view_users.cpp history/lifetime_checks.cpp history/objects_history.cpp
+    views/view_users.cpp history/lifetime_checks.cpp history/objects_history.cpp
     history/objects_model.cpp history/watch_checks.cpp objects/objects_calls.cpp objects/objects_load.cpp
     objects/objects_swarm.cpp objects/objects_watchers.cpp objects/objects_world.cpp objects/piece_checks.cpp
   LINKS artillery_sim artillery_sim_register artillery_replication)
@@ -57,7 +57,6 @@ artillery_world(nodes
 artillery_world(explore
   SOURCES
     explorer/explore_answers.cpp explorer/explore_chain.cpp explorer/explore_chain_monitor.cpp
-    explorer/explore_chain_nodes.cpp explorer/explore_chain_words.cpp explorer/explore_membership.cpp
+    explorer/explore_membership.cpp
     explorer/explore_network.cpp explorer/explore_register.cpp explorer/explore_scopes.cpp explorer/explore_views.cpp
-    explorer/explore_views_checks.cpp explorer/explore_views_nodes.cpp
   LINKS artillery_sim_chain artillery_sim_membership)

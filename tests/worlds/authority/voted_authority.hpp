@@ -67,7 +67,7 @@ public:
   [[nodiscard]] const std::optional<std::string>& fault() override;
   [[nodiscard]] counters figures() const override;
 
-  // --- voted_force.cpp: replaces a register that lost its majority ---
+  // --- replaces a register that lost its majority ---
   using read_over = std::function<void(std::error_code)>;
   /// Whether the voter on this host of the chain is running, and has not lost its disk.
   [[nodiscard]] bool has_voter(std::size_t index) const;

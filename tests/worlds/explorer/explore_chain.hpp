@@ -107,7 +107,7 @@ private:
   static constexpr std::uint8_t expire_retry = 0;
   static constexpr std::uint8_t expire_idle = 1;
 
-  // explore_chain_nodes.cpp: how the cores are driven
+  // how the cores are driven
   struct read_answer {
     replication::request_id request;
     std::error_code error;

@@ -103,7 +103,7 @@ private:
 
   [[nodiscard]] std::size_t nodes() const noexcept { return scope_.replicas + scope_.spares; }
 
-  // explore_views_nodes.cpp: how the cores are driven
+  // how the cores are driven
   [[nodiscard]] std::shared_ptr<actor> make(std::size_t node) const;
   template <class Call>
   void run(state& at, std::size_t node, outcome& came_to, Call call) const;
@@ -118,7 +118,7 @@ private:
   void crash(state& at, std::size_t node) const;
   void make_happen(state& at, const explore_choice& choice, outcome& came_to) const;
 
-  // explore_views_checks.cpp: the authority, and the leases that may remain
+  // the authority, and the leases that may remain
   [[nodiscard]] bool may_decide(const state& at, const question& one) const;
   void decide(state& at, std::size_t which) const;
   void tell(state& at, std::size_t which, outcome& came_to) const;
