@@ -229,10 +229,11 @@ TEST_CASE("the agent refuses wrong requests for lists, ranges and streams", "[to
     for (const char* body : {"x\n", "{}\n", "{\"key\":\"k\",\"body\":5}\nv"})
       CHECK(error_code_of(agent, {{"op", op}}, body) == "bad_request");
   }
-  for (const char* line :
-       {R"({"op":"scan","limit":0})", R"({"op":"scan","route":"x"})", R"({"op":"changes","after":5})",
-        R"({"op":"lock"})", R"({"op":"lock","key":"k","ttl_ms":1})", R"({"op":"piece"})",
-        R"({"op":"put_stream","key":"k","size":-1})", R"({"op":"get_stream"})"}) {
+  for (const char* line : {R"({"op":"scan","limit":0})", R"({"op":"scan","route":"x"})",
+                           R"({"op":"changes","after":5})", R"({"op":"lock"})", R"({"op":"lock","key":"k","ttl_ms":1})",
+                           R"({"op":"piece"})", R"({"op":"put_stream","key":"k","size":-1})", R"({"op":"get_stream"})",
+                           R"({"op":"chain","change":"repair","other_clusters":1})",
+                           R"({"op":"chain","change":"force","older_copy":"yes"})"}) {
     INFO(line);
     CHECK(error_code_of(agent, json::parse(line)) == "bad_request");
   }

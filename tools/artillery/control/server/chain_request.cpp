@@ -156,8 +156,8 @@ void replace_node(artillery::node& node, const control::message& request, const 
 
 void force_chain(artillery::node& node, const control::message& request, const reply_handler& done) {
   const auto how = artillery::force_options{}
-                       .older_copy(request.head.value("older_copy", false))
-                       .ignore_other_keys(request.head.value("other_clusters", false));
+                       .older_copy(flag_field(request.head, "older_copy"))
+                       .ignore_other_keys(flag_field(request.head, "other_clusters"));
   node.async_force_chain(how, [done](std::error_code error, const artillery::forced_chain& made) {
     using artillery::errc;
     if (!error)
@@ -212,7 +212,7 @@ void handle_chain(artillery::node& node, const control::message& request, const 
     }
   }
   const auto options = artillery::call_options{timeout_field(request.head)}.ignore_other_keys(
-      request.head.value("other_clusters", false));
+      flag_field(request.head, "other_clusters"));
   node.async_change_chain(what, options, [done, what, of, &node](std::error_code error) {
     if (!error) return done({{"ok", true}}, std::nullopt);
     done(change_refusal(error, what, of, node), std::nullopt);
