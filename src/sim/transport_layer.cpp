@@ -213,8 +213,13 @@ bool transport_layer::stalls_at(host from, std::uint64_t number, stream_end& end
     // The process at the other end is gone, and this end was not notified. Now its machine refuses the data, or this
     // end detects the failure by a timeout.
     const bool refused = peer.port != port_state::dark && !is_cut && !network_.is_cut(end.peer, from);
-    await_answer(from, number, end,
-                 refused ? network_.delay(from, end.peer) + network_.delay(end.peer, from) : stream_timeout_);
+    duration wait = stream_timeout_;
+    if (refused) {
+      // Two statements, so that all compilers draw the random delays in the same order.
+      wait = network_.delay(end.peer, from);
+      wait += network_.delay(from, end.peer);
+    }
+    await_answer(from, number, end, wait);
     return true;
   }
   if (is_cut || network_.is_held(from, end.peer)) await_answer(from, number, end, stream_timeout_);
