@@ -59,4 +59,12 @@ struct enumerator_of {
   std::string_view name;  ///< empty if the value is no enumerator
 };
 
+/// Like `enumerator_of`, for an enum without enumerators.
+template <class Enum>
+struct number_of {
+  constexpr number_of(Enum value) noexcept : number{static_cast<std::underlying_type_t<Enum>>(value)} {}
+
+  std::underlying_type_t<Enum> number;
+};
+
 }  // namespace artillery::detail

@@ -28,7 +28,7 @@ class chain_access;
 
 /// The functions that start the calls of `object_operations`. Each is defined with its operation. Do not use them
 /// directly.
-namespace initiation {
+namespace object_call_detail {
 
 using access = const std::shared_ptr<chain_access>&;
 template <class Result>
@@ -56,7 +56,7 @@ void start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size
 void start_get_stream(access chain, bytes key, const read_options& options, completion_with<download> when_over);
 [[nodiscard]] watch make_watch(access chain, key_range range, const version& after, const routing& where);
 
-}  // namespace initiation
+}  // namespace object_call_detail
 
 /// The calls for transactions, scans, watches, sessions, commands and large values. `client` and `artillery::node` both
 /// have them. Code that works with either takes an `object_operations&`. docs/reference/data-model.md explains them.
@@ -86,7 +86,7 @@ public:
   /// `errc::number_overflow`, `errc::session_ended`.
   template <class Token>
   auto async_transact(transaction what, const write_options& options, Token&& token) {
-    return begin<transaction_signature>(std::forward<Token>(token), initiation::start_transact, std::move(what),
+    return begin<transaction_signature>(std::forward<Token>(token), object_call_detail::start_transact, std::move(what),
                                         options);
   }
   template <class Token>
@@ -130,7 +130,8 @@ public:
   /// one write, with its own timeout. Signature: void(std::error_code, erase_result). Errors: `errc::invalid_range`.
   template <class Token>
   auto async_erase_range(key_range range, const write_options& options, Token&& token) {
-    return begin<erase_signature>(std::forward<Token>(token), initiation::start_erase_range, std::move(range), options);
+    return begin<erase_signature>(std::forward<Token>(token), object_call_detail::start_erase_range, std::move(range),
+                                  options);
   }
   template <class Token>
   auto async_erase_range(key_range range, Token&& token) {
@@ -143,7 +144,7 @@ public:
   /// `errc::budget_exceeded`, and those of a transaction.
   template <class Token>
   auto async_execute(std::string name, bytes argument, const write_options& options, Token&& token) {
-    return begin<command_signature>(std::forward<Token>(token), initiation::start_execute, std::move(name),
+    return begin<command_signature>(std::forward<Token>(token), object_call_detail::start_execute, std::move(name),
                                     std::move(argument), options);
   }
   template <class Token>
@@ -160,7 +161,7 @@ public:
   template <class Keys, class Token>
     requires std::same_as<std::remove_cvref_t<Keys>, std::vector<bytes>>
   auto async_read(Keys&& keys, consistency level, const read_options& options, Token&& token) {
-    return begin<objects_signature>(std::forward<Token>(token), initiation::start_read_keys,
+    return begin<objects_signature>(std::forward<Token>(token), object_call_detail::start_read_keys,
                                     std::vector<bytes>(std::forward<Keys>(keys)), level, options);
   }
   template <class Keys, class Token>
@@ -175,7 +176,7 @@ public:
   /// Errors: `errc::invalid_range`, `errc::invalid_cursor`, `errc::invalid_argument` (the limit).
   template <class Token>
   auto async_scan(key_range range, consistency level, scan_options page, const read_options& options, Token&& token) {
-    return begin<objects_signature>(std::forward<Token>(token), initiation::start_scan, std::move(range), level,
+    return begin<objects_signature>(std::forward<Token>(token), object_call_detail::start_scan, std::move(range), level,
                                     std::move(page), options);
   }
   template <class Token>
@@ -192,7 +193,7 @@ public:
   /// Errors: `errc::invalid_range`.
   template <class Token>
   auto async_count(key_range range, consistency level, const read_options& options, Token&& token) {
-    return begin<count_signature>(std::forward<Token>(token), initiation::start_count, std::move(range), level,
+    return begin<count_signature>(std::forward<Token>(token), object_call_detail::start_count, std::move(range), level,
                                   options);
   }
   template <class Token>
@@ -208,7 +209,8 @@ public:
   /// Errors: `errc::invalid_range`.
   template <class Token>
   auto async_watch(key_range range, const read_options& options, Token&& token) {
-    return begin<watch_signature>(std::forward<Token>(token), initiation::start_watch, std::move(range), options);
+    return begin<watch_signature>(std::forward<Token>(token), object_call_detail::start_watch, std::move(range),
+                                  options);
   }
   template <class Token>
   auto async_watch(key_range range, Token&& token) {
@@ -218,7 +220,7 @@ public:
   /// of an earlier watch. A version of none is the beginning of the chain's log. With an epoch of 0, the replicas
   /// cannot check whether the position belongs to this chain's log. `where` selects the replica.
   [[nodiscard]] replication::watch watch(key_range range, const version& after, const routing& where = {}) const {
-    return initiation::make_watch(access_, std::move(range), after, where);
+    return object_call_detail::make_watch(access_, std::move(range), after, where);
   }
 
   // --- sessions and locks ---
@@ -228,7 +230,7 @@ public:
   /// Errors: `errc::invalid_argument` (the time to live).
   template <class Token>
   auto async_open_session(const session_options& options, Token&& token) {
-    return begin<session_signature>(std::forward<Token>(token), initiation::start_open_session, options);
+    return begin<session_signature>(std::forward<Token>(token), object_call_detail::start_open_session, options);
   }
   template <class Token>
   auto async_open_session(Token&& token) {
@@ -245,8 +247,8 @@ public:
   /// Cancellation: all types. The caller leaves the queue. The session may hold the lock all the same.
   template <class Token>
   auto async_lock(bytes key, bytes value, const client_session& holder, Token&& token) {
-    return begin<lock_signature>(std::forward<Token>(token), initiation::start_lock, std::move(key), std::move(value),
-                                 holder.id());
+    return begin<lock_signature>(std::forward<Token>(token), object_call_detail::start_lock, std::move(key),
+                                 std::move(value), holder.id());
   }
 
   /// Waits until the holder of a lock must stop its work: the session has ended, or the object no longer has the
@@ -260,8 +262,8 @@ public:
   template <class Token>
   auto async_wait_lock_lost(bytes key, const version& fence, const client_session& holder, duration grace,
                             Token&& token) {
-    return begin<lock_loss_signature>(std::forward<Token>(token), initiation::start_wait_lock_lost, std::move(key),
-                                      fence, holder.binding_, grace);
+    return begin<lock_loss_signature>(std::forward<Token>(token), object_call_detail::start_wait_lock_lost,
+                                      std::move(key), fence, holder.binding_, grace);
   }
 
   // --- large values ---
@@ -271,8 +273,8 @@ public:
   /// Errors, which `upload::problem` explains: `errc::too_large`, `errc::invalid_argument` (the key).
   template <class Token>
   auto async_put_stream(bytes key, std::optional<std::uint64_t> size, const write_options& options, Token&& token) {
-    return begin<upload_signature>(std::forward<Token>(token), initiation::start_put_stream, std::move(key), size,
-                                   options);
+    return begin<upload_signature>(std::forward<Token>(token), object_call_detail::start_put_stream, std::move(key),
+                                   size, options);
   }
   template <class Token>
   auto async_put_stream(bytes key, std::optional<std::uint64_t> size, Token&& token) {
@@ -284,7 +286,8 @@ public:
   /// Signature: void(std::error_code, download).
   template <class Token>
   auto async_get_stream(bytes key, const read_options& options, Token&& token) {
-    return begin<download_signature>(std::forward<Token>(token), initiation::start_get_stream, std::move(key), options);
+    return begin<download_signature>(std::forward<Token>(token), object_call_detail::start_get_stream, std::move(key),
+                                     options);
   }
   template <class Token>
   auto async_get_stream(bytes key, Token&& token) {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -178,9 +177,9 @@ template <class = void>
 }
 
 /// Returns the number of a session in decimal digits.
-template <std::same_as<session_id> Id>
-[[nodiscard]] std::string to_string(Id id) {
-  return std::to_string(static_cast<std::uint64_t>(id));
+template <class = void>
+[[nodiscard]] std::string to_string(detail::number_of<session_id> id) {
+  return std::to_string(id.number);
 }
 
 }  // namespace artillery::replication

@@ -136,8 +136,8 @@ private:
 
 }  // namespace
 
-void initiation::start_lock(access chain, bytes key, bytes value, session_id holder,
-                            completion_with<version> when_over) {
+void object_call_detail::start_lock(access chain, bytes key, bytes value, session_id holder,
+                                    completion_with<version> when_over) {
   if (holder == session_id::none) return when_over(errc::session_ended, {});
   transaction taking;
   taking.if_absent(key).put(key, value, ends_with(holder));
@@ -146,9 +146,9 @@ void initiation::start_lock(access chain, bytes key, bytes value, session_id hol
   std::make_shared<lock_wait>(chain, std::move(decisions), std::move(when_over))->start();
 }
 
-void initiation::start_wait_lock_lost(access chain, bytes key, const version& fence,
-                                      std::shared_ptr<session_binding> holder, duration grace,
-                                      completion_with<lock_loss> when_over) {
+void object_call_detail::start_wait_lock_lost(access chain, bytes key, const version& fence,
+                                              std::shared_ptr<session_binding> holder, duration grace,
+                                              completion_with<lock_loss> when_over) {
   if (check_query({.keys = {key}}) || grace < duration{0}) return when_over(errc::invalid_argument, {});
   if (holder == nullptr) return when_over({}, {lock_loss::reason::session_ended, clock::now()});
   if (grace > holder->time_to_live() / 2) return when_over(errc::invalid_argument, {});

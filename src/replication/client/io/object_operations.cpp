@@ -130,8 +130,8 @@ const asio::any_io_executor& object_operations::access_executor() const noexcept
   return access_->access_executor();
 }
 
-void initiation::start_transact(access chain, const transaction& what, const write_options& options,
-                                completion_with<transaction_result> when_over) {
+void object_call_detail::start_transact(access chain, const transaction& what, const write_options& options,
+                                        completion_with<transaction_result> when_over) {
   if (objection why = check_transaction(what, chain->value_size_max()))
     return when_over(why.error, {.problem = std::move(why.text)});
   send_once(*chain, encode_plan(what), options, std::move(when_over), [](plan_answer answer) {
@@ -140,8 +140,8 @@ void initiation::start_transact(access chain, const transaction& what, const wri
   });
 }
 
-void initiation::start_execute(access chain, std::string name, bytes argument, const write_options& options,
-                               completion_with<command_result> when_over) {
+void object_call_detail::start_execute(access chain, std::string name, bytes argument, const write_options& options,
+                                       completion_with<command_result> when_over) {
   command_call call{std::move(name), std::move(argument)};
   if (objection why = check_call(call, chain->value_size_max()))
     return when_over(why.error, {.problem = std::move(why.text)});
@@ -151,25 +151,25 @@ void initiation::start_execute(access chain, std::string name, bytes argument, c
   });
 }
 
-void initiation::start_erase_range(access chain, key_range range, const write_options& options,
-                                   completion_with<erase_result> when_over) {
+void object_call_detail::start_erase_range(access chain, key_range range, const write_options& options,
+                                           completion_with<erase_result> when_over) {
   if (const objection why = check_range(range)) return when_over(why.error, {});
   std::make_shared<range_erase>(chain, options, std::move(when_over))->start(range);
 }
 
-void initiation::start_read_keys(access chain, std::vector<bytes> keys, consistency level, const read_options& options,
-                                 completion_with<objects_result> when_over) {
+void object_call_detail::start_read_keys(access chain, std::vector<bytes> keys, consistency level,
+                                         const read_options& options, completion_with<objects_result> when_over) {
   ask_once(*chain, {.keys = std::move(keys)}, level, options, std::move(when_over));
 }
 
-void initiation::start_scan(access chain, key_range range, consistency level, const scan_options& page,
-                            const read_options& options, completion_with<objects_result> when_over) {
+void object_call_detail::start_scan(access chain, key_range range, consistency level, const scan_options& page,
+                                    const read_options& options, completion_with<objects_result> when_over) {
   ask_once(*chain, {.what = query::kind::scan, .range = std::move(range), .page = page}, level, options,
            std::move(when_over));
 }
 
-void initiation::start_count(access chain, key_range range, consistency level, const read_options& options,
-                             completion_with<count_result> when_over) {
+void object_call_detail::start_count(access chain, key_range range, consistency level, const read_options& options,
+                                     completion_with<count_result> when_over) {
   std::make_shared<range_count>(chain, std::move(range), level, options, std::move(when_over))->start();
 }
 

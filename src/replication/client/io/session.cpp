@@ -162,8 +162,8 @@ void client_session::start_close(const std::shared_ptr<session_binding>& self,
   self->close(std::move(done));
 }
 
-void initiation::start_open_session(access chain, const session_options& options,
-                                    completion_with<client_session> when_over) {
+void object_call_detail::start_open_session(access chain, const session_options& options,
+                                            completion_with<client_session> when_over) {
   const duration time_to_live = options.time_to_live();
   if (time_to_live < session_options::time_to_live_min || time_to_live > lifetime::time_max)
     return when_over(errc::invalid_argument, {});

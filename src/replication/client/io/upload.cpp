@@ -208,8 +208,8 @@ void upload::start_finish(const std::shared_ptr<upload_binding>& self, const lif
   self->finish(lasts, std::move(done));
 }
 
-void initiation::start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size,
-                                  const write_options& options, completion_with<upload> when_over) {
+void object_call_detail::start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size,
+                                          const write_options& options, completion_with<upload> when_over) {
   std::make_shared<upload_binding>(chain, std::move(key), size, options)->open(std::move(when_over));
 }
 

@@ -143,13 +143,13 @@ void watch::start_next(const std::shared_ptr<watch_binding>& self, detail::compl
   self->next(std::move(done));
 }
 
-watch initiation::make_watch(access chain, key_range range, const version& after, const routing& where) {
+watch object_call_detail::make_watch(access chain, key_range range, const version& after, const routing& where) {
   return watch{std::make_shared<watch_binding>(chain, std::move(range), after, where)};
 }
 
 /// A strong read of no objects returns the position after which all later writes come.
-void initiation::start_watch(access chain, key_range range, const read_options& options,
-                             completion_with<watch> when_over) {
+void object_call_detail::start_watch(access chain, key_range range, const read_options& options,
+                                     completion_with<watch> when_over) {
   if (const objection why = check_range(range)) return when_over(why.error, {});
   if (options.timeout() <= duration{0}) return when_over(errc::invalid_argument, {});
   const asio::cancellation_slot slot = when_over.slot();
