@@ -467,6 +467,19 @@ public:
   /// Reports only the names and values of the metrics.
   void metrics(const metric_visitor& visit) const;
 
+protected:
+  // Deprecated. In a derived class, the members above hide the free functions of the same names. These stand in.
+  template <class Token>
+  static auto async_back_up(const node& from, replication::backup_sink to, Token&& token) {
+    return from.async_back_up(std::move(to), std::forward<Token>(token));
+  }
+  template <class Token>
+  static auto async_back_up(const node& from, std::string path, Token&& token) {
+    return from.async_back_up(std::move(path), std::forward<Token>(token));
+  }
+  static void use_key(node& at, std::uint8_t id, key_change how = key_change::checked) { at.use_key(id, how); }
+  static void retire_key(node& at, std::uint8_t id, key_change how = key_change::checked) { at.retire_key(id, how); }
+
 private:
   friend void disregard_other_keys(node& at);
 

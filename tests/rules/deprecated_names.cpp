@@ -79,5 +79,15 @@ static_assert(requires(node& at) {
   disregard_other_keys(at);
 });
 
+/// Here, the members of `node` hide the free functions.
+struct derived_node : node {
+  static_assert(requires(node& at) {
+    async_back_up(at, "file", asio::use_future);
+    async_back_up(at, replication::backup_sink{}, asio::use_future);
+    use_key(at, 1);
+    retire_key(at, 1, key_change::forced);
+  });
+};
+
 }  // namespace
 }  // namespace artillery
