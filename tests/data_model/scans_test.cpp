@@ -1,7 +1,7 @@
 #include "artillery/replication/engine.hpp"
 #include "data_model/data_nodes.hpp"
 #include "replication/map_engine.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace data_model {
 namespace {
@@ -45,7 +45,7 @@ std::string pages_of(data_nodes& chain, const key_range& range, scan_options pag
 TEST_CASE("every kind of store is scanned in order, and keeps lifetimes over a restart", "[scans]") {
   const std::string kind = GENERATE("memory", "unordered", "engine");
   CAPTURE(kind);
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = std::make_shared<map_engine>();
   const auto adapt = [&](node_config& config, std::size_t) {
     config.directory = scratch.file("node");

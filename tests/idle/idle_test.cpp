@@ -27,7 +27,7 @@
 #include "idle/peer_port.hpp"
 #include "net/event_loop.hpp"
 #include "net/own_port.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -153,7 +153,7 @@ struct voting_node {
 /// Adds three voters. Two of them are replicas, and one is in no view. Without `others` all keep running, otherwise
 /// only `stays`.
 void add_voted_chain(stage& on, std::uint64_t stays, std::optional<absence> others) {
-  const auto& scratch = on.add<tests::scratch_directory>();
+  const auto& scratch = on.add<support::scratch_directory>();
   auto& nodes = on.add<std::deque<voting_node>>();
   for (std::uint64_t number = 1; number <= 3; ++number)
     nodes.emplace_back(on.io, number, scratch.file(std::to_string(number)));
@@ -205,7 +205,7 @@ void add_client(stage& on, std::optional<absence> replicas) {
 
 /// Adds a voter that founds a chain. With `others`, the chain has two more voters, which do not answer.
 void add_voter(stage& on, std::optional<absence> others) {
-  const auto& scratch = on.add<tests::scratch_directory>();
+  const auto& scratch = on.add<support::scratch_directory>();
   auto& voter = on.add<replication::quorum_authority>(on.io.get_executor(), voter_of(1, scratch.file("1")));
   voter.async_run(asio::detached);
   on.until("the voter listens", [&] { return !voter.local_endpoint().is_none(); });

@@ -11,7 +11,7 @@
 #include "catch.hpp"
 #include "net/file/linux_file.hpp"
 #include "support/child_process.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using artillery::net::locked_directory;
 using artillery::net::open_file;
@@ -32,7 +32,7 @@ support::child_process forked_child(const std::function<void()>& first) {
 }
 
 struct place {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   std::string path = scratch.file("kept");
 
   [[nodiscard]] std::error_code open() const {

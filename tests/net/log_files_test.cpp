@@ -11,7 +11,7 @@
 #include "artillery/bytes.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using net::log_files;
@@ -49,7 +49,7 @@ TEST_CASE("a log has what was written to it in pieces of any size, also where it
   const auto seed = GENERATE(range(1U, 9U));
   INFO(seed);
   detail::random random{seed};
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   std::unique_ptr<log_files> files;
   REQUIRE_FALSE(net::open_log_files(scratch.file("chain"), files));
   REQUIRE_FALSE(files->create("log", {}));

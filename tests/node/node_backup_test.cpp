@@ -13,7 +13,7 @@
 #include "artillery/node/backup.hpp"
 #include "catch.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace node_world;
@@ -71,7 +71,7 @@ public:
   world all;
 
 private:
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
 };
 
 std::atomic<bool> refuses_to_move_directories{false};

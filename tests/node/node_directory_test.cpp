@@ -8,7 +8,7 @@
 #include "artillery/error.hpp"
 #include "catch.hpp"
 #include "net/no_descriptors.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using artillery::node_id;
 using artillery::detail::node_directory;
@@ -27,7 +27,7 @@ struct released_directory {
     return {std::istreambuf_iterator<char>{in}, {}};
   }
 
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   std::string path = scratch.file("a");
   std::string id = "e9470ae4f595a452507718845d21b991";
 };
@@ -89,7 +89,7 @@ TEST_CASE("a node does not start if its id file holds something else", "[node][d
 }
 
 TEST_CASE("an id that could not be stored is stored when that is possible", "[node][directory]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   node_directory made{scratch.file("new"), {}};
   const auto refused = [&] {
     const artillery::net::no_descriptors none;
@@ -102,7 +102,7 @@ TEST_CASE("an id that could not be stored is stored when that is possible", "[no
 }
 
 TEST_CASE("a new directory keeps the id that it was given, without a warning", "[node][directory]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   node_directory made{scratch.file("new"), node_id{1, 2}};
   CHECK(made.problem().empty());
   CHECK(made.warning().empty());
@@ -111,7 +111,7 @@ TEST_CASE("a new directory keeps the id that it was given, without a warning", "
 }
 
 TEST_CASE("of two nodes that start in one new directory, the second does not replace the id", "[node][directory]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   node_directory first{scratch.file("a"), {}};
   node_directory second{scratch.file("a"), {}};
   REQUIRE_FALSE(first.keep_id());

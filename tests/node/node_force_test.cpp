@@ -8,7 +8,7 @@
 #include "artillery/node.hpp"
 #include "catch.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 // Tests chains that have lost the majority of their voters for good, and the chains forced in their place, on real
 // sockets.
@@ -76,7 +76,7 @@ public:
   }
 
 private:
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
   int lost_ = 0;
 };
 

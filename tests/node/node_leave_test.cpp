@@ -6,7 +6,7 @@
 #include "artillery/node.hpp"
 #include "catch.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 // Tests nodes that leave, on real sockets: the other nodes keep the data.
 
@@ -70,7 +70,7 @@ public:
   }
 
 private:
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
 };
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include "artillery/node.hpp"
 #include "catch.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace node_world;
@@ -45,7 +45,7 @@ public:
   world all;
 
 private:
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
   std::map<std::string, endpoint> places_;
 };
 

@@ -11,7 +11,7 @@
 #include "artillery/node.hpp"
 #include "catch.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 // Tests chains that lose nodes and get new ones, on real sockets.
 
@@ -96,7 +96,7 @@ private:
     return text;
   }
 
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
 };
 
 node_id id_of(const watched& one) {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace node_world;
@@ -141,7 +141,7 @@ TEST_CASE("a failed member disappears from the list of a node when it is forgott
 
 TEST_CASE("the warnings of a node say when its chain has a majority of voters again", "[node][warnings]") {
   world all;
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto named = [&](const std::string& name) {
     node_config config = all.config(3);
     config.name = name;

@@ -15,7 +15,7 @@
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace storage_items;
@@ -72,7 +72,7 @@ void change_byte(const std::string& file, std::streamoff at, char to) {
 }  // namespace
 
 TEST_CASE("a backup of a directory has all records of its log, and can be restored", "[node][backup]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string log = scratch.file("node/") + GENERATE("chain", "alone");
   write_log(log, three_writes());
   fs::remove(log + "/lock");
@@ -91,7 +91,7 @@ TEST_CASE("a backup of a directory has all records of its log, and can be restor
 }
 
 TEST_CASE("a restore fails if a node uses the directory meanwhile", "[node][backup]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   write_log(scratch.file("old"), three_writes());
   REQUIRE_FALSE(back_up_directory(scratch.file("old"), scratch.file("b")).error);
   const auto node_runs = [&](std::uint64_t, std::uint64_t) { fs::create_directories(scratch.file("new/alone")); };
@@ -100,7 +100,7 @@ TEST_CASE("a restore fails if a node uses the directory meanwhile", "[node][back
 }
 
 TEST_CASE("the directories of a released commit become backups", "[node][backup]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string node = std::string{RELEASED_DATA "/054ca21f/data/"} + GENERATE("a", "b");
   REQUIRE(back_up_directory(node, scratch.file("b")).explanation == "");
   REQUIRE(restore_backup(scratch.file("b"), scratch.file("new")).explanation == "");
@@ -109,7 +109,7 @@ TEST_CASE("the directories of a released commit become backups", "[node][backup]
 }
 
 TEST_CASE("a directory that cannot become a backup stays as it is, and the error says what to do", "[node][backup]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string node = scratch.file("node");
   const std::string log = node + "/chain";
   fs::create_directory(node);
@@ -170,7 +170,7 @@ TEST_CASE("a directory that cannot become a backup stays as it is, and the error
 }
 
 TEST_CASE("a saved log is an alarm of its running replica until the folder is moved", "[node][backup]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   replica_options options;
   options.directory = scratch.file("chain");
   const std::string folder = options.directory + "/aside-1-2";

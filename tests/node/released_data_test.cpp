@@ -8,7 +8,7 @@
 #include "artillery/node.hpp"
 #include "catch.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace node_world;
@@ -25,7 +25,7 @@ std::string first_line(const std::string& file) {
 }  // namespace
 
 TEST_CASE("nodes started with directories written by commit 27cdf93 keep their ids and votes", "[node][released]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   world all;
   std::vector<watched*> nodes;
   for (const std::string name : {"a", "b", "c"}) {

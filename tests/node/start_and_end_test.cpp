@@ -26,7 +26,7 @@
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "replication/storage/segment.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -175,7 +175,7 @@ private:
 }  // namespace
 
 TEST_CASE("a replica with a directory can end at every step of its start, of a backup, and of its end", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string directory = scratch.file("chain");
   write_log(directory, 5, 1100);
   const bool has_threads = GENERATE(false, true);
@@ -207,7 +207,7 @@ TEST_CASE("a replica with a directory can end at every step of its start, of a b
 }
 
 TEST_CASE("a replica can end at every step while it sets a damaged log aside", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string directory = scratch.file("chain");
   const bool has_threads = GENERATE(false, true);
   static_authority decides{view_of_one()};
@@ -223,7 +223,7 @@ TEST_CASE("a replica can end at every step while it sets a damaged log aside", "
 }
 
 TEST_CASE("closing a directory ends its reading at the next item", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string directory = scratch.file("chain");
   write_log(directory, 20, 0);
   const std::size_t holds_at = GENERATE(1U, 10U, 20U);
@@ -239,7 +239,7 @@ TEST_CASE("closing a directory ends its reading at the next item", "[ending]") {
 }
 
 TEST_CASE("a replica that ends while it reads leaves directory and store to the next one", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string directory = scratch.file("chain");
   write_log(directory, 20, 0);
   holding_store objects{GENERATE(1U, 10U, 20U)};
@@ -270,7 +270,7 @@ TEST_CASE("a replica that ends while it reads leaves directory and store to the 
 }
 
 TEST_CASE("a voter can end at every step of its start and of its end", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   quorum_config config;
   config.node = own_id;
   config.directory = scratch.file("register");
@@ -316,7 +316,7 @@ TEST_CASE("a client can end at every step of its first write and of its end", "[
 }
 
 TEST_CASE("a member of a cluster can end at every step of its start and of its end", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   membership::config config;
   config.bind = loopback;
   config.snapshot = scratch.file("members");
@@ -337,7 +337,7 @@ TEST_CASE("a beacon can end at every step of its start and of its end", "[ending
 }
 
 TEST_CASE("a node with a directory can end at every step of its start and of its end", "[ending]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   node_config config;
   config.bind = loopback;
   config.discovery_port = tests::own_port();

@@ -16,7 +16,7 @@
 #include "catch.hpp"
 #include "net/file/locked_directory.hpp"
 #include "node/node_world.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace node_world {
 
@@ -91,7 +91,7 @@ public:
   world all;
 
 private:
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
 };
 
 }  // namespace node_world

@@ -7,7 +7,7 @@
 #include "catch.hpp"
 #include "replication/register/acceptor.hpp"
 #include "replication/register/io/voter_directory.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -15,7 +15,7 @@ using namespace artillery::replication;
 namespace {
 
 struct directory_of_a_voter {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   std::string path = scratch.file("voter-1");
   voter_directory::meaning meant{7, {1, 1}, {}, 100};
 

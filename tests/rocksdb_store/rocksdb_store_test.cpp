@@ -26,7 +26,7 @@
 #include "artillery/replication/check_store.hpp"
 #include "catch.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery;
 
@@ -107,13 +107,13 @@ extern "C" ssize_t write(int file, const void* data, std::size_t size) {
 }
 
 TEST_CASE("RocksDB keeps objects as a replica needs it", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const rocksdb_options options{.path = scratch.file("objects")};
   CHECK(replication::check_engine([&] { return open_rocksdb(options); }) == std::vector<std::string>{});
 }
 
 TEST_CASE("a database that is in use is refused", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const rocksdb_options options{.path = scratch.file("objects")};
   const rocksdb_store first{options};
   try {
@@ -125,7 +125,7 @@ TEST_CASE("a database that is in use is refused", "[rocksdb]") {
 }
 
 TEST_CASE("a large value stays valid after it was overwritten and the database was closed", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   auto engine = open_rocksdb({.path = scratch.file("objects")});
   const std::string text(100'000, 'v');
   engine->write(std::vector<replication::object>{{"k", {.version = {1, 1}, .value = text}}}, {1, 1});
@@ -137,7 +137,7 @@ TEST_CASE("a large value stays valid after it was overwritten and the database w
 
 TEST_CASE("a database goes on when there is space again after a full disk or a used-up quota", "[rocksdb]") {
   const int reason = GENERATE(ENOSPC, EDQUOT);
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   engine->write(one_object("k", 1), {1, 1});
   error_of_disk = reason;
@@ -151,7 +151,7 @@ TEST_CASE("a database goes on when there is space again after a full disk or a u
 }
 
 TEST_CASE("a database that has space for writes only, not for compactions, says so after a while", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   fails_for_compactions_only = true;
   error_of_disk = EDQUOT;
@@ -170,7 +170,7 @@ TEST_CASE("a database that has space for writes only, not for compactions, says 
 }
 
 TEST_CASE("a database frees the space of its objects when it is cleared", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   for (std::uint64_t seq = 1; seq <= 6; ++seq) {
     std::string noise(200'000, ' ');
@@ -188,7 +188,7 @@ TEST_CASE("a database frees the space of its objects when it is cleared", "[rock
 }
 
 TEST_CASE("a database leaves half of the file descriptors to the rest of the process", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   rlimit before{};
   REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
   const rlimit few{100, before.rlim_max};
@@ -201,14 +201,14 @@ TEST_CASE("a database leaves half of the file descriptors to the rest of the pro
 }
 
 TEST_CASE("only a database that is in use is reported as such", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const rocksdb_options options{.path = scratch.file("missing/blocks")};
   CHECK(error_of([&] { const rocksdb_store opened{options}; }) == std::errc::io_error);
 }
 
 TEST_CASE("only its owner can enter the directory of a database, also one of an earlier release", "[rocksdb]") {
   namespace fs = std::filesystem;
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("objects");
   if (GENERATE(false, true)) {
     fs::create_directory(path);
@@ -219,7 +219,7 @@ TEST_CASE("only its owner can enter the directory of a database, also one of an 
 }
 
 TEST_CASE("a scan visits no erased key outside its range", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   engine->write(one_object("config/limit", 1), {1, 1});
   change_jobs(*engine, 0, 1000, std::nullopt);
@@ -228,7 +228,7 @@ TEST_CASE("a scan visits no erased key outside its range", "[rocksdb]") {
 }
 
 TEST_CASE("taking a job from a queue costs the same however many were taken before", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   const bool from_front = GENERATE(true, false);
   const bool is_refilled = GENERATE(false, true);
@@ -248,7 +248,7 @@ TEST_CASE("taking a job from a queue costs the same however many were taken befo
 }
 
 TEST_CASE("scans find every object that is written among erased keys", "[rocksdb]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   std::minstd_rand draw{1};  // NOLINT(cert-*): the same steps in each run
   std::set<std::string> present;

@@ -209,7 +209,7 @@ TEST_CASE("an open connection ends when the certificate of the peer expires", "[
 TEST_CASE("a certificate file that cannot be used is named with the cause and the remedy", "[tls]") {
   using Catch::Contains;
   test_authority authority;
-  const tests::scratch_directory files;
+  const support::scratch_directory files;
   const certificate_files good = authority.issue("artillery://shop/replica");
   CHECK_NOTHROW(use_certificates(good));
   const auto refusal_of = [](const certificate_files& all) {

@@ -12,7 +12,7 @@
 
 #include "artillery/tls.hpp"
 #include "catch.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace artillery::tls {
 namespace {
@@ -38,7 +38,7 @@ std::uint8_t id_of(std::string_view contents) {
   return ids_of(*make_keys(contents)).front();
 }
 
-struct key_files : tests::scratch_directory {
+struct key_files : support::scratch_directory {
   std::string with(std::string_view contents, mode_t mode = 0600) const {
     const std::string path = file("key");
     std::ofstream{path, std::ios::binary} << contents;

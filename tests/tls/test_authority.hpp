@@ -12,8 +12,8 @@
 
 #include "artillery/certificates.hpp"
 #include "catch.hpp"
+#include "support/scratch_directory.hpp"
 #include "tls/freed_by.hpp"
-#include "tool/scratch_directory.hpp"
 
 namespace artillery::tls {
 
@@ -118,7 +118,7 @@ private:
     return made;
   }
 
-  tests::scratch_directory files_;
+  support::scratch_directory files_;
   long serial_ = 0;
   int issued_ = 0;
   key key_ = make_key();

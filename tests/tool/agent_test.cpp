@@ -521,7 +521,7 @@ TEST_CASE("an agent exits with a clear error if its port is in use or its addres
 }
 
 TEST_CASE("the command reports usage errors, help and version with the documented exit codes", "[tool][agent]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const finished wrong = tests::run_command(scratch, {"agent", "--expect", "9"});
   CHECK(wrong.code == 2);
   CHECK(wrong.out.empty());

@@ -11,12 +11,12 @@
 #include "config/event_script.hpp"
 #include "config/settings.hpp"
 #include "exit_code.hpp"
-#include "scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
 tool::agent_options options_from_file(const std::string& text, std::vector<std::string> words = {}) {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   std::ofstream{scratch.file("agent.toml"), std::ios::binary} << text;
   words.insert(words.begin(), {"agent", "--config", scratch.file("agent.toml")});
   return std::any_cast<tool::agent_options>(tool::parse_command_line(words).options);

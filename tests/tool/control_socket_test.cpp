@@ -19,7 +19,7 @@
 #include "control/peer.hpp"
 #include "control/socket_path.hpp"
 #include "exit_code.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace {
 
@@ -44,7 +44,7 @@ unsigned mode_of(const std::string& path) {
 }  // namespace
 
 TEST_CASE("the control socket is accessible only to its owner, and removed with its listener", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string path = scratch.file("s.sock");
   {
     listener open{path};
@@ -56,7 +56,7 @@ TEST_CASE("the control socket is accessible only to its owner, and removed with 
 }
 
 TEST_CASE("a second listener on the same socket fails, and the error names the pid of the first", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string path = scratch.file("s.sock");
   listener first{path};
   const auto failed = failure_of([&] { listener second{path}; });
@@ -68,7 +68,7 @@ TEST_CASE("a second listener on the same socket fails, and the error names the p
 }
 
 TEST_CASE("the stale socket and lock file of a killed agent are replaced", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string path = scratch.file("s.sock");
   {
     support::file_descriptor dead{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
@@ -82,7 +82,7 @@ TEST_CASE("the stale socket and lock file of a killed agent are replaced", "[too
 }
 
 TEST_CASE("a listener does not replace a file that is not a socket", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string path = scratch.file("precious");
   std::ofstream{path} << "data";
   const auto failed = failure_of([&] { listener open{path}; });
@@ -93,7 +93,7 @@ TEST_CASE("a listener does not replace a file that is not a socket", "[tool][con
 }
 
 TEST_CASE("a listener does not replace a socket on which another program listens", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string path = scratch.file("s.sock");
   support::file_descriptor other{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   const sockaddr_un address = tool::control::address_of(path);
@@ -114,14 +114,14 @@ TEST_CASE("a socket path that is too long is rejected with the allowed length", 
 }
 
 TEST_CASE("a socket path in a missing directory is rejected", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const auto failed = failure_of([&] { listener open{scratch.file("nowhere/s.sock")}; });
   REQUIRE(failed);
   CHECK_THAT(failed->what(), Catch::Contains("No such file or directory"));
 }
 
 TEST_CASE("connecting without a running agent fails with a list of the other agents", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   auto failed = failure_of([&] { tool::control::client{scratch.file("a.sock")}; });
   REQUIRE(failed);
   CHECK(failed->code() == tool::exit_code::unreachable);
@@ -133,7 +133,7 @@ TEST_CASE("connecting without a running agent fails with a list of the other age
 }
 
 TEST_CASE("the sockets that killed agents left behind are not listed as other agents", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   asio::io_context io;
   for (const char* name : {"a.sock", "b.sock"}) {
     const asio::local::stream_protocol::endpoint path{scratch.file(name)};
@@ -145,7 +145,7 @@ TEST_CASE("the sockets that killed agents left behind are not listed as other ag
 }
 
 TEST_CASE("a write whose agent ends before it answers has an unknown outcome", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string operation = GENERATE("put", "txn", "get");
   auto ending = std::make_optional<listener>(scratch.file("s.sock"));
   tool::control::client client{scratch.file("s.sock")};
@@ -156,7 +156,7 @@ TEST_CASE("a write whose agent ends before it answers has an unknown outcome", "
 }
 
 TEST_CASE("a request to an agent that does not answer times out", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   listener silent{scratch.file("s.sock")};
   tool::control::client client{scratch.file("s.sock")};
   const auto failed = failure_of([&] { (void)client.receive(artillery::clock::now() + std::chrono::milliseconds{5}); });
@@ -165,7 +165,7 @@ TEST_CASE("a request to an agent that does not answer times out", "[tool][contro
 }
 
 TEST_CASE("a command waits while the agent has too many new connections", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const std::string path = scratch.file("busy.sock");
   asio::io_context context;
   asio::local::stream_protocol::acceptor agent{context};
@@ -197,7 +197,7 @@ TEST_CASE("different cluster and agent names never share a socket file name", "[
 }
 
 TEST_CASE("the default socket directory must be private to its owner, and not a symbolic link", "[tool][control]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const char* before = std::getenv("XDG_RUNTIME_DIR");
   const std::optional<std::string> kept = before == nullptr ? std::nullopt : std::optional<std::string>{before};
   ::setenv("XDG_RUNTIME_DIR", scratch.file("").c_str(), 1);

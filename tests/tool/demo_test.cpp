@@ -26,7 +26,7 @@ support::file_descriptor process_named_in(const std::string& line) {
 }
 
 /// The command line of a demo whose files are in `scratch`, since a killed demo cannot remove them.
-std::vector<std::string> demo_within(const tests::scratch_directory& scratch) {
+std::vector<std::string> demo_within(const support::scratch_directory& scratch) {
   return {"/usr/bin/env", "TMPDIR=" + scratch.file(""), ARTILLERY_DEMO};
 }
 
@@ -48,7 +48,7 @@ bool ends_soon(const support::file_descriptor& process) {
 }  // namespace
 
 TEST_CASE("an interrupted demo reports it, and leaves no processes or files", "[tool][demo]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   demo::child running{demo_within(scratch), scratch.file("remarks")};
   const auto agents = agents_of(running);
   running.signal(SIGTERM);
@@ -60,7 +60,7 @@ TEST_CASE("an interrupted demo reports it, and leaves no processes or files", "[
 }
 
 TEST_CASE("the agents of a killed demo end as well", "[tool][demo]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   demo::child running{demo_within(scratch), scratch.file("remarks")};
   const auto agents = agents_of(running);
   running.signal(SIGKILL);
@@ -69,7 +69,7 @@ TEST_CASE("the agents of a killed demo end as well", "[tool][demo]") {
 }
 
 TEST_CASE("the demo fails if one of its agents ends unexpectedly", "[tool][demo]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   demo::child running{demo_within(scratch), scratch.file("remarks")};
   const auto agents = agents_of(running);
   REQUIRE(::syscall(SYS_pidfd_send_signal, agents[2].number(), SIGKILL, nullptr, 0) == 0);
@@ -78,7 +78,7 @@ TEST_CASE("the demo fails if one of its agents ends unexpectedly", "[tool][demo]
 }
 
 TEST_CASE("the demo rejects an empty or missing directory, and a missing artillery command", "[tool][demo]") {
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   std::filesystem::create_directory(scratch.file("empty"));
   demo::child nothing{{ARTILLERY_DEMO, scratch.file("empty")}, scratch.file("nothing")};
   CHECK(nothing.wait() == 2);
@@ -92,7 +92,7 @@ TEST_CASE("the demo rejects an empty or missing directory, and a missing artille
 
 TEST_CASE("collecting files follows links, and skips duplicates, loops and large files", "[tool][demo]") {
   namespace fs = std::filesystem;
-  tests::scratch_directory scratch;
+  support::scratch_directory scratch;
   const fs::path root = scratch.file("files");
   fs::create_directories(root / "below");
   std::ofstream{root / "z"} << "last";

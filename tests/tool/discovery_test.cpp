@@ -49,7 +49,7 @@ private:
     return words;
   }
 
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
   std::string port_ = std::to_string(tests::own_port());
 };
 
@@ -167,7 +167,7 @@ TEST_CASE("without a service, discover --once and seek end with 4 and name the c
 }
 
 TEST_CASE("an unknown network interface is named, with those that exist", "[tool][discovery]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string port = std::to_string(tests::own_port());
   demo::child seek{with_remarks({ARTILLERY_COMMAND, "seek", "db", "--interface", "no-such0", "--port", port}),
                    scratch.file("log")};
@@ -175,7 +175,7 @@ TEST_CASE("an unknown network interface is named, with those that exist", "[tool
 }
 
 TEST_CASE("a port that another program does not share is an error with a remedy", "[tool][discovery]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   asio::io_context context;
   const asio::ip::udp::socket exclusive{context, {asio::ip::udp::v4(), 0}};
   const std::string port = std::to_string(exclusive.local_endpoint().port());

@@ -25,7 +25,7 @@ using tests::running_agent;
 namespace {
 
 /// A key file whose key consists of the same two digits. Keys at random may have the same id.
-std::string key_file(const tests::scratch_directory& files, const std::string& name, const std::string& digits) {
+std::string key_file(const support::scratch_directory& files, const std::string& name, const std::string& digits) {
   std::string key;
   for (int i = 0; i < 32; ++i) key += digits;
   std::ofstream{files.file(name)} << key << '\n';
@@ -34,7 +34,7 @@ std::string key_file(const tests::scratch_directory& files, const std::string& n
 }
 
 /// The ids in a key file; the one in use comes first.
-std::vector<std::string> ids_in(const tests::scratch_directory& files, const std::string& path) {
+std::vector<std::string> ids_in(const support::scratch_directory& files, const std::string& path) {
   const finished shown = tests::run_command(files, {"key", "show", path, "-o", "json"});
   std::vector<std::string> ids;
   const json keys = json::parse(shown.out).at("keys");
@@ -74,7 +74,7 @@ struct two_agents {
     await_keys(b, "a", {old_id});
   }
 
-  tests::scratch_directory files;
+  support::scratch_directory files;
   std::string key_a = key_file(files, "a.key", "01");
   std::string key_b = key_file(files, "b.key", "01");
   std::string next = key_file(files, "next.key", "02");
@@ -91,7 +91,7 @@ struct two_agents {
 }  // namespace
 
 TEST_CASE("a new key file is readable by its owner only, and never printed", "[tool][key]") {
-  const tests::scratch_directory files;
+  const support::scratch_directory files;
   const std::string path = files.file("new.key");
   const finished made = tests::run_command(files, {"key", "generate", path});
   REQUIRE(made.code == 0);
@@ -109,7 +109,7 @@ TEST_CASE("a new key file is readable by its owner only, and never printed", "[t
 }
 
 TEST_CASE("an agent without a usable key file does not start, and says why", "[tool][key]") {
-  const tests::scratch_directory files;
+  const support::scratch_directory files;
   const finished missing = tests::run_command(files, {"agent", "--key", files.file("none")});
   CHECK(missing.code == 1);
   CHECK_THAT(missing.err, Contains(files.file("none")) && Contains("artillery key generate"));
@@ -210,7 +210,7 @@ TEST_CASE("a stolen machine is locked out although its agent is a member", "[too
 }
 
 TEST_CASE("the list of keys names a key file that cannot be written, and succeeds", "[tool][key]") {
-  const tests::scratch_directory files;
+  const support::scratch_directory files;
   std::filesystem::create_directory(files.file("keys"));
   const std::string path = key_file(files, "keys/a.key", "01");
   const std::string next = key_file(files, "next.key", "02");

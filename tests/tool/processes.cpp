@@ -13,7 +13,7 @@ std::string content_of(const std::string& file) {
   return {std::istreambuf_iterator<char>{stream}, std::istreambuf_iterator<char>{}};
 }
 
-finished run_command(const scratch_directory& scratch, const std::vector<std::string>& words,
+finished run_command(const support::scratch_directory& scratch, const std::vector<std::string>& words,
                      const std::string& input) {
   const std::string in = scratch.file("in");
   const std::string out = scratch.file("out");

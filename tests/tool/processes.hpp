@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "child.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace tests {
 
@@ -19,7 +19,7 @@ struct finished {
 [[nodiscard]] std::string content_of(const std::string& file);
 
 /// Runs the artillery command with these arguments until it ends. `input` is its standard input.
-[[nodiscard]] finished run_command(const scratch_directory& scratch, const std::vector<std::string>& words,
+[[nodiscard]] finished run_command(const support::scratch_directory& scratch, const std::vector<std::string>& words,
                                    const std::string& input = {});
 
 /// Returns the next output line of a process. Fails the test if the process ends or prints nothing for ten seconds.
@@ -34,7 +34,7 @@ public:
   /// `artillery <words> --socket <its socket>`
   [[nodiscard]] finished command(std::vector<std::string> words, const std::string& input = {}) const;
   [[nodiscard]] const std::string& socket() const noexcept { return socket_; }
-  [[nodiscard]] const scratch_directory& scratch() const noexcept { return scratch_; }
+  [[nodiscard]] const support::scratch_directory& scratch() const noexcept { return scratch_; }
   [[nodiscard]] demo::child& process() noexcept { return *process_; }
   /// The first output line of the agent.
   [[nodiscard]] const std::string& ready() const noexcept { return ready_; }
@@ -42,7 +42,7 @@ public:
   void start_again();
 
 private:
-  scratch_directory scratch_;
+  support::scratch_directory scratch_;
   std::string socket_ = scratch_.file("a.sock");
   std::vector<std::string> words_;
   std::unique_ptr<demo::child> process_;

@@ -10,7 +10,7 @@
 #include "loopback_chain.hpp"
 #include "replication/io/backup_job.hpp"
 #include "replication/storage/io/backup_reader.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 // Backups of replicas that are being written.
 
@@ -51,7 +51,7 @@ std::map<std::string, std::uint64_t> content_of(const std::string& path) {
 
 TEST_CASE("a backup has exactly the writes up to one record, however much is written meanwhile", "[replication]") {
   loopback_chain chain{3};
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::size_t at = GENERATE(0U, 1U, 2U);
   const auto key = [](std::uint64_t number) { return "k" + std::to_string(number); };
   std::uint64_t written = 0;
@@ -122,7 +122,7 @@ TEST_CASE("a backup waits for its receiver, and ends with its error or when it i
   CHECK(first.error() == (is_cancelled ? std::error_code{asio::error::operation_aborted}
                                        : std::make_error_code(std::errc::no_space_on_device)));
   // The next one can begin.
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const backup_outcome third;
   async_back_up(chain.at(0), scratch.file("backup"), third);
   REQUIRE(chain.until([&] { return third.done(); }));

@@ -14,7 +14,7 @@
 
 #include "artillery/replication/quorum_authority.hpp"
 #include "loopback_chain.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace artillery::replication {
 
@@ -171,7 +171,7 @@ private:
     return true;
   }
 
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
   asio::io_context io_;
   std::vector<std::unique_ptr<quorum_authority>> processes_;
   std::vector<voter_place> places_;

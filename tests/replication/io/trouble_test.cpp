@@ -11,7 +11,7 @@
 #include "loopback_chain.hpp"
 #include "replication/io/disk_session.hpp"
 #include "replication/io/read_front.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 // Peers that send malformed data, and replicas that fail.
 
@@ -236,7 +236,7 @@ TEST_CASE("a write to an unreachable chain ends with timed_out, not with outcome
 }
 
 TEST_CASE("a replica whose disk hangs says so until the disk works again", "[replication][trouble]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   asio::io_context io;
   asio::io_context disk;  // writes only while the test runs it
   replica_config config = config_of(0);

@@ -16,7 +16,7 @@
 #include "replication/storage/io/backup_restore.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "replication/views/epoch_layout.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace storage_items;
 using artillery::errc;
@@ -54,7 +54,7 @@ public:
   }
 
 private:
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
 };
 
 }  // namespace

@@ -16,7 +16,7 @@
 #include "replication/storage/made_up_items.hpp"
 #include "replication/storage/segment.hpp"
 #include "replication/storage/simulated_files.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace storage_items;
 using namespace std::chrono_literals;
@@ -24,7 +24,7 @@ using artillery::errc;
 using namespace tests;
 
 TEST_CASE("a replica finds on its disk what it kept", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   memory_store objects{1};
   {
@@ -62,7 +62,7 @@ TEST_CASE("a replica finds on its disk what it kept", "[replication][storage]") 
 }
 
 TEST_CASE("a killed process leaves zeroes after its log, which change nothing", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   const std::string killed = scratch.file("killed");
   memory_store objects{1};
@@ -244,7 +244,7 @@ TEST_CASE("after any power failure, a replica finds what was synced, and a begin
 }
 
 TEST_CASE("a first start that was interrupted is repeated", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   std::filesystem::create_directory(path);
   std::ofstream{path + "/lock"} << "";
@@ -433,7 +433,7 @@ TEST_CASE("a log of another node, chain or version is refused", "[replication][s
 }
 
 TEST_CASE("a directory that cannot be used is refused with the reason", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   memory_store objects{1};
   chain_disk log{{}};
   const auto is_refused = [&](const std::string& path, const std::string& saying) {
@@ -464,7 +464,7 @@ TEST_CASE("data that does not fit into memory is not called a failure of the sto
 }
 
 TEST_CASE("a damaged log is set aside, and a new one begins", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   memory_store objects{1};
   for (const char* folder : {"damaged-1", "damaged-2"}) {

@@ -15,7 +15,7 @@
 #include "catch.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/segment.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace artillery::replication;
 
@@ -48,7 +48,7 @@ extern "C" int renameat(int from, const char* name, int to, const char* new_name
 }
 
 TEST_CASE("a signal that interrupts a sync does not end the log", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   memory_store objects{1};
   std::promise<void> begun;
   std::promise<std::error_code> continued;
@@ -68,7 +68,7 @@ TEST_CASE("a signal that interrupts a sync does not end the log", "[replication]
 }
 
 TEST_CASE("a log that was set aside only in part does not pass for an older one", "[replication][storage]") {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   for (const std::uint64_t number : {5U, 2U, 8U, 1U, 7U, 3U, 6U, 4U}) std::ofstream{scratch.file(segment_name(number))};
   renames_left = 3;
   std::string where;

@@ -10,7 +10,7 @@
 #include "replication/storage/disk_process.hpp"
 #include "replication/storage/io/saved_data.hpp"
 #include "replication/storage/io/stored_log.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using namespace storage_items;
 using namespace tests;
@@ -46,7 +46,7 @@ backup_info backup_of_log(const std::string& path) {
 }  // namespace
 
 TEST_CASE("a log is saved with all its segments before it is erased", "[replication][storage]") {
-  const scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   // The copy begins a second segment, and is not complete.
   CHECK(live_with(path, {kept_record{put(1, "a", "1")}, kept_copy{{1, 1}, {}}, kept_record{put(2, "b", "2")},
@@ -59,7 +59,7 @@ TEST_CASE("a log is saved with all its segments before it is erased", "[replicat
 }
 
 TEST_CASE("a saved log stays as it is if the replica crashes before it erases the log", "[replication][storage]") {
-  const scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   live_with(path, {kept_record{put(1, "a", "1")}, kept_aside{{1, 1}}});
   SECTION("and goes on with it") {
@@ -73,7 +73,7 @@ TEST_CASE("a saved log stays as it is if the replica crashes before it erases th
 }
 
 TEST_CASE("two logs that end with the same version are both saved", "[replication][storage]") {
-  const scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   std::filesystem::create_directories(path + "/aside-1-1.new/left");
   CHECK(live_with(path, {kept_record{put(1, "a", "1")}, kept_aside{{1, 1}}, kept_nothing{},
@@ -108,7 +108,7 @@ TEST_CASE("a log that cannot be saved is not erased", "[replication][storage]") 
 }
 
 TEST_CASE("unconfirmed records are saved as a backup, and the log goes on", "[replication][storage]") {
-  const scratch_directory scratch;
+  const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");
   CHECK(live_with(path, {kept_record{put(1, "a", "1")}, kept_unconfirmed{{1, 7}, {put(8, "b", "2"), erase(9, "a", 2)}},
                          kept_record{put(2, "c", "3")}}) == file_names{"unconfirmed-2-9.backup"});

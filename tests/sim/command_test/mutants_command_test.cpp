@@ -5,7 +5,7 @@
 
 #include "catch.hpp"
 #include "made_up_room.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using Catch::Contains;
 using made_up::command;
@@ -35,7 +35,7 @@ struct folder_with_notes {
     std::ifstream stream{file};
     return {std::istreambuf_iterator<char>{stream}, {}};
   }
-  tests::scratch_directory folder;
+  support::scratch_directory folder;
   std::string at = folder.file("");
   std::string file = folder.file("made-up.mutants.txt");
 };

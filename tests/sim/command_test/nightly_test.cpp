@@ -6,7 +6,7 @@
 #include <string>
 
 #include "catch.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using Catch::Contains;
 
@@ -45,7 +45,7 @@ else echo "sim explore: scope=$2 complete=yes"; fi)");
   }
 
 private:
-  tests::scratch_directory folder_;
+  support::scratch_directory folder_;
 };
 
 }  // namespace

@@ -3,7 +3,7 @@
 
 #include "catch.hpp"
 #include "made_up_room.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using Catch::Contains;
 using Catch::StartsWith;
@@ -70,7 +70,7 @@ TEST_CASE("the option --trace prints every event of a run, one per line", "[simu
 }
 
 TEST_CASE("the option --trace with a file name writes the events to that file, or fails if it cannot", "[simulator]") {
-  const tests::scratch_directory folder;
+  const support::scratch_directory folder;
   const std::string file = folder.file("run.txt");
   const auto said = command({"made-up", "--seed", "25", "--trace", file}, {with_words()});
   CHECK(said.code == 1);  // the run has a violation, and is traced nevertheless
@@ -93,7 +93,7 @@ TEST_CASE("the option --trace is rejected for several seeds, and for JSON output
 }
 
 TEST_CASE("the corpus command reports recorded seeds that now draw different parameters", "[simulator]") {
-  const tests::scratch_directory folder;
+  const support::scratch_directory folder;
   const std::string at = folder.file("");
   std::ofstream{folder.file("made-up.txt")} << "";
   CHECK(command({"shrink", "made-up", "--seed", "17", "--keep", "--folder", at}, {with_words()}).code == 0);

@@ -6,7 +6,7 @@
 #include "exit_code.hpp"
 #include "made_up_room.hpp"
 #include "run_words.hpp"
-#include "tool/scratch_directory.hpp"
+#include "support/scratch_directory.hpp"
 
 using Catch::Contains;
 using Catch::StartsWith;
@@ -46,7 +46,7 @@ TEST_CASE("the shrink command rejects a run without violations", "[simulator]") 
 }
 
 TEST_CASE("a shrunk run that was added to the corpus fails there until the bug is fixed", "[simulator]") {
-  const tests::scratch_directory folder;
+  const support::scratch_directory folder;
   const std::string at = folder.file("");
   std::ofstream{folder.file("made-up.txt")} << "# Runs that failed once\n\n";
   CHECK(command({"shrink", "made-up", "--seed", "17", "--keep", "--folder", at}).code == 0);
@@ -63,7 +63,7 @@ TEST_CASE("a shrunk run that was added to the corpus fails there until the bug i
 }
 
 TEST_CASE("corpus lines round-trip through the file", "[simulator]") {
-  const tests::scratch_directory folder;
+  const support::scratch_directory folder;
   const std::string file = folder.file("made-up.txt");
   simulator::seed_and_options run{18'446'744'073'709'551'615U, {}};
   run.fixed.families = *simulator::parse_families("loss,one-way,disk");
@@ -90,7 +90,7 @@ TEST_CASE("corpus lines round-trip through the file", "[simulator]") {
 
 TEST_CASE("an invalid corpus line is reported with its file and line number, and a missing corpus is an error",
           "[simulator]") {
-  const tests::scratch_directory folder;
+  const support::scratch_directory folder;
   const std::string file = folder.file("made-up.txt");
   std::ofstream{file} << "--seed 1\n--seed 2 --faults lightning\n";
   const auto said = command({"corpus", "--folder", folder.file("")});

@@ -22,8 +22,8 @@
 #include "child.hpp"
 #include "net/event_loop.hpp"
 #include "net/own_port.hpp"
+#include "support/scratch_directory.hpp"
 #include "synced_folder.hpp"
-#include "tool/scratch_directory.hpp"
 
 using namespace artillery;
 using dice = detail::random;
@@ -190,7 +190,7 @@ private:
 
   std::uint16_t port_;
   dice random_;
-  tests::scratch_directory scratch_;
+  support::scratch_directory scratch_;
   chaos::synced_folder folder_{scratch_.file("disk"), scratch_.file("copies")};
   asio::io_context io_;
   replication::client client_;
@@ -207,7 +207,7 @@ private:
 
 /// Returns the names of the victim's fail points, each with the actions that it supports.
 std::map<std::string, std::string> fail_points() {
-  const tests::scratch_directory scratch;
+  const support::scratch_directory scratch;
   demo::child listing{{"/usr/bin/env", "ARTILLERY_FAIL_POINTS=list", CRASH_VICTIM}, scratch.file("remarks")};
   REQUIRE(listing.wait() == 0);
   std::map<std::string, std::string> found;
