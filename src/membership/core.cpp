@@ -847,7 +847,8 @@ void core::on_push_pull(stream& by, const push_pull& m, const step_context& step
   const node_id partner = streams_.find(number)->who;
   for (const push_pull_entry& entry : m.entries) {
     apply(entry.claim, *how, step);
-    const std::uint64_t base = entry.claim.about == partner ? m.before_you : entry.events_base;
+    const bool has_met = entry.claim.about == partner && !state_exchange::is_for_earlier_process(m, step);
+    const std::uint64_t base = has_met ? m.before_you : entry.events_base;
     state_exchange::learn_base(entry, base, introduces, roster_.table(), events_, step);
   }
   stream* current = streams_.find(number);

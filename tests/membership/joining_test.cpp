@@ -144,6 +144,29 @@ TEST_CASE("events sent after two nodes met are delivered, even if their first pu
   CHECK(t.out.count<membership::gap>() == 0);
 }
 
+TEST_CASE("a new process gets no events that were for an earlier one at its address", "[membership][join]") {
+  newcomer t;
+  peer earlier = make_peer(3);
+  earlier.at = t.core.self().at;
+  t.link_up(t.from_seed);
+  t.hear(t.from_seed, {.before_you = 0, .entries = {{t.seed.claim(), 3, true}, {earlier.claim(), 0, true}}});
+  t.hear_event(1);
+  CHECK(t.out.count<membership::user_event>() == 0);
+  t.hear_event(4);
+  CHECK(t.out.count<membership::user_event>() == 1);
+}
+
+TEST_CASE("the first part of a large view lists the member that it is meant for", "[membership][join]") {
+  newcomer t;
+  for (std::uint16_t i = 2; i < 500; ++i) t.meet({.id = {i, i}, .at = endpoint::v4(10, 0, 1, 1, i)});
+  t.meet(t.seed);
+  t.link_up(t.to_seed());
+  const auto read = membership::read_frame(t.out.frames.at(0).second, detail::cluster_tag("default"), true);
+  const auto& first = std::get<membership::push_pull>(read.value.body);
+  REQUIRE_FALSE(first.last);
+  CHECK(first.entries.back().claim.about == t.seed.id);
+}
+
 TEST_CASE("an event count from a node that is itself joining is replaced by the one from the origin",
           "[membership][join]") {
   newcomer t;

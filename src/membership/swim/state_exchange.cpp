@@ -29,11 +29,10 @@ duration exchange_interval(const step_context& step) noexcept {
   return interval;
 }
 
-/// Number of events that this node had sent when it met the peer of this stream. The peer must receive all later ones.
-std::uint64_t sent_before(const stream& to, const user_events& events, const step_context& step) {
+/// The present member at the other end of a stream. Until the peer has named itself, this is a guess by its address.
+const member_row* partner_of(const stream& to, const step_context& step) {
   const member_row* partner = to.who.is_none() ? step.members.present_at(to.peer) : step.members.find(to.who);
-  const bool known = partner != nullptr && partner->present() && !mutant(mutation::answers_as_of_now);
-  return known ? partner->sent_before : events.sent();
+  return partner != nullptr && partner->present() && !mutant(mutation::answers_as_of_now) ? partner : nullptr;
 }
 
 }  // namespace
@@ -83,22 +82,31 @@ void state_exchange::send_view(stream& to, bool answer, const roster& known, con
     const auto found = replayed.find(origin.value);
     return found == replayed.end() ? base : std::min(base, found->second);
   };
-  part.before_you = base_for(step.self.name(), sent_before(to, events, step));
+  // The peer must receive all events that this node has sent since they met.
+  const member_row* partner = partner_of(to, step);
+  part.before_you = base_for(step.self.name(), partner != nullptr ? partner->sent_before : events.sent());
   part.entries.push_back({step.self.own_claim(), events.sent(), true});
   const bool settled = !streams.is_introducing();
   std::size_t size = size_estimate(step.self.published());
-  for (const member_row& row : step.members) {
-    if ((to.buckets >> bucket_of(row.name()) & 1U) == 0) continue;
-    if (size >= push_pull_frame_size) {
-      streams.send(to, part, step);
-      part.entries.clear();
-      size = 0;
-    }
+  const auto add_entry = [&](const member_row& row) {
     push_pull_entry entry{known.claim_about(row, step.self), base_for(row.name(), events.base_of(row.key)),
                           row.due || settled};
     entry.claim.facts = row.facts;
     size += size_estimate(*row.facts);
     part.entries.push_back(std::move(entry));
+  };
+  // The first part lists a guessed partner, so that the peer can check the guess.
+  const member_row* unlisted = answer ? nullptr : partner;
+  for (const member_row& row : step.members) {
+    if ((to.buckets >> bucket_of(row.name()) & 1U) == 0) continue;
+    if (size >= push_pull_frame_size) {
+      if (unlisted != nullptr) add_entry(*std::exchange(unlisted, nullptr));
+      streams.send(to, part, step);
+      part.entries.clear();
+      size = 0;
+    }
+    add_entry(row);
+    if (&row == unlisted) unlisted = nullptr;
   }
   part.last = true;
   streams.send(to, part, step);
@@ -113,6 +121,17 @@ std::optional<claim_source> state_exchange::on_part(stream& by, const push_pull&
   const bool is_first_view = streams.elect_introducer(by);
   if (m.answer == serving || by.purpose == stream_purpose::ping || sends_later(by.purpose)) return {};
   return is_first_view ? claim_source::introduction : claim_source::exchange;
+}
+
+bool state_exchange::is_for_earlier_process(const push_pull& m, const step_context& step) {
+  if (m.answer || m.buckets != all_buckets) return false;  // the sender has heard from this process
+  bool lists_other = false;
+  for (const push_pull_entry& entry : m.entries) {
+    const claim& c = entry.claim;
+    if (c.about == step.self.id() && c.boot == step.self.boot()) return false;
+    lists_other |= c.facts != nullptr && c.facts->at == step.self.published().at;
+  }
+  return lists_other;
 }
 
 void state_exchange::learn_base(const push_pull_entry& entry, std::uint64_t base, bool introduces,

@@ -38,6 +38,9 @@ public:
                         const step_context& step);
   /// Handles the head of a part of the peer's view. Returns how its claims count; none if it is unexpected.
   [[nodiscard]] static std::optional<claim_source> on_part(stream& by, const push_pull& m, stream_table& streams);
+  /// Whether the sender of this first part knows only an earlier process at this node's address. Then `before_you` is
+  /// about that process, and would make this one fetch events from before its start.
+  [[nodiscard]] static bool is_for_earlier_process(const push_pull& m, const step_context& step);
   /// Learns how many events an origin has sent. A new member starts at `base`. Once it has a firm position, later
   /// reports no longer raise it: the events sent meanwhile are for the new member.
   static void learn_base(const push_pull_entry& entry, std::uint64_t base, bool introduces, member_table& members,
