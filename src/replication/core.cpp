@@ -47,65 +47,65 @@ core::core(const replica_config& config, detail::random random, storage where)
       authority_{config_},
       reconfiguration_{config_} {}
 
-replica_step core::step(const step_context& given) noexcept {
+replica_step core::make_step(const step_context& given) noexcept {
   return {given, config_, place_, counters_, random_, scratch_, cluster_};
 }
 
-read_step core::for_reads(const replica_step& at) noexcept {
-  return {at, ledger_, opening(), links_, authority_};
+read_step core::for_reads(const replica_step& step) noexcept {
+  return {step, ledger_, opening(), links_, authority_};
 }
 
-write_step core::for_writes(const replica_step& at) noexcept {
-  return {at, ledger_, links_, persistence_, settings_.limits(feeds_, place_)};
+write_step core::for_writes(const replica_step& step) noexcept {
+  return {step, ledger_, links_, persistence_, settings_.limits(feeds_, place_)};
 }
 
 // --- frames ---
 
 void core::receive(const connection& from, const bytes& frame, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   if (from.outgoing()) {
     outgoing_link* link = opened(from.number);
     if (link == nullptr) return;  // closed by this side: ignore frames that were still in flight
-    link->heard(at.now);
-    if (!link->open()) return welcomed(*link, from.certified, frame, at);
-  } else if (links_.heard(from.number, at.now) == nullptr) {
-    return greet(from, frame, at);
+    link->heard(step.now);
+    if (!link->open()) return welcomed(*link, from.certified, frame, step);
+  } else if (links_.heard(from.number, step.now) == nullptr) {
+    return greet(from, frame, step);
   }
   const auto header = decode_header(frame);
-  if (!header) return malformed(from, at);
-  dispatch_in_order(*header, from, frame, at);
+  if (!header) return malformed(from, step);
+  dispatch_in_order(*header, from, frame, step);
 }
 
-void core::dispatch(const frame_header& header, const connection& from, const bytes& frame, const replica_step& at) {
+void core::dispatch(const frame_header& header, const connection& from, const bytes& frame, const replica_step& step) {
   switch (header.kind) {
     case frame_kind::read:
-    case frame_kind::query: return handle_read(from, header, frame, at);
-    case frame_kind::write: return handle_write(from, header, frame, at);
+    case frame_kind::query: return handle_read(from, header, frame, step);
+    case frame_kind::write: return handle_write(from, header, frame, step);
     case frame_kind::view_request:
       encode_view(scratch_, place_.view().epoch, place_.view());
-      return at.send_encoded(from.number);
-    case frame_kind::ping: return at.send_bare(from.number, frame_kind::pong);
-    case frame_kind::pong: return health_.note_pong(from, links_, at);
-    case frame_kind::settings: return handle_settings(from, frame, at);
+      return step.send_encoded(from.number);
+    case frame_kind::ping: return step.send_bare(from.number, frame_kind::pong);
+    case frame_kind::pong: return health_.note_pong(from, links_, step);
+    case frame_kind::settings: return handle_settings(from, frame, step);
     default: break;
   }
   // R3. A link lives in one epoch only. So this peer breaks the protocol, or the frame is damaged.
   if (header.epoch != place_.epoch() && !mutant(mutation::takes_other_epochs)) {
     ++counters_.refused_epoch;
-    return drop(from, at);
+    return drop(from, step);
   }
   switch (header.kind) {
-    case frame_kind::append: return handle_append(from, frame, at);
-    case frame_kind::ack: return handle_ack(from, frame, at);
-    case frame_kind::watermark_query: return handle_watermark_query(from, frame, at);
-    case frame_kind::watermark_reply: return handle_watermark_reply(from, frame, at);
-    case frame_kind::checkpoint: return handle_checkpoint(from, frame, at);
-    case frame_kind::position: return handle_position(from, frame, at);
-    case frame_kind::committed: return handle_committed(from, frame, at);
-    case frame_kind::lapsed: return handle_lapsed(from, at);
-    case frame_kind::durable: return handle_durable(from, frame, at);
-    case frame_kind::write_reply: return handle_forwarded_reply(from, frame, at);
-    default: return malformed(from, at);  // a frame that only clients receive
+    case frame_kind::append: return handle_append(from, frame, step);
+    case frame_kind::ack: return handle_ack(from, frame, step);
+    case frame_kind::watermark_query: return handle_watermark_query(from, frame, step);
+    case frame_kind::watermark_reply: return handle_watermark_reply(from, frame, step);
+    case frame_kind::checkpoint: return handle_checkpoint(from, frame, step);
+    case frame_kind::position: return handle_position(from, frame, step);
+    case frame_kind::committed: return handle_committed(from, frame, step);
+    case frame_kind::lapsed: return handle_lapsed(from, step);
+    case frame_kind::durable: return handle_durable(from, frame, step);
+    case frame_kind::write_reply: return handle_forwarded_reply(from, frame, step);
+    default: return malformed(from, step);  // a frame that only clients receive
   }
 }
 
@@ -118,30 +118,30 @@ bool core::is_upstream(const connection& from) const noexcept {
 /// is in flight. Only the predecessor or the tail sends such frames. Those of other peers are malformed, and must not
 /// replace what waits here.
 void core::dispatch_in_order(const frame_header& header, const connection& from, const bytes& frame,
-                             const replica_step& at) {
+                             const replica_step& step) {
   const bool is_in_order = header.kind == frame_kind::append || header.kind == frame_kind::checkpoint ||
                            header.kind == frame_kind::committed;
   const bool is_expected = is_upstream(from) || mutant(mutation::no_seq_check);
-  if (!is_in_order || !is_expected) return dispatch(header, from, frame, at);
+  if (!is_in_order || !is_expected) return dispatch(header, from, frame, step);
   if (untaken_.stream != from.number) untaken_ = {from.number, {}, {}};
   if (!untaken_.frames.empty()) return untaken_.frames.push_back(frame.compact());
-  if (!offer_to_store(header, from, frame, at)) untaken_.frames.push_back(frame.compact());
+  if (!offer_to_store(header, from, frame, step)) untaken_.frames.push_back(frame.compact());
 }
 
 /// Dispatches a frame. Returns false if the store could not take it.
 bool core::offer_to_store(const frame_header& header, const connection& from, const bytes& frame,
-                          const replica_step& at) try {
-  dispatch(header, from, frame, at);
+                          const replica_step& step) try {
+  dispatch(header, from, frame, step);
   return true;
 } catch (const store_failure& why) {
   if (header.kind == frame_kind::checkpoint) catch_up_.repeat_part();
-  if (why.why() != store_failure::kind::copying) ledger_.trouble().blocks(at.now);
-  untaken_.again_at = at.now + store_retry_pause;
+  if (why.why() != store_failure::kind::copying) ledger_.trouble().blocks(step.now);
+  untaken_.again_at = step.now + store_retry_pause;
   return false;
 }
 
 void core::store_ready(const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   is_again_ = true;
   while (!untaken_.frames.empty()) {
     const connection from = connection::stream(untaken_.stream);
@@ -150,175 +150,175 @@ void core::store_ready(const step_context& given) {
       break;
     }
     const bytes frame = untaken_.frames.front();
-    if (!offer_to_store(decode_header(frame).value(), from, frame, at)) break;
+    if (!offer_to_store(decode_header(frame).value(), from, frame, step)) break;
     untaken_.frames.pop_front();
   }
   is_again_ = false;
 }
 
-void core::malformed(const connection& from, const replica_step& at) {
+void core::malformed(const connection& from, const replica_step& step) {
   ++counters_.malformed;
-  drop(from, at);
+  drop(from, step);
 }
 
-void core::damaged(const connection& from, const replica_step& at) {
+void core::damaged(const connection& from, const replica_step& step) {
   ++counters_.checksum_mismatches;
-  drop(from, at);
+  drop(from, step);
 }
 
 // --- writes: records down the chain, watermarks up ---
 
 void core::handle_write(const connection& from, const frame_header& header, const bytes& frame,
-                        const replica_step& at) {
+                        const replica_step& step) {
   auto request = decode_write_request(frame);
   if (!request || (links_.find(from.number) == nullptr && !links_.is_successor(from.number, place_)))
-    return malformed(from, at);
+    return malformed(from, step);
   const asker who{from.number, request->request};
   if (from.certified.role == certified_role::observer)
-    return at.send(who.stream, write_reply{.request = who.request, .status = reply_status::invalid, .result = {}});
-  authority_.heard_of(header.epoch, at);
-  const write_step writing = for_writes(at);
+    return step.send(who.stream, write_reply{.request = who.request, .status = reply_status::invalid, .result = {}});
+  authority_.on_later_epoch(header.epoch, step);
+  const write_step writing = for_writes(step);
   switch (writes_.receive(who, header.epoch, *request, writing)) {
     case write_verdict::handled: return;
-    case write_verdict::damaged: return damaged(from, at);
+    case write_verdict::damaged: return damaged(from, step);
     case write_verdict::fresh: return write(who, *request, writing);
     case write_verdict::session:
-      if (auto next = write_path::evaluate_session(who, *request, writing)) append(std::move(*next), {who}, at);
+      if (auto next = write_path::evaluate_session(who, *request, writing)) append(std::move(*next), {who}, step);
   }
 }
 
-void core::write(const asker& who, write_request& request, const write_step& at) {
+void core::write(const asker& who, write_request& request, const write_step& step) {
   const bytes key = request.key;
   try {
     record next;
-    if (!write_path::evaluate(who, request, next, at)) return;
+    if (!write_path::evaluate(who, request, next, step)) return;
     if (request.is_acked_by_head || mutant(mutation::commit_before_tail) ||
         (mutant(mutation::failed_condition_answered_early) && !next.result.applied)) {
       const record answer{.result = next.result, .effects = {}, .outcome = next.outcome};
-      append(std::move(next), {}, at);
-      write_path::answer(who, answer, at);
+      append(std::move(next), {}, step);
+      write_path::answer(who, answer, step);
     } else {
-      append(std::move(next), {who}, at);
+      append(std::move(next), {who}, step);
     }
     ++counters_.writes;
   } catch (const store_failure& why) {
-    write_path::store_failed(who, key, why, at);
+    write_path::store_failed(who, key, why, step);
   }
 }
 
-void core::tend_expiry(const replica_step& at) {
+void core::poll_expiry(const replica_step& step) {
   const auto due = writes_.expiry_due_at(ledger_, place_);
-  if (!due || at.now < *due) return;
+  if (!due || step.now < *due) return;
   try {
-    auto next = writes_.next_expiry(for_writes(at));
+    auto next = writes_.next_expiry(for_writes(step));
     if (!next) return;
     const auto expired = std::count_if(next->effects.begin(), next->effects.end(),
                                        [](const object_effect& each) { return each.cause() == change::kind::expire; });
-    append(std::move(*next), {}, at);
+    append(std::move(*next), {}, step);
     counters_.expired_objects += static_cast<std::uint64_t>(expired);
-    writes_.expiry_appended(at.now);
+    writes_.expiry_appended(step.now);
   } catch (const store_failure&) {  // NOLINT(bugprone-empty-catch): the driver logs it, and the record is tried again
   }
 }
 
-void core::handle_append(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_append(const connection& from, const bytes& frame, const replica_step& step) {
   const bool feeds_me = place_.is_learner() && ledger_.is_whole() && from.number == links_.to_tail().number();
-  if (from.number != links_.predecessor() && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, at);
-  auto records = decode_append(frame, value_size_in_log_max(config_), std::move(arrived_), at.direct != nullptr);
-  if (!records) return malformed(from, at);
-  if (feeds_me) catch_up_.follow_tail(persistence_, at);
+  if (from.number != links_.predecessor() && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, step);
+  auto records = decode_append(frame, value_size_in_log_max(config_), std::move(arrived_), step.direct != nullptr);
+  if (!records) return malformed(from, step);
+  if (feeds_me) catch_up_.follow_tail(persistence_, step);
   std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
-    if (i == prefetched && at.direct != nullptr) prefetched += at.direct->prefetch(std::span{*records}.subspan(i));
+    if (i == prefetched && step.direct != nullptr) prefetched += step.direct->prefetch(std::span{*records}.subspan(i));
     record& next = (*records)[i];
     if (is_again_ && next.seq <= log().last_seq()) continue;  // taken before the store failed
-    if (!ledger_.admit(next, at)) return damaged(from, at);
+    if (!ledger_.admit(next, step)) return damaged(from, step);
     // R4: take only the very next record, from the predecessor, in this epoch. Missing records are sent again over a
     // new link.
     if (mutant(mutation::no_seq_check)) next.seq = log().last_seq() + 1;
-    if (next.seq != log().last_seq() + 1) return malformed(from, at);
+    if (next.seq != log().last_seq() + 1) return malformed(from, step);
     ++counters_.appended_records;
-    append(std::move(next), {}, at);
+    append(std::move(next), {}, step);
   }
   records->clear();
   arrived_ = *std::move(records);
 }
 
 /// Takes the next record, at any replica or learner. `flush` sends it on.
-void core::append(record&& next, detail::short_list<asker> waiting, const replica_step& at) {
+void core::append(record&& next, detail::short_list<asker> waiting, const replica_step& step) {
   const std::uint64_t seq = next.seq;
   const bool commits = tail_.commits_on_arrival(place_);
-  const bool passes = ledger_.apply(next, commits, at);
-  if (persistence_.disk().on_disk()) persistence_.persist(next, ledger_.commit(), at);
+  const bool passes = ledger_.apply(next, commits, step);
+  if (persistence_.disk().on_disk()) persistence_.persist(next, ledger_.commit(), step);
   if (passes) {
     ledger_.pass(next);
-    note_committed(next, at);
-    for (const asker& who : waiting) write_path::answer(who, next, at);
+    note_committed(next, step);
+    for (const asker& who : waiting) write_path::answer(who, next, step);
     return;
   }
-  ledger_.append({.record = std::move(next), .arrived = at.now, .waiting = std::move(waiting)});
-  if (commits) return commit_to(seq, at);
-  if (!persistence_.disk().on_disk()) commit_durable(at);  // no report of a disk follows
+  ledger_.append({.record = std::move(next), .arrived = step.now, .waiting = std::move(waiting)});
+  if (commits) return commit_to(seq, step);
+  if (!persistence_.disk().on_disk()) commit_durable(step);  // no report of a disk follows
 }
 
-void core::commit_to(std::uint64_t watermark, const replica_step& at) {
+void core::commit_to(std::uint64_t watermark, const replica_step& step) {
   if (watermark <= ledger_.commit()) return;
   ARTILLERY_INVARIANT(watermark <= log().last_seq());
-  pipeline_.note_progress(at.now);
+  pipeline_.note_progress(step.now);
   std::uint64_t prefetched = ledger_.commit();
   while (ledger_.commit() < watermark) {
-    if (ledger_.commit() == prefetched && at.direct != nullptr)
-      prefetched = ledger_.prefetch_commits(watermark, *at.direct);
+    if (ledger_.commit() == prefetched && step.direct != nullptr)
+      prefetched = ledger_.prefetch_commits(watermark, *step.direct);
     pipeline_.release(log().front().record);
-    const auto [next, arrived, waiting] = ledger_.commit_next(watermark, at);
-    for (const asker& who : waiting) write_path::answer(who, next, at);
-    note_committed(next, at);
+    const auto [next, arrived, waiting] = ledger_.commit_next(watermark, step);
+    for (const asker& who : waiting) write_path::answer(who, next, step);
+    note_committed(next, step);
   }
 }
 
-void core::note_committed(const record& next, const replica_step& at) {
-  if (backup_.is_under_way()) backup_.add(next, at);
-  watches_.note_committed(next, at);
+void core::note_committed(const record& next, const replica_step& step) {
+  if (backup_.is_under_way()) backup_.add(next, step);
+  watches_.note_committed(next, step);
 }
 
-void core::commit_durable(const replica_step& at) {
+void core::commit_durable(const replica_step& step) {
   if (!place_.waits_for_disks() || !place_.is_tail()) return;
-  if (tail_.is_due(at)) return open(at);
-  if (opening().commits()) commit_to(persistence_.committable(ledger_, place_), at);
+  if (tail_.is_due(step)) return open(step);
+  if (opening().commits()) commit_to(persistence_.committable(ledger_, place_), step);
 }
 
-void core::handle_ack(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_ack(const connection& from, const bytes& frame, const replica_step& step) {
   const auto ack = decode_ack(frame);
   if (!ack || !place_.has_successor() || from.number != links_.successor().number() ||
       ack->watermark > pipeline_.sent()) {
-    return malformed(from, at);
+    return malformed(from, step);
   }
   if (ack->tail_opened) place_.note_tail_opened();
-  commit_to(ack->watermark, at);
+  commit_to(ack->watermark, step);
 }
 
-void core::handle_committed(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_committed(const connection& from, const bytes& frame, const replica_step& step) {
   const auto watermark = decode_committed(frame);
   const bool may_be_told = place_.is_learner() || (place_.is_head() && has_tail_link());
   if (!watermark || !may_be_told || from.number != links_.to_tail().number() || *watermark > log().last_seq()) {
-    return malformed(from, at);
+    return malformed(from, step);
   }
-  if (place_.is_head()) return write_path::answer_early(*watermark, ledger_, at);
-  catch_up_.follow_tail(persistence_, at);
-  commit_to(*watermark, at);
+  if (place_.is_head()) return write_path::answer_early(*watermark, ledger_, step);
+  catch_up_.follow_tail(persistence_, step);
+  commit_to(*watermark, step);
 }
 
-void core::handle_durable(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_durable(const connection& from, const bytes& frame, const replica_step& step) {
   const auto seq = decode_durable(frame);
-  if (!seq || from.number != links_.predecessor()) return malformed(from, at);
+  if (!seq || from.number != links_.predecessor()) return malformed(from, step);
   persistence_.told_from_above(*seq);
-  commit_durable(at);
+  commit_durable(step);
 }
 
-void core::handle_forwarded_reply(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_forwarded_reply(const connection& from, const bytes& frame, const replica_step& step) {
   auto reply = decode_write_reply(frame);
-  if (!reply || from.number != links_.predecessor()) return malformed(from, at);
-  writes_.pass_back(*reply, for_writes(at));
+  if (!reply || from.number != links_.predecessor()) return malformed(from, step);
+  writes_.pass_back(*reply, for_writes(step));
 }
 
 // --- reads ---
@@ -326,13 +326,13 @@ void core::handle_forwarded_reply(const connection& from, const bytes& frame, co
 void core::read(request_id request, const bytes& key, const consistency& level, const session_token& after,
                 std::optional<time_point> deadline, const step_context& given) {
   if (key.empty() || key.size() > key_size_max) return given.out.answer(request, errc::invalid_argument, {});
-  reads_.serve({.who = {0, request}, .key = key, .deadline = deadline}, level, after, for_reads(step(given)));
+  reads_.serve({.who = {0, request}, .key = key, .deadline = deadline}, level, after, for_reads(make_step(given)));
 }
 
 void core::query(request_id request, std::shared_ptr<const replication::query> asked, const consistency& level,
                  const session_token& after, std::optional<time_point> deadline, const step_context& given) {
   serve_query({.who = {0, request}, .key = {}, .deadline = deadline, .asked = std::move(asked)}, level, after,
-              for_reads(step(given)));
+              for_reads(make_step(given)));
 }
 
 void core::cancel(request_id request) {
@@ -341,15 +341,16 @@ void core::cancel(request_id request) {
   watches_.cancel({0, request});
 }
 
-void core::handle_read(const connection& from, const frame_header& header, const bytes& frame, const replica_step& at) {
+void core::handle_read(const connection& from, const frame_header& header, const bytes& frame,
+                       const replica_step& step) {
   const auto request = decode_read_request(frame);
-  if (!request || links_.find(from.number) == nullptr) return malformed(from, at);
+  if (!request || links_.find(from.number) == nullptr) return malformed(from, step);
   const asker who{from.number, request->request};
-  const read_step reading = for_reads(at);
+  const read_step reading = for_reads(step);
   if (!read_path::admit(who, header.epoch, reading)) return;
   if (request->is_query) {
     auto asked = decode_query(request->key);
-    if (!asked) return malformed(from, at);
+    if (!asked) return malformed(from, step);
     return serve_query(
         {.who = who, .key = {}, .deadline = {}, .asked = std::make_shared<replication::query>(*std::move(asked))},
         request->level, request->after, reading);
@@ -359,95 +360,97 @@ void core::handle_read(const connection& from, const frame_header& header, const
                request->after, reading);
 }
 
-void core::serve_query(waiting_read&& read, const consistency& level, const session_token& after, const read_step& at) {
-  if (read.asked->what == replication::query::kind::changes) return watches_.begin(std::move(read), branches(), at);
-  reads_.serve(std::move(read), level, after, at);
+void core::serve_query(waiting_read&& read, const consistency& level, const session_token& after,
+                       const read_step& step) {
+  if (read.asked->what == replication::query::kind::changes) return watches_.begin(std::move(read), branches(), step);
+  reads_.serve(std::move(read), level, after, step);
 }
 
-void core::handle_watermark_query(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_watermark_query(const connection& from, const bytes& frame, const replica_step& step) {
   const auto query = decode_watermark_query(frame);
   const accepted_link* asking = links_.find(from.number);
-  if (!query || asking == nullptr || asking->role != link_role::reader || !place_.is_tail()) return malformed(from, at);
-  read_path::tell_watermark(from.number, *query, for_reads(at));
+  if (!query || asking == nullptr || asking->role != link_role::reader || !place_.is_tail())
+    return malformed(from, step);
+  read_path::send_watermark(from.number, *query, for_reads(step));
 }
 
-void core::handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& step) {
   const auto reply = decode_watermark_reply(frame);
   if (!reply || !place_.has_successor() || from.number != links_.to_tail().number() ||
       reply->watermark > log().last_seq()) {
-    return malformed(from, at);
+    return malformed(from, step);
   }
-  reads_.on_watermark(*reply, for_reads(at));
+  reads_.on_watermark(*reply, for_reads(step));
 }
 
 // --- batches and time ---
 
 void core::flush(const step_context& given, bool keeps_writes) {
-  const replica_step at = step(given);
-  const read_step reading = for_reads(at);
+  const replica_step step = make_step(given);
+  const read_step reading = for_reads(step);
   if (place_.is_managed()) {
-    tend_promotion(at);
-    tend_repair(at);
+    poll_promotion(step);
+    poll_repair(step);
   }
-  tend_expiry(at);
+  poll_expiry(step);
   if (reads_.has_held_back()) reads_.serve_held_back(reading);
   watches_.flush(branches(), reading);
   links_.note_flush();
-  reads_.ask_still(authority_, at);
-  if (place_.is_learner()) catch_up_.report_position(links_.to_tail(), ledger_, persistence_.disk(), at);
-  if (persistence_.is_copying()) persistence_.continue_copy(ledger_, next_copy_, at);
-  if (backup_.is_under_way()) backup_.flush(ledger_, reads_.unconfirmed(), next_copy_, at);
-  if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_)) expel(*slowest, at);
+  reads_.confirm_epoch(authority_, step);
+  if (place_.is_learner()) catch_up_.report_position(links_.to_tail(), ledger_, persistence_.disk(), step);
+  if (persistence_.is_copying()) persistence_.continue_copy(ledger_, next_copy_, step);
+  if (backup_.is_under_way()) backup_.flush(ledger_, reads_.unconfirmed(), next_copy_, step);
+  if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_)) expel(*slowest, step);
   if (!place_.is_replica()) return;
 
-  settings_.spread(links_, feeds_, at);
+  settings_.spread(links_, feeds_, step);
   for (learner_feed& feed : feeds_) {
-    if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, at)) expel(feed, at);
+    if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, step)) expel(feed, step);
   }
-  if (!feeds_.empty()) feeds_.tell_refusals(at);
+  if (!feeds_.empty()) feeds_.send_refusals(step);
   if (place_.has_successor()) {
-    if (!keeps_writes) pipeline_.send_records(ledger_, links_, at);
-    if (place_.waits_for_disks()) pipeline_.tell_durable(persistence_.durable(ledger_, place_), links_, at);
-    reads_.query_tail(links_.to_tail(), at);
+    if (!keeps_writes) pipeline_.send_records(ledger_, links_, step);
+    if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
+    reads_.query_tail(links_.to_tail(), step);
   }
-  pipeline_.acknowledge(ledger_.commit(), links_, at);
-  pipeline_.report_progress(ledger_, links_, at);
+  pipeline_.acknowledge(ledger_.commit(), links_, step);
+  pipeline_.report_progress(ledger_, links_, step);
 }
 
 void core::expire(const step_context& given) {
-  const replica_step at = step(given);
-  if (!untaken_.frames.empty() && untaken_.again_at <= at.now) store_ready(at);
-  if (place_.is_managed()) tend_view(at);
-  if (place_.has_successor()) tend(links_.successor(), at);
-  if (has_tail_link()) tend(links_.to_tail(), at);
-  reach_learners(at);
-  links_.ask_predecessor(at);
-  while (const auto silent = links_.next_silent(at.now)) drop(connection::stream(*silent), at);
-  for (const std::uint64_t gone : links_.ask_silent_clients(at)) drop(connection::stream(gone), at);
-  tend_expiry(at);
-  watches_.flush(branches(), for_reads(at));
-  pipeline_.report_progress(ledger_, links_, at);
-  persistence_.expire(ledger_.commit(), at);
-  reads_.expire(at);
+  const replica_step step = make_step(given);
+  if (!untaken_.frames.empty() && untaken_.again_at <= step.now) store_ready(step);
+  if (place_.is_managed()) poll_view(step);
+  if (place_.has_successor()) poll_link(links_.successor(), step);
+  if (has_tail_link()) poll_link(links_.to_tail(), step);
+  reach_learners(step);
+  links_.ask_predecessor(step);
+  while (const auto silent = links_.next_silent(step.now)) drop(connection::stream(*silent), step);
+  for (const std::uint64_t gone : links_.ask_silent_clients(step)) drop(connection::stream(gone), step);
+  poll_expiry(step);
+  watches_.flush(branches(), for_reads(step));
+  pipeline_.report_progress(ledger_, links_, step);
+  persistence_.expire(ledger_.commit(), step);
+  reads_.expire(step);
 }
 
-void core::tend_view(const replica_step& at) {
-  authority_.expire(at);
-  const read_step reading = for_reads(at);
+void core::poll_view(const replica_step& step) {
+  authority_.expire(step);
+  const read_step reading = for_reads(step);
   if (reading.is_cut_off()) {
     watches_.wake_all(ledger_.commit());
     reads_.refuse_waiting(reading);
   }
-  reads_.expire_still(backup_, reading);
-  if (tail_.is_due(at)) open(at);
-  tail_.ask_quiet(authority_, at);
-  tend_restart(at);
-  tend_promotion(at);
-  tend_repair(at);
+  reads_.expire_epoch_check(backup_, reading);
+  if (tail_.is_due(step)) open(step);
+  tail_.ask_quiet(authority_, step);
+  poll_restart(step);
+  poll_promotion(step);
+  poll_repair(step);
   const bool blocks = (persistence_.disk().hangs() && place_.waits_for_disks()) ||
-                      ledger_.trouble().lasts(config_.failed_after, at.now);
-  health_.tell_lapse(authority_.lease(), blocks, links_, at);
-  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+                      ledger_.trouble().lasts(config_.failed_after, step.now);
+  health_.send_lapse(authority_.lease(), blocks, links_, step);
+  reconfiguration_.settle(restart_.objection(ledger_, step), step);
 }
 
 std::optional<time_point> core::next_deadline() const {
@@ -469,119 +472,119 @@ std::optional<time_point> core::next_deadline() const {
 // --- adopting a view (R2) ---
 
 void core::adopt(const view& chosen, duration lease, time_point asked_at, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   ARTILLERY_INVARIANT(chosen.chain == config_.chain && !check_view(chosen));
   ARTILLERY_INVARIANT(place_.view().epoch == 0 && !place_.is_managed());
-  if (mutant(mutation::lease_from_answer)) asked_at = at.now;
-  put_in_force({.view = chosen, .chosen_in = {}}, at);
+  if (mutant(mutation::lease_from_answer)) asked_at = step.now;
+  put_in_force({.view = chosen, .chosen_in = {}}, step);
   if (place_.is_replica()) authority_.hold_lease(asked_at, lease);
 }
 
 void core::move_alone(const endpoint& to, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   if (place_.is_managed() || !place_.is_replica() || !place_.has_one_replica() || place_.head().at == to) return;
   view next = place_.view();
   ++next.epoch;
   next.replicas.front().at = to;
-  put_in_force({.view = std::move(next), .chosen_in = {}}, at);
-  authority_.hold_lease(at.now, duration::max());
+  put_in_force({.view = std::move(next), .chosen_in = {}}, step);
+  authority_.hold_lease(step.now, duration::max());
 }
 
 void core::start(const endpoint& listens_at, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   ARTILLERY_INVARIANT(place_.view().epoch == 0 && !place_.is_managed());
   place_.follow_authority();
   place_.listen_at(listens_at);
-  authority_.ask_newest(at);
+  authority_.ask_newest(step);
 }
 
-void core::put_in_force(const chosen_view& chosen, const replica_step& at) {
+void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   authority_.begin_epoch();
-  close_member_links(at);
+  close_member_links(step);
   const own_past past{log().last(), persistence_.stored_epoch(), restart_.alone_epoch()};
-  const view_transition from = place_.adopt(chosen, past, at.now);
+  const view_transition from = place_.adopt(chosen, past, step.now);
   ++counters_.views;
-  if (persistence_.note_branch(from, past, at)) catch_up_.follow_tail(persistence_, at);
+  if (persistence_.note_branch(from, past, step)) catch_up_.follow_tail(persistence_, step);
 
   // The order counts: the disk gets the epoch before a link opens, and the tail opens when all other parts are ready.
-  persistence_.begin_epoch(ledger_, at);
-  ledger_.begin_epoch(at);
-  links_.begin_epoch(at);
+  persistence_.begin_epoch(ledger_, step);
+  ledger_.begin_epoch(step);
+  links_.begin_epoch(step);
   settings_.begin_epoch();
-  pipeline_.begin_epoch(ledger_, at.now);
+  pipeline_.begin_epoch(ledger_, step.now);
   watches_.begin_epoch(from.was_replica, ledger_);
-  health_.begin_epoch(at.now);
-  reconfiguration_.begin_epoch(from.before, at);
+  health_.begin_epoch(step.now);
+  reconfiguration_.begin_epoch(from.before, step);
   joins_.begin_epoch(place_);
-  feeds_.begin_epoch(links_, at);
+  feeds_.begin_epoch(links_, step);
   joiner_.begin_epoch();
   catch_up_.begin_epoch();
   restart_.begin_epoch();
   if (!from.was_replica) reads_.joined(log().last_seq());
-  if (tail_.begin_epoch(from, authority_, at)) open(at);
+  if (tail_.begin_epoch(from, authority_, step)) open(step);
 
   if (place_.is_replica()) {
-    at.announce(event::kind::serving);
-    authority_.begin_lease(at);
+    step.announce(event::kind::serving);
+    authority_.begin_lease(step);
   } else {
-    become_outsider(from.was_listed, from.before.epoch == 0, at);
+    become_outsider(from.was_listed, from.before.epoch == 0, step);
   }
-  links_.tell_clients(at);
-  reads_.begin_epoch(backup_, for_reads(at));
-  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+  links_.send_view_to_clients(step);
+  reads_.begin_epoch(backup_, for_reads(step));
+  reconfiguration_.settle(restart_.objection(ledger_, step), step);
 }
 
-void core::become_outsider(bool was_listed, bool is_first_view, const replica_step& at) {
-  end_backup(errc::not_serving, at);
-  write_path::give_up_waiting(for_writes(at));
+void core::become_outsider(bool was_listed, bool is_first_view, const replica_step& step) {
+  end_backup(errc::not_serving, step);
+  write_path::give_up_waiting(for_writes(step));
   const bool is_listed = place_.is_listed_as_replica() || place_.is_listed_as_learner();
   const member* first = nullptr;
   if (place_.is_passive() && (is_listed || mutant(mutation::reopens_when_dropped))) {
-    restart_.begin_election(ledger_, at);
+    restart_.begin_election(ledger_, step);
     if (restart_.asks_to_be_dropped(place_)) first = &place_.head();
   } else {
-    first = joiner_.begin(was_listed, is_first_view, place_, at);
+    first = joiner_.begin(was_listed, is_first_view, place_, step);
   }
   if (first == nullptr) return;
   links_.to_tail() = links_.link_to(*first);  // `tend` directs each attempt
-  tend(links_.to_tail(), at);
+  poll_link(links_.to_tail(), step);
 }
 
 void core::begin_anew(std::uint64_t incarnation, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   place_.begin_anew(incarnation);
-  persistence_.keep(kept_name{incarnation}, at);
+  persistence_.persist(kept_name{incarnation}, step);
   if (mutant(mutation::forgets_when_dropped) && !persistence_.disk().on_disk())
-    catch_up_.forget_all(ledger_, persistence_, at);
+    catch_up_.forget_all(ledger_, persistence_, step);
   // A stream has the same replica at its ends for all its life, so the streams of the old name end.
-  for (const std::uint64_t number : links_.streams()) drop(connection::stream(number), at);
-  links_.to_tail().close(at.now, random_, at.out);
+  for (const std::uint64_t number : links_.streams()) drop(connection::stream(number), step);
+  links_.to_tail().close(step.now, random_, step.out);
   tail_.resign();
   feeds_.clear();
   joins_.forget_candidates();
-  become_outsider(false, false, at);
-  authority_.ask_newest(at);
+  become_outsider(false, false, step);
+  authority_.ask_newest(step);
 }
 
 void core::forget_view(const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   if (!place_.is_managed() || place_.is_replica()) return;
-  close_member_links(at);
-  while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), at);
+  close_member_links(step);
+  while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), step);
   place_.forget_view();
   authority_.forget_view();
   joiner_.forget_view();
   restart_.forget_view();
-  reconfiguration_.settle(restart_.objection(ledger_, at), at);
-  authority_.ask_newest(at);
+  reconfiguration_.settle(restart_.objection(ledger_, step), step);
+  authority_.ask_newest(step);
 }
 
 /// R8: the tail opens, and commits what it holds.
-void core::open(const replica_step& at) {
+void core::open(const replica_step& step) {
   if (!persistence_.may_open(ledger_, place_)) return;  // `commit_durable` opens later
   tail_.open();
   place_.note_tail_opened();
-  if (!mutant(mutation::opens_without_committing)) commit_to(persistence_.committable(ledger_, place_), at);
+  if (!mutant(mutation::opens_without_committing)) commit_to(persistence_.committable(ledger_, place_), step);
   if (!persistence_.has_lost_records(ledger_, place_) || !log().empty()) return;
   ledger_.skip_lost_records(place_.view().epoch);
   watches_.restart_history(ledger_.commit());
@@ -590,215 +593,215 @@ void core::open(const replica_step& at) {
 // --- answers of the authority ---
 
 void core::answered(const authority_answer& answer, const step_context& given) {
-  const replica_step at = step(given);
-  std::visit([&](const auto& told) { handle_answer(told, at); }, answer);
+  const replica_step step = make_step(given);
+  std::visit([&](const auto& each) { handle_answer(each, step); }, answer);
 }
 
-void core::handle_answer(const authority_view& told, const replica_step& at) {
-  if (!authority_.on_view(told, at)) return;
-  if (told.newest.view.epoch > place_.view().epoch) {
-    put_in_force(told.newest, at);
-  } else if (told.newest.view.epoch == place_.view().epoch) {
-    watches_.none_chosen(told.id);
-    if (authority_.is_unresolved_before(told.id)) settle_proposal(told, at);
+void core::handle_answer(const authority_view& answer, const replica_step& step) {
+  if (!authority_.on_view(answer, step)) return;
+  if (answer.newest.view.epoch > place_.view().epoch) {
+    put_in_force(answer.newest, step);
+  } else if (answer.newest.view.epoch == place_.view().epoch) {
+    watches_.none_chosen(answer.id);
+    if (authority_.is_unresolved_before(answer.id)) settle_proposal(answer, step);
   }
-  authority_.compare_with_heard(at);
+  authority_.compare_with_heard(step);
 }
 
 /// Handles a proposal with an unknown outcome when its epoch turns out to be still in force.
-void core::settle_proposal(const authority_view& told, const replica_step& at) {
+void core::settle_proposal(const authority_view& answer, const replica_step& step) {
   const bool was_to_promote = tail_.promoting().has_value();
-  if (!told.fences && was_to_promote && !mutant(mutation::thaws_unfenced)) {
+  if (!answer.fences && was_to_promote && !mutant(mutation::thaws_unfenced)) {
     // It may still be chosen. Only a newer view rules that out, so propose one without the learner.
     const replica_id learner = *tail_.promoting();
-    if (auto next = without(place_.view(), {&learner, 1}, place_.tail_opened())) propose(std::move(*next), at);
+    if (auto next = without(place_.view(), {&learner, 1}, place_.tail_opened())) propose(std::move(*next), step);
     return;
   }
-  authority_.give_up_proposal(at);
-  if (was_to_promote) thaw(at);
+  authority_.give_up_proposal(step);
+  if (was_to_promote) thaw(step);
 }
 
-void core::handle_answer(const authority_cas_done& told, const replica_step& at) {
-  if (!authority_.on_proposed(told, at)) return;
-  if (told.what == authority_cas_done::outcome::chosen && tail_.promoting()) ++counters_.learners_promoted;
-  put_in_force(*told.now, at);
+void core::handle_answer(const authority_cas_done& answer, const replica_step& step) {
+  if (!authority_.on_proposed(answer, step)) return;
+  if (answer.what == authority_cas_done::outcome::chosen && tail_.promoting()) ++counters_.learners_promoted;
+  put_in_force(*answer.now, step);
 }
 
-void core::handle_answer(const authority_renewed& told, const replica_step& at) {
-  if (place_.view().leases == lease_mode::none) reads_.still_told(told, backup_, for_reads(at));
-  authority_.on_renewed(told, at);
+void core::handle_answer(const authority_renewed& answer, const replica_step& step) {
+  if (place_.view().leases == lease_mode::none) reads_.on_epoch_confirmed(answer, backup_, for_reads(step));
+  authority_.on_renewed(answer, step);
 }
 
-void core::handle_answer(const authority_quieted& told, const replica_step& at) {
-  if (tail_.on_quieted(told, authority_, at)) open(at);
+void core::handle_answer(const authority_quieted& answer, const replica_step& step) {
+  if (tail_.on_quieted(answer, authority_, step)) open(step);
 }
 
 void core::doubt_lease(const step_context& given) {
   if (!authority_client::renews_lease(place_)) return;
   health_.postpone_lapse(given.now + config_.failed_after);
-  authority_.begin_lease(step(given));
+  authority_.begin_lease(make_step(given));
 }
 
 // --- proposing a view (R1) ---
 
-void core::propose(view next, const replica_step& at) {
-  authority_.propose(next, at);
-  if (mutant(mutation::adopts_unchosen)) put_in_force({std::move(next), {}}, at);
+void core::propose(view next, const replica_step& step) {
+  authority_.propose(next, step);
+  if (mutant(mutation::adopts_unchosen)) put_in_force({std::move(next), {}}, step);
 }
 
-void core::tend_repair(const replica_step& at) {
+void core::poll_repair(const replica_step& step) {
   if (!place_.follows_views() || !place_.is_replica()) return;
-  const bool looks = reconfiguration_.takes_look(at);
-  health_.judge_missed(links_, at);
+  const bool looks = reconfiguration_.takes_look(step);
+  health_.judge_missed(links_, step);
   if (authority_.is_proposing() || opening().is_frozen()) return;
-  const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, at);
+  const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, step);
   // Not in the first epoch, which ends when every replica has adopted it.
   const bool has_new_storage =
       !place_.is_new_chain() && place_.tail_opened() && settings_.next_storage(place_) != place_.view().storage;
   const bool is_asked = !joins_.candidates().empty() || health_.has_suspects() || reconfiguration_.has_requests() ||
                         ends_first_epoch || has_new_storage || place_.has_moved();
   if (!looks && !is_asked) return;
-  joins_.expire(at.now, config_);
-  if (at.now < authority_.propose_at()) return;
-  if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), at);
-  if (auto next = place_.step_after_move()) return propose(std::move(*next), at);
-  auto next =
-      reconfiguration_.repair_step(health_.failed_members(links_, joins_, at), joins_, feeds_, links_, settings_, at);
+  joins_.expire(step.now, config_);
+  if (step.now < authority_.propose_at()) return;
+  if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), step);
+  if (auto next = place_.step_after_move()) return propose(std::move(*next), step);
+  auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, links_,
+                                           settings_, step);
   if (!next) {
-    health_.stop_suspecting(links_, at);
+    health_.stop_suspecting(links_, step);
     // Every replica has adopted the first epoch. There may be data from the next one on.
     if (!ends_first_epoch && !has_new_storage) return;
-    if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), at);
-  } else if (health_.may_drop(*next, links_, joins_, at)) {
-    propose(std::move(*next), at);
+    if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), step);
+  } else if (health_.may_drop(*next, links_, joins_, step)) {
+    propose(std::move(*next), step);
   }
 }
 
-void core::tend_promotion(const replica_step& at) {
+void core::poll_promotion(const replica_step& step) {
   if (!place_.is_tail() || authority_.is_proposing()) return;
-  if (!opening().is_frozen() && (at.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, ledger_, at)))
+  if (!opening().is_frozen() && (step.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, ledger_, step)))
     return;
-  if (auto next = tail_.promotion(feeds_, place_)) return propose(std::move(*next), at);
-  if (tail_.has_waited_in_vain(feeds_, at)) thaw(at);
+  if (auto next = tail_.promotion(feeds_, place_)) return propose(std::move(*next), step);
+  if (tail_.has_waited_in_vain(feeds_, step)) thaw(step);
 }
 
-void core::thaw(const replica_step& at) {
-  tail_.thaw(at);
-  if (opening().commits()) return commit_to(persistence_.committable(ledger_, place_), at);
-  if (opening().is_due(at.now)) open(at);
+void core::thaw(const replica_step& step) {
+  tail_.thaw(step);
+  if (opening().commits()) return commit_to(persistence_.committable(ledger_, place_), step);
+  if (opening().is_due(step.now)) open(step);
 }
 
-void core::tend_restart(const replica_step& at) {
-  if (auto next = restart_.stand_alone(authority_, at)) propose(std::move(*next), at);
+void core::poll_restart(const replica_step& step) {
+  if (auto next = restart_.stand_alone(authority_, step)) propose(std::move(*next), step);
   const auto due = restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_);
-  if (!due || at.now < *due || restart_.objection(ledger_, at)) return;
+  if (!due || step.now < *due || restart_.objection(ledger_, step)) return;
   // An incomplete copy is useless. So is one that lacks records, if there is a disk: the disk cannot record that.
   if (!ledger_.is_whole() || (persistence_.disk().on_disk() && ledger_.lacks_records()))
-    catch_up_.forget_all(ledger_, persistence_, at);
-  if (auto next = restart_.begin_again(place_, persistence_.disk().on_disk())) return propose(std::move(*next), at);
-  authority_.postpone_proposals(at.now + config_.failed_after);
+    catch_up_.forget_all(ledger_, persistence_, step);
+  if (auto next = restart_.begin_again(place_, persistence_.disk().on_disk())) return propose(std::move(*next), step);
+  authority_.postpone_proposals(step.now + config_.failed_after);
 }
 
 void core::change(request_id request, const view_change& what, std::optional<time_point> deadline,
                   const step_context& given) {
-  const replica_step at = step(given);
-  if (!reconfiguration_.request(request, what, deadline, restart_.objection(ledger_, at), at)) return;
+  const replica_step step = make_step(given);
+  if (!reconfiguration_.request(request, what, deadline, restart_.objection(ledger_, step), step)) return;
   if (what.what == view_change::kind::restart) {
     restart_.ask_all_again();
-    links_.to_tail().hurry(at.now);
+    links_.to_tail().hurry(step.now);
   }
-  if (what.what == view_change::kind::promote) tail_.hurry_promotion(at.now);
-  authority_.hurry_proposals(at.now);
-  reconfiguration_.settle(restart_.objection(ledger_, at), at);
+  if (what.what == view_change::kind::promote) tail_.hurry_promotion(step.now);
+  authority_.hurry_proposals(step.now);
+  reconfiguration_.settle(restart_.objection(ledger_, step), step);
 }
 
 void core::hint(const node_id& about, peer_hint what, const step_context& given) {
-  const replica_step at = step(given);
-  reconfiguration_.hint(about, what, at.now);
+  const replica_step step = make_step(given);
+  reconfiguration_.hint(about, what, step.now);
   if (what != peer_hint::doubted) ledger_.note_member(about, what != peer_hint::present);
   if (!place_.is_replica()) return;
-  health_.hint(about, what, links_, at);
-  if (place_.has_successor() && place_.successor().id.node == about) heed(links_.successor(), what, at);
-  if (place_.has_successor() && place_.tail().id.node == about) heed(links_.to_tail(), what, at);
+  health_.hint(about, what, links_, step);
+  if (place_.has_successor() && place_.successor().id.node == about) apply_hint(links_.successor(), what, step);
+  if (place_.has_successor() && place_.tail().id.node == about) apply_hint(links_.to_tail(), what, step);
   const bool asks = what != peer_hint::present && links_.predecessor() != 0;
-  if (asks && place_.predecessor().id.node == about) links_.doubt_predecessor(at);
+  if (asks && place_.predecessor().id.node == about) links_.doubt_predecessor(step);
 }
 
-void core::heed(outgoing_link& link, peer_hint what, const replica_step& at) {
+void core::apply_hint(outgoing_link& link, peer_hint what, const replica_step& step) {
   ++counters_.hints;
-  if (what == peer_hint::present) link.hurry(at.now);
-  if (what != peer_hint::present && link.open()) link.doubt(at.now);
-  tend(link, at);
+  if (what == peer_hint::present) link.hurry(step.now);
+  if (what != peer_hint::present && link.open()) link.doubt(step.now);
+  poll_link(link, step);
 }
 
-void core::handle_lapsed(const connection& from, const replica_step& at) {
+void core::handle_lapsed(const connection& from, const replica_step& step) {
   const bool is_successor = place_.has_successor() && from.number == links_.successor().number();
-  if (!is_successor && from.number != links_.predecessor()) return malformed(from, at);
-  health_.on_lapsed(is_successor, authority_.lease(), persistence_.disk(), at);
+  if (!is_successor && from.number != links_.predecessor()) return malformed(from, step);
+  health_.on_lapsed(is_successor, authority_.lease(), persistence_.disk(), step);
 }
 
 // --- learners ---
 
-void core::handle_position(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_position(const connection& from, const bytes& frame, const replica_step& step) {
   const auto position = decode_position(frame);
-  if (!position || !feeds_.on_position(from.number, *position, ledger_)) malformed(from, at);
+  if (!position || !feeds_.on_position(from.number, *position, ledger_)) malformed(from, step);
 }
 
 /// Makes the next view leave out the learner. It begins anew after a pause that grows each time.
-void core::expel(learner_feed& feed, const replica_step& at) {
+void core::expel(learner_feed& feed, const replica_step& step) {
   ++counters_.learners_expelled;
   feed.lags = true;
   feed.position = 0;
-  if (feed.stream != 0) drop(connection::stream(feed.stream), at);
+  if (feed.stream != 0) drop(connection::stream(feed.stream), step);
 }
 
 /// Connects to the learners that are connected to this tail and have not answered yet. As replicas they must accept
 /// connections at their addresses. Otherwise the chain would stop until it drops them again.
-void core::reach_learners(const replica_step& at) {
+void core::reach_learners(const replica_step& step) {
   for (learner_feed& feed : feeds_) {
     if (!feed.is_to_be_reached()) continue;
-    tend(feed.path, at);
-    feeds_.report_if_unreachable(feed, links_, at);
+    poll_link(feed.path, step);
+    feeds_.report_if_unreachable(feed, links_, step);
   }
 }
 
-void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& at) {
+void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step) {
   auto part = decode_checkpoint(frame, value_size_in_log_max(config_));
-  if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, at);
-  switch (catch_up_.on_checkpoint(*part, ledger_, persistence_, at)) {
+  if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, step);
+  switch (catch_up_.on_checkpoint(*part, ledger_, persistence_, step)) {
     case checkpoint_verdict::taken: return;
-    case checkpoint_verdict::malformed: return malformed(from, at);
-    case checkpoint_verdict::damaged: return damaged(from, at);
-    case checkpoint_verdict::withheld: return withhold(at);
+    case checkpoint_verdict::malformed: return malformed(from, step);
+    case checkpoint_verdict::damaged: return damaged(from, step);
+    case checkpoint_verdict::withheld: return withhold(step);
   }
 }
 
 /// R15: this node stays out of the chain, since it would have to erase what the chain lacks.
-void core::withhold(const replica_step& at) {
-  drop_opened(links_.to_tail(), at);
+void core::withhold(const replica_step& step) {
+  drop_opened(links_.to_tail(), step);
   place_.withhold();
-  at.announce(event::kind::not_serving);
+  step.announce(event::kind::not_serving);
 }
 
 // --- the hello of a peer (R3) ---
 
-void core::greet(const connection& from, const bytes& frame, const replica_step& at) {
+void core::greet(const connection& from, const bytes& frame, const replica_step& step) {
   std::error_code error;
   const auto peer = decode_hello(frame, cluster_, error);
-  if (error == errc::wrong_cluster) settings_.answer_other_cluster(from, frame, at);
-  if (!peer) return malformed(from, at);
-  settings_.note_difference({"chain", config_.chain, peer->chain}, peer->from, at);
+  if (error == errc::wrong_cluster) settings_.answer_other_cluster(from, frame, step);
+  if (!peer) return malformed(from, step);
+  settings_.note_difference({"chain", config_.chain, peer->chain}, peer->from, step);
   if (peer->role != link_role::client) settings_.note_release(peer->from, peer->speaks);
   if (!allows(from.certified, *peer)) {
-    settings_.note_difference({"certificate", 0, static_cast<std::uint64_t>(from.certified.role)}, peer->from, at);
-    return refuse(from, reply_status::not_serving, *peer, at);
+    settings_.note_difference({"certificate", 0, static_cast<std::uint64_t>(from.certified.role)}, peer->from, step);
+    return refuse(from, reply_status::not_serving, *peer, step);
   }
-  if (const auto objection = objection_to(*peer, at)) return refuse(from, *objection, *peer, at);
+  if (const auto objection = objection_to(*peer, step)) return refuse(from, *objection, *peer, step);
   const bool learns = peer->role == link_role::learner;
   const std::uint64_t older = learns ? feeds_.find(peer->from)->stream : links_.replaced_by(*peer);
-  if (older != 0) drop(connection::stream(older), at);
-  if (learns) feeds_.connected(from.number, *peer, at.now);
-  links_.accept(from.number, *peer, ledger_.commit(), at);
+  if (older != 0) drop(connection::stream(older), step);
+  if (learns) feeds_.connected(from.number, *peer, step.now);
+  links_.accept(from.number, *peer, ledger_.commit(), step);
   pipeline_.accepted(from.number, *peer, ledger_.commit(), place_);
   encode(scratch_, cluster_,
          welcome{.status = reply_status::ok,
@@ -808,18 +811,18 @@ void core::greet(const connection& from, const bytes& frame, const replica_step&
                  .last = log().last(),
                  .commit = ledger_.commit(),
                  .branches = persistence_.branches_for(*peer, place_)});
-  at.send_encoded(from.number);
+  step.send_encoded(from.number);
   // The two ends of a link for queries to the tail may not be neighbours, so there is nothing to compare.
-  if (peer->role != link_role::reader) settings_.tell(from.number, peer->speaks, feeds_, at);
-  if (learns) reach_learners(at);
+  if (peer->role != link_role::reader) settings_.send_to(from.number, peer->speaks, feeds_, step);
+  if (learns) reach_learners(step);
 }
 
 /// Returns why a peer's hello is refused, if it is.
-std::optional<reply_status> core::objection_to(const hello& peer, const replica_step& at) {
+std::optional<reply_status> core::objection_to(const hello& peer, const replica_step& step) {
   if (peer.chain == config_.chain && peer.role == link_role::restarted && place_.is_passive() && !place_.is_removed()) {
-    authority_.heard_of(peer.epoch, at);
+    authority_.on_later_epoch(peer.epoch, step);
     restart_.election().greeted(peer);
-    if (restart_.election().is_urgent()) links_.to_tail().hurry(at.now);
+    if (restart_.election().is_urgent()) links_.to_tail().hurry(step.now);
     return reply_status::unsettled;
   }
   // A node that is in no view can still send clients the view in force.
@@ -829,19 +832,19 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
     if (links_.clients() >= config_.clients_max && !mutant(mutation::no_client_limit)) return reply_status::busy;
     return std::nullopt;
   }
-  authority_.heard_of(peer.epoch, at);
+  authority_.on_later_epoch(peer.epoch, step);
   if (peer.role == link_role::restarted) {
     const bool is_known = is_replica(place_.view(), peer.from) || is_learner(place_.view(), peer.from);
     if (is_known && place_.is_replica() && place_.follows_views()) health_.note_failed(peer.from.node);
     return reply_status::not_serving;
   }
-  if (tail_.note_former_name(peer, at)) open(at);
+  if (tail_.note_former_name(peer, step)) open(step);
   const bool other_epoch = peer.epoch != place_.view().epoch && !mutant(mutation::takes_other_epochs);
   // A peer that knows this view and is not in it was in none before under this name: dropped names are not reused.
   const bool is_stranger = peer.role == link_role::learner && !is_learner(place_.view(), peer.from);
   const bool wants_in = is_stranger && !peer.at.is_none();
-  if (peer.from.node != place_.self().node) health_.note_answer_of(peer.from.node, at.now);
-  if (wants_in) meet_newcomer(peer, at);
+  if (peer.from.node != place_.self().node) health_.note_answer_of(peer.from.node, step.now);
+  if (wants_in) meet_newcomer(peer, step);
   if (other_epoch) return peer.epoch < place_.view().epoch ? reply_status::stale_epoch : reply_status::not_serving;
   const auto is_peer = [&](const replication::member& m) { return same_replica(m.id, peer.from); };
   bool expected = false;
@@ -863,11 +866,11 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
 }
 
 /// Handles a process that knows this view, is not in it, and asks for a copy.
-void core::meet_newcomer(const hello& peer, const replica_step& at) {
-  if (!place_.is_managed() || joiner_.meets_rival(peer, health_, links_, at) || !place_.is_replica()) return;
-  joins_.note_newcomer(peer, at.now, config_);
+void core::meet_newcomer(const hello& peer, const replica_step& step) {
+  if (!place_.is_managed() || joiner_.meets_rival(peer, health_, links_, step) || !place_.is_replica()) return;
+  joins_.note_newcomer(peer, step.now, config_);
   if (peer.epoch != place_.view().epoch) return;
-  if (place_.is_tail()) return joins_.note_candidate(peer, at.now);
+  if (place_.is_tail()) return joins_.note_candidate(peer, step.now);
   // The view lists the node of the peer under the name of an earlier process, which has ended.
   const auto is_former = [&](const member& m) {
     return m.id.node == peer.from.node && m.id.incarnation < peer.from.incarnation && peer.former == 0;
@@ -876,7 +879,7 @@ void core::meet_newcomer(const hello& peer, const replica_step& at) {
   if (is_listed && place_.follows_views()) health_.note_failed(peer.from.node);
 }
 
-void core::refuse(const connection& from, reply_status status, const hello& peer, const replica_step& at) {
+void core::refuse(const connection& from, reply_status status, const hello& peer, const replica_step& step) {
   ++counters_.refused_epoch;
   const bool is_trusted = peer.chain == config_.chain && allows(from.certified, peer);
   auto branches = is_trusted ? persistence_.branches_for(peer, place_) : std::nullopt;
@@ -890,101 +893,101 @@ void core::refuse(const connection& from, reply_status status, const hello& peer
                  .last = tells_log ? log().last() : version{},
                  .commit = tells_log ? ledger_.known_committed().seq : 0,
                  .branches = std::move(branches)});
-  at.send_encoded(from.number);
-  drop(from, at);
+  step.send_encoded(from.number);
+  drop(from, step);
 }
 
-void core::handle_settings(const connection& from, const bytes& frame, const replica_step& at) {
-  const auto told = decode_settings(frame);
-  if (!told) return malformed(from, at);
-  settings_.receive(from, *told, links_, feeds_, at);
+void core::handle_settings(const connection& from, const bytes& frame, const replica_step& step) {
+  const auto answer = decode_settings(frame);
+  if (!answer) return malformed(from, step);
+  settings_.receive(from, *answer, links_, feeds_, step);
 }
 
 void core::set_tags(std::map<std::string, std::string> tags, const step_context& given) {
   config_.tags = std::move(tags);
-  settings_.spread_tags(links_, feeds_, step(given));
+  settings_.spread_tags(links_, feeds_, make_step(given));
 }
 
 // --- the answer to this node's hello ---
 
-void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const replica_step& at) {
+void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const replica_step& step) {
   std::error_code error;
   const auto peer = decode_welcome(frame, cluster_, error);
-  if (error == errc::wrong_cluster) settings_.note_difference({"cluster", cluster_, cluster_of(frame)}, {}, at);
-  if (!peer) return malformed(link.connection(), at);
-  settings_.note_difference({"chain", config_.chain, peer->chain}, peer->from, at);
+  if (error == errc::wrong_cluster) settings_.note_difference({"cluster", cluster_, cluster_of(frame)}, {}, step);
+  if (!peer) return malformed(link.connection(), step);
+  settings_.note_difference({"chain", config_.chain, peer->chain}, peer->from, step);
   if (!may_be(by, peer->from.node)) {
-    settings_.note_difference({"certificate", 0, static_cast<std::uint64_t>(by.role)}, peer->from, at);
-    return drop_opened(link, at);
+    settings_.note_difference({"certificate", 0, static_cast<std::uint64_t>(by.role)}, peer->from, step);
+    return drop_opened(link, step);
   }
   const auto feed = std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return &f.path == &link; });
-  if (feed != feeds_.end()) return feeds_.note_reached(*feed, peer->from, at);
+  if (feed != feeds_.end()) return feeds_.note_reached(*feed, peer->from, step);
   const replica_id& expected = &link == &links_.successor() ? place_.successor().id : place_.tail().id;
   const bool other_epoch = peer->epoch != place_.view().epoch && !mutant(mutation::takes_other_epochs);
   if (peer->chain == config_.chain) {
-    authority_.heard_of(peer->epoch, at);
-    restart_.note_answer(*peer, at);
-    joiner_.note_answer(peer->from, place_, at);
-    if (peer->from.node != self().node) health_.note_answer_of(peer->from.node, at.now);
+    authority_.on_later_epoch(peer->epoch, step);
+    restart_.note_answer(*peer, step);
+    joiner_.note_answer(peer->from, place_, step);
+    if (peer->from.node != self().node) health_.note_answer_of(peer->from.node, step.now);
     settings_.note_release(peer->from, peer->speaks);
-    if (restart_.asks_to_be_dropped(place_)) return compare_logs(*peer, at);
+    if (restart_.asks_to_be_dropped(place_)) return compare_logs(*peer, step);
   }
   const bool is_expected = peer->chain == config_.chain && !other_epoch && same_replica(peer->from, expected);
-  if (is_expected && place_.wants_feed() && !catch_up_.compare_with_chain(*peer, ledger_, persistence_, at))
-    return withhold(at);
+  if (is_expected && place_.wants_feed() && !catch_up_.compare_with_chain(*peer, ledger_, persistence_, step))
+    return withhold(step);
   if (peer->status != reply_status::ok || !is_expected) {
     ++counters_.refused_epoch;
-    return drop_opened(link, at);
+    return drop_opened(link, step);
   }
-  if (&link == &links_.successor()) return reconcile(*peer, at);
+  if (&link == &links_.successor()) return reconcile(*peer, step);
   // A tail that lacks committed records has lost its copy, and knows no watermark.
   if (!place_.wants_feed() && peer->last.seq < log().committed().seq) {
     if (place_.follows_views()) health_.note_failed(peer->from.node);
-    return drop_opened(link, at);
+    return drop_opened(link, step);
   }
   link.welcomed();
   if (!place_.wants_feed()) return;
-  settings_.tell(link.number(), peer->speaks, feeds_, at);
-  catch_up_.begin(*peer, ledger_, persistence_, at);
+  settings_.send_to(link.number(), peer->speaks, feeds_, step);
+  catch_up_.begin(*peer, ledger_, persistence_, step);
 }
 
-void core::reconcile(const welcome& peer, const replica_step& at) {
+void core::reconcile(const welcome& peer, const replica_step& step) {
   // The successor has lost its copy, which an earlier process of its name held. It is replaced.
   if (place_.follows_views() && peer.last.seq < log().committed().seq) {
     health_.note_failed(peer.from.node);
-    return drop_opened(links_.successor(), at);
+    return drop_opened(links_.successor(), step);
   }
-  if (!pipeline_.reconcile(peer, ledger_, at)) return drop_opened(links_.successor(), at);
+  if (!pipeline_.reconcile(peer, ledger_, step)) return drop_opened(links_.successor(), step);
   links_.successor_welcomed(peer.speaks);
   settings_.successor_welcomed(peer.speaks);
-  settings_.tell(links_.successor().number(), peer.speaks, feeds_, at);
-  pipeline_.resume(peer, ledger_, at);
+  settings_.send_to(links_.successor().number(), peer.speaks, feeds_, step);
+  pipeline_.resume(peer, ledger_, step);
   if (pipeline_.is_refused() && place_.follows_views()) health_.note_failed(peer.from.node);
-  commit_to(peer.commit, at);
+  commit_to(peer.commit, step);
 }
 
 /// Another replica has answered this passive one.
-void core::compare_logs(const welcome& peer, const replica_step& at) {
+void core::compare_logs(const welcome& peer, const replica_step& step) {
   ++counters_.refused_epoch;
-  restart_.election().answered(peer, at.now);
-  drop_opened(links_.to_tail(), at);
-  if (restart_.election().is_urgent()) links_.to_tail().hurry(at.now);
+  restart_.election().answered(peer, step.now);
+  drop_opened(links_.to_tail(), step);
+  if (restart_.election().is_urgent()) links_.to_tail().hurry(step.now);
   if (!restart_.is_proven_damaged(peer, authority_, place_)) return;
   place_.end_passivity();
   place_.remove();
-  at.announce(event::kind::removed);
+  step.announce(event::kind::removed);
 }
 
 /// Records that this node tried to join over this link and got no answer.
-void core::note_unanswered(const outgoing_link& link, const replica_step& at) {
-  if (restart_.asks_to_be_dropped(place_)) restart_.election().attempt_ended(at.now);
+void core::note_unanswered(const outgoing_link& link, const replica_step& step) {
+  if (restart_.asks_to_be_dropped(place_)) restart_.election().attempt_ended(step.now);
   // A learner that has restarted stays listed for as long as no replica is there to drop it.
   const bool is_outside =
       place_.wants_feed() || (restart_.asks_to_be_dropped(place_) && !place_.is_listed_as_replica());
   if (!is_outside || link.open()) return;
-  if (joiner_.gives_up_on_rival(place_, at) || !reconfiguration_.restart_asked_at()) return;
+  if (joiner_.gives_up_on_rival(place_, step) || !reconfiguration_.restart_asked_at()) return;
   restart_.note_unanswered(link.to());
-  authority_.postpone_proposals(at.now + duration{1});  // this step has no further look at the restart
+  authority_.postpone_proposals(step.now + duration{1});  // this step has no further look at the restart
 }
 
 // --- links ---
@@ -1004,17 +1007,17 @@ outgoing_link* core::opened(std::uint64_t number) noexcept {
 }
 
 void core::link(const connection& which, link_state state, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   outgoing_link* link = which.outgoing() ? opened(which.number) : nullptr;
   if (link == nullptr) {
-    if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, at.now);
-    if (state == link_state::down) forget_accepted(which.number, at);
+    if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now);
+    if (state == link_state::down) forget_accepted(which.number, step);
     if (accepted_link* const peer = links_.find(which.number)) peer->is_congested = state == link_state::congested;
     return feeds_.link_changed(which.number, state);
   }
   switch (state) {
-    case link_state::up: return links_.send_hello(*link, at);
-    case link_state::down: forget_opened(*link, at); return link->lost(at.now, random_);
+    case link_state::up: return links_.send_hello(*link, step);
+    case link_state::down: forget_opened(*link, step); return link->lost(step.now, random_);
     case link_state::congested: return link->set_congested(true);
     case link_state::writable: return link->set_congested(false);
   }
@@ -1026,26 +1029,26 @@ void core::not_opened(const connection& which, const step_context& given) {
 }
 
 void core::transfer(const connection& which, artillery::transfer what, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   if (mutant(mutation::long_frames_are_silence)) return;
   const bool arrives = what == artillery::transfer::arriving;
   time_point* reassured_at = nullptr;
   if (which.outgoing()) {
     outgoing_link* const link = opened(which.number);
     if (link == nullptr) return;
-    link->heard(at.now);
+    link->heard(step.now);
     // Nothing can be committed meanwhile, but the chain has not stopped.
-    if (link == &links_.successor() && !arrives) pipeline_.note_progress(at.now);
+    if (link == &links_.successor() && !arrives) pipeline_.note_progress(step.now);
     if (link->open()) reassured_at = &link->reassured_at();
-  } else if (accepted_link* const peer = links_.heard(which.number, at.now)) {
+  } else if (accepted_link* const peer = links_.heard(which.number, step.now)) {
     reassured_at = &peer->reassured_at;
   }
-  if (!arrives || reassured_at == nullptr || !reassurance_due(*reassured_at, at.now)) return;
-  at.send_bare(which.number, frame_kind::pong);
+  if (!arrives || reassured_at == nullptr || !reassurance_due(*reassured_at, step.now)) return;
+  step.send_bare(which.number, frame_kind::pong);
 }
 
-void core::tend(outgoing_link& link, const replica_step& at) {
-  switch (link.due(at.now, true)) {
+void core::poll_link(outgoing_link& link, const replica_step& step) {
+  switch (link.due(step.now, true)) {
     case outgoing_link::action::none: return;
     case outgoing_link::action::connect:
       if (&link == &links_.to_tail() && place_.wants_feed()) {
@@ -1054,80 +1057,80 @@ void core::tend(outgoing_link& link, const replica_step& at) {
       }
       if (&link == &links_.to_tail() && restart_.asks_to_be_dropped(place_))
         link.redirect(restart_.election().ask_next());
-      return links_.connect(link, at);
-    case outgoing_link::action::probe: link.probed(at.now); return at.send_bare(link.number(), frame_kind::ping);
-    case outgoing_link::action::close: return drop_opened(link, at);
+      return links_.connect(link, step);
+    case outgoing_link::action::probe: link.probed(step.now); return step.send_bare(link.number(), frame_kind::ping);
+    case outgoing_link::action::close: return drop_opened(link, step);
   }
 }
 
-void core::drop(const connection& which, const replica_step& at) {
-  if (outgoing_link* link = opened(which.number)) return drop_opened(*link, at);
-  at.out.close(which.number);
-  forget_accepted(which.number, at);
+void core::drop(const connection& which, const replica_step& step) {
+  if (outgoing_link* link = opened(which.number)) return drop_opened(*link, step);
+  step.out.close(which.number);
+  forget_accepted(which.number, step);
 }
 
-void core::drop_opened(outgoing_link& link, const replica_step& at) {
-  forget_opened(link, at);
-  link.close(at.now, random_, at.out);
+void core::drop_opened(outgoing_link& link, const replica_step& step) {
+  forget_opened(link, step);
+  link.close(step.now, random_, step.out);
 }
 
-void core::forget_opened(const outgoing_link& link, const replica_step& at) {
+void core::forget_opened(const outgoing_link& link, const replica_step& step) {
   ++counters_.links_lost;
   if (&link == &links_.successor()) writes_.forget(link.number(), ledger_, place_);
   if (&link != &links_.to_tail()) return;
-  note_unanswered(link, at);
+  note_unanswered(link, step);
   reads_.tail_link_lost();
 }
 
-void core::forget_accepted(std::uint64_t number, const replica_step& at) {
+void core::forget_accepted(std::uint64_t number, const replica_step& step) {
   const bool was_predecessor = number == links_.predecessor();
-  const auto ended = links_.remove(number, at.now);
+  const auto ended = links_.remove(number, step.now);
   if (!ended) return;
-  if (ended->role == link_role::learner) feeds_.lost(*ended, at);
-  if (was_predecessor) writes_.give_up_forwarded(for_writes(at));
+  if (ended->role == link_role::learner) feeds_.lost(*ended, step);
+  if (was_predecessor) writes_.give_up_forwarded(for_writes(step));
   reads_.forget(number);
   watches_.forget(number);
   writes_.forget(number, ledger_, place_);
 }
 
 /// Links between replicas end with their epoch. Links of clients stay, since each of their requests contains its epoch.
-void core::close_member_links(const replica_step& at) {
+void core::close_member_links(const replica_step& step) {
   if (place_.has_successor()) {
     writes_.forget(links_.successor().number(), ledger_, place_);
-    links_.successor().close(at.now, random_, at.out);
+    links_.successor().close(step.now, random_, step.out);
   }
-  if (has_tail_link()) links_.to_tail().close(at.now, random_, at.out);
-  for (learner_feed& feed : feeds_) feed.path.close(at.now, random_, at.out);
+  if (has_tail_link()) links_.to_tail().close(step.now, random_, step.out);
+  for (learner_feed& feed : feeds_) feed.path.close(step.now, random_, step.out);
   reads_.tail_link_lost();
   if (mutant(mutation::takes_other_epochs)) return;
   for (const std::uint64_t number : links_.streams()) {
-    if (!links_.is_client(number)) drop(connection::stream(number), at);
+    if (!links_.is_client(number)) drop(connection::stream(number), step);
   }
 }
 
 // --- the disk, backups, and copies of the store ---
 
 void core::restore(restored found, const step_context& given) {
-  const replica_step at = step(given);
+  const replica_step step = make_step(given);
   ARTILLERY_INVARIANT(persistence_.disk().on_disk() && place_.view().epoch == 0 && !place_.is_managed());
   place_.become_passive();
   persistence_.restore(found);
-  ledger_.restore(found, at);
-  restore_records(std::move(found.records), at);
+  ledger_.restore(found, step);
+  restore_records(std::move(found.records), step);
 }
 
 void core::restore_records(std::vector<record> next, const step_context& given) {
-  ledger_.restore_records(std::move(next), step(given));
+  ledger_.restore_records(std::move(next), make_step(given));
 }
 
 void core::end_restore(const step_context& given) {
   ledger_.end_restore();
-  persistence_.end_restore(ledger_, step(given));
+  persistence_.end_restore(ledger_, make_step(given));
 }
 
 void core::synced(std::uint64_t items, const step_context& given) {
   persistence_.synced(items);
-  commit_durable(step(given));
+  commit_durable(make_step(given));
 }
 
 std::optional<std::uint64_t> core::engine_may_have() const noexcept {
@@ -1135,11 +1138,11 @@ std::optional<std::uint64_t> core::engine_may_have() const noexcept {
 }
 
 bool core::copy_to_disk(const step_context& given) {
-  return persistence_.begin_copy(ledger_, step(given));
+  return persistence_.begin_copy(ledger_, make_step(given));
 }
 
 std::error_code core::begin_backup(const step_context& given) {
-  const std::error_code error = backup_.begin(for_reads(step(given)));
+  const std::error_code error = backup_.begin(for_reads(make_step(given)));
   if (!error && place_.view().leases == lease_mode::none) reads_.confirm_backup();
   return error;
 }
@@ -1158,7 +1161,7 @@ void core::copied(copy_id which, copied_range result) {
 void core::copy_failed(copy_id which, const step_context& given) {
   if (persistence_.awaits(which)) return persistence_.abandon_copy();
   if (backup_.awaits(which)) return end_backup(errc::store_failed, given);
-  if (learner_feed* const feed = feeds_.awaiting(which)) expel(*feed, step(given));
+  if (learner_feed* const feed = feeds_.awaiting(which)) expel(*feed, make_step(given));
 }
 
 // --- the state ---

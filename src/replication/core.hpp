@@ -185,93 +185,93 @@ public:
   [[nodiscard]] view fit_to_disk(view alone) const { return persistence_.fit_to_disk(std::move(alone), ledger_); }
 
 private:
-  [[nodiscard]] replica_step step(const step_context& given) noexcept;
-  [[nodiscard]] read_step for_reads(const replica_step& at) noexcept;
-  [[nodiscard]] write_step for_writes(const replica_step& at) noexcept;
+  [[nodiscard]] replica_step make_step(const step_context& given) noexcept;
+  [[nodiscard]] read_step for_reads(const replica_step& step) noexcept;
+  [[nodiscard]] write_step for_writes(const replica_step& step) noexcept;
 
   // frames
-  void dispatch(const frame_header& header, const connection& from, const bytes& frame, const replica_step& at);
+  void dispatch(const frame_header& header, const connection& from, const bytes& frame, const replica_step& step);
   [[nodiscard]] bool is_upstream(const connection& from) const noexcept;
   void dispatch_in_order(const frame_header& header, const connection& from, const bytes& frame,
-                         const replica_step& at);
+                         const replica_step& step);
   [[nodiscard]] bool offer_to_store(const frame_header& header, const connection& from, const bytes& frame,
-                                    const replica_step& at);
-  void malformed(const connection& from, const replica_step& at);
-  void damaged(const connection& from, const replica_step& at);
+                                    const replica_step& step);
+  void malformed(const connection& from, const replica_step& step);
+  void damaged(const connection& from, const replica_step& step);
 
   // writes: records down the chain, watermarks up
-  void handle_write(const connection& from, const frame_header& header, const bytes& frame, const replica_step& at);
-  void write(const asker& who, write_request& request, const write_step& at);
-  void tend_expiry(const replica_step& at);
-  void handle_append(const connection& from, const bytes& frame, const replica_step& at);
-  void append(record&& next, detail::short_list<asker> waiting, const replica_step& at);
-  void commit_to(std::uint64_t watermark, const replica_step& at);
-  void note_committed(const record& next, const replica_step& at);
-  void commit_durable(const replica_step& at);
-  void handle_ack(const connection& from, const bytes& frame, const replica_step& at);
-  void handle_committed(const connection& from, const bytes& frame, const replica_step& at);
-  void handle_durable(const connection& from, const bytes& frame, const replica_step& at);
-  void handle_forwarded_reply(const connection& from, const bytes& frame, const replica_step& at);
+  void handle_write(const connection& from, const frame_header& header, const bytes& frame, const replica_step& step);
+  void write(const asker& who, write_request& request, const write_step& step);
+  void poll_expiry(const replica_step& step);
+  void handle_append(const connection& from, const bytes& frame, const replica_step& step);
+  void append(record&& next, detail::short_list<asker> waiting, const replica_step& step);
+  void commit_to(std::uint64_t watermark, const replica_step& step);
+  void note_committed(const record& next, const replica_step& step);
+  void commit_durable(const replica_step& step);
+  void handle_ack(const connection& from, const bytes& frame, const replica_step& step);
+  void handle_committed(const connection& from, const bytes& frame, const replica_step& step);
+  void handle_durable(const connection& from, const bytes& frame, const replica_step& step);
+  void handle_forwarded_reply(const connection& from, const bytes& frame, const replica_step& step);
 
   // reads
-  void handle_read(const connection& from, const frame_header& header, const bytes& frame, const replica_step& at);
-  void serve_query(waiting_read&& read, const consistency& level, const session_token& after, const read_step& at);
-  void handle_watermark_query(const connection& from, const bytes& frame, const replica_step& at);
-  void handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& at);
+  void handle_read(const connection& from, const frame_header& header, const bytes& frame, const replica_step& step);
+  void serve_query(waiting_read&& read, const consistency& level, const session_token& after, const read_step& step);
+  void handle_watermark_query(const connection& from, const bytes& frame, const replica_step& step);
+  void handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& step);
 
   // batches and time
-  void tend_view(const replica_step& at);
+  void poll_view(const replica_step& step);
 
   // adopting a view (R2)
-  void put_in_force(const chosen_view& chosen, const replica_step& at);
-  void become_outsider(bool was_listed, bool is_first_view, const replica_step& at);
-  void open(const replica_step& at);
+  void put_in_force(const chosen_view& chosen, const replica_step& step);
+  void become_outsider(bool was_listed, bool is_first_view, const replica_step& step);
+  void open(const replica_step& step);
 
   // answers of the authority
-  void handle_answer(const authority_view& told, const replica_step& at);
-  void settle_proposal(const authority_view& told, const replica_step& at);
-  void handle_answer(const authority_cas_done& told, const replica_step& at);
-  void handle_answer(const authority_renewed& told, const replica_step& at);
-  void handle_answer(const authority_quieted& told, const replica_step& at);
+  void handle_answer(const authority_view& answer, const replica_step& step);
+  void settle_proposal(const authority_view& answer, const replica_step& step);
+  void handle_answer(const authority_cas_done& answer, const replica_step& step);
+  void handle_answer(const authority_renewed& answer, const replica_step& step);
+  void handle_answer(const authority_quieted& answer, const replica_step& step);
 
   // proposing a view (R1)
-  void propose(view next, const replica_step& at);
-  void tend_repair(const replica_step& at);
-  void tend_promotion(const replica_step& at);
-  void thaw(const replica_step& at);
-  void tend_restart(const replica_step& at);
-  void heed(outgoing_link& link, peer_hint what, const replica_step& at);
-  void handle_lapsed(const connection& from, const replica_step& at);
+  void propose(view next, const replica_step& step);
+  void poll_repair(const replica_step& step);
+  void poll_promotion(const replica_step& step);
+  void thaw(const replica_step& step);
+  void poll_restart(const replica_step& step);
+  void apply_hint(outgoing_link& link, peer_hint what, const replica_step& step);
+  void handle_lapsed(const connection& from, const replica_step& step);
 
   // learners
-  void handle_position(const connection& from, const bytes& frame, const replica_step& at);
-  void expel(learner_feed& feed, const replica_step& at);
-  void reach_learners(const replica_step& at);
-  void handle_checkpoint(const connection& from, const bytes& frame, const replica_step& at);
-  void withhold(const replica_step& at);
+  void handle_position(const connection& from, const bytes& frame, const replica_step& step);
+  void expel(learner_feed& feed, const replica_step& step);
+  void reach_learners(const replica_step& step);
+  void handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step);
+  void withhold(const replica_step& step);
 
   // the hello of a peer (R3)
-  void greet(const connection& from, const bytes& frame, const replica_step& at);
-  [[nodiscard]] std::optional<reply_status> objection_to(const hello& peer, const replica_step& at);
-  void meet_newcomer(const hello& peer, const replica_step& at);
-  void refuse(const connection& from, reply_status status, const hello& peer, const replica_step& at);
-  void handle_settings(const connection& from, const bytes& frame, const replica_step& at);
+  void greet(const connection& from, const bytes& frame, const replica_step& step);
+  [[nodiscard]] std::optional<reply_status> objection_to(const hello& peer, const replica_step& step);
+  void meet_newcomer(const hello& peer, const replica_step& step);
+  void refuse(const connection& from, reply_status status, const hello& peer, const replica_step& step);
+  void handle_settings(const connection& from, const bytes& frame, const replica_step& step);
 
   // the answer to this node's hello
-  void welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const replica_step& at);
-  void reconcile(const welcome& peer, const replica_step& at);
-  void compare_logs(const welcome& peer, const replica_step& at);
-  void note_unanswered(const outgoing_link& link, const replica_step& at);
+  void welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const replica_step& step);
+  void reconcile(const welcome& peer, const replica_step& step);
+  void compare_logs(const welcome& peer, const replica_step& step);
+  void note_unanswered(const outgoing_link& link, const replica_step& step);
 
   // links
   [[nodiscard]] bool has_tail_link() const noexcept;
   [[nodiscard]] outgoing_link* opened(std::uint64_t number) noexcept;
-  void tend(outgoing_link& link, const replica_step& at);
-  void drop(const connection& which, const replica_step& at);
-  void drop_opened(outgoing_link& link, const replica_step& at);
-  void forget_opened(const outgoing_link& link, const replica_step& at);
-  void forget_accepted(std::uint64_t number, const replica_step& at);
-  void close_member_links(const replica_step& at);
+  void poll_link(outgoing_link& link, const replica_step& step);
+  void drop(const connection& which, const replica_step& step);
+  void drop_opened(outgoing_link& link, const replica_step& step);
+  void forget_opened(const outgoing_link& link, const replica_step& step);
+  void forget_accepted(std::uint64_t number, const replica_step& step);
+  void close_member_links(const replica_step& step);
 
   replica_config config_;  // its `self` is the first name; `place_` has the current one
   std::uint32_t cluster_;

@@ -32,10 +32,10 @@ version ledger::known_committed() const noexcept {
   return found_committed_.seq > commit_ ? found_committed_ : log_.committed();
 }
 
-bool ledger::admit(record& next, const replica_step& at) {
+bool ledger::admit(record& next, const replica_step& step) {
   for (object_effect& effect : next.effects) {
     if (effect.is_suffix) {
-      stored before = at.objects.fetch(effect.key.text());
+      stored before = step.objects.fetch(effect.key.text());
       // The store may have this very record from an earlier attempt, which failed.
       if (before.value && before.version == next.version()) {
         before.value = before.value->slice(0, effect.kept);
@@ -49,16 +49,16 @@ bool ledger::admit(record& next, const replica_step& at) {
   return true;
 }
 
-bool ledger::apply(record& next, bool commits, const replica_step& at) {
+bool ledger::apply(record& next, bool commits, const replica_step& step) {
   ARTILLERY_INVARIANT(next.seq == log_.last_seq() + 1);
-  if (needs_long_form(next, at)) next = in_long_form(std::move(next));
-  if (at.place.is_head() && at.direct != nullptr) at.direct->prefetch({&next, 1});
+  if (needs_long_form(next, step)) next = in_long_form(std::move(next));
+  if (step.place.is_head() && step.direct != nullptr) step.direct->prefetch({&next, 1});
   // Readers on other threads must not see one effect committed while another one is missing.
   const bool passes = commits && log_.empty() && next.effects.size() <= 1;
-  if (at.direct == nullptr) note_former(next, at);
+  if (step.direct == nullptr) note_former(next, step);
   // The store comes first: a write that it does not take must change nothing.
-  write_effects(next, passes, at);
-  if (!mutant(mutation::sessions_at_head_only) || at.place.is_head()) sessions_.apply(next);
+  write_effects(next, passes, step);
+  if (!mutant(mutation::sessions_at_head_only) || step.place.is_head()) sessions_.apply(next);
   return passes;
 }
 
@@ -75,7 +75,7 @@ std::uint64_t ledger::prefetch_commits(std::uint64_t watermark, const direct_sto
   return seq;
 }
 
-log_entry ledger::commit_next(std::uint64_t watermark, const replica_step& at) {
+log_entry ledger::commit_next(std::uint64_t watermark, const replica_step& step) {
   log_entry done = log_.commit_front();
   ++commit_;
   // If this watermark commits several records of an object, commit only the newest: that ends every older version.
@@ -83,56 +83,56 @@ log_entry ledger::commit_next(std::uint64_t watermark, const replica_step& at) {
     if (mutant(mutation::keeps_old_versions)) continue;
     const bool is_newest = dirty_.commit_newest(effect.key, commit_, watermark);
     if (!is_newest && !mutant(mutation::drops_version_early)) continue;
-    commit_object(effect, done.record, at);
+    commit_object(effect, done.record, step);
     if (!is_newest) dirty_.commit(effect.key, commit_);
   }
   return done;
 }
 
-void ledger::begin_epoch(const replica_step& at) {
-  lifetimes_.clock.follow(at.place.is_head(), at.place.view().epoch, at.place.view().drift_ppm, at.now);
-  if (at.place.is_replica() && log_.last_seq() == 0) found_committed_ = {};
+void ledger::begin_epoch(const replica_step& step) {
+  lifetimes_.clock.follow(step.place.is_head(), step.place.view().epoch, step.place.view().drift_ppm, step.now);
+  if (step.place.is_replica() && log_.last_seq() == 0) found_committed_ = {};
 }
 
-void ledger::restore(restored& found, const replica_step& at) {
+void ledger::restore(restored& found, const replica_step& step) {
   log_.continue_after(std::move(found.recent));
   commit_ = found.base.seq;
   for (session_row& row : found.sessions) sessions_.restore(std::move(row));
-  lifetimes_.load(at.objects, at.now);
+  lifetimes_.load(step.objects, step.now);
 }
 
-void ledger::restore_records(std::vector<record> next, const replica_step& at) {
+void ledger::restore_records(std::vector<record> next, const replica_step& step) {
   if (mutant(mutation::cuts_at_start)) return;
   for (record& each : next) {
     ARTILLERY_INVARIANT(each.seq == log_.last_seq() + 1);
     sessions_.apply(each);
-    write_effects(each, false, at);
-    log_.append({.record = std::move(each), .arrived = at.now, .waiting = {}});
+    write_effects(each, false, step);
+    log_.append({.record = std::move(each), .arrived = step.now, .waiting = {}});
   }
 }
 
-void ledger::clear(const replica_step& at) {
+void ledger::clear(const replica_step& step) {
   log_.restart({});
   sessions_.clear();
   dirty_.clear();
   lifetimes_.clear();
-  at.objects.clear();
+  step.objects.clear();
   commit_ = 0;
   read_back_ = 0;
   found_committed_ = {};
   is_whole_ = true;
 }
 
-bool ledger::load(checkpoint_part& part, const replica_step& at) {
+bool ledger::load(checkpoint_part& part, const replica_step& step) {
   for (session_row& row : part.sessions) sessions_.restore(std::move(row));
   for (const object& each : part.objects) {
     if (detail::crc32c(*each.newest.value) != each.newest.checksum) return false;
-    if (at.direct != nullptr) {
-      at.direct->write({each.key.text(), each.newest.version, &*each.newest.value, each.newest.checksum}, true);
+    if (step.direct != nullptr) {
+      step.direct->write({each.key.text(), each.newest.version, &*each.newest.value, each.newest.checksum}, true);
     } else {
-      at.objects.apply_committed(each.key.text(), each.newest);
+      step.objects.apply_committed(each.key.text(), each.newest);
     }
-    if (is_reserved(each.key.text())) lifetimes_.note(each.key, each.newest, at.now);
+    if (is_reserved(each.key.text())) lifetimes_.note(each.key, each.newest, step.now);
     // The object may include the effect of a record after the checkpoint. So there is no version here for an earlier
     // watermark.
     if (!mutant(mutation::serves_before_checkpoint)) read_back_ = std::max(read_back_, each.newest.version.seq);
@@ -175,22 +175,23 @@ void ledger::hash(detail::state_hash& into, time_point now, hash_scope scope) co
 
 /// A deadline stays short only for a direct store, and only while the object's terms are no reserved object there. A
 /// checkpoint may bring an object and its terms as of different records, so a learner needs an effect for each.
-bool ledger::needs_long_form(const record& next, const replica_step& at) const {
+bool ledger::needs_long_form(const record& next, const replica_step& step) const {
   const auto needs_it = [&](const object_effect& effect) {
-    return effect.deadline && (at.direct == nullptr || at.place.wants_feed() || lifetimes_.find(effect.key) != nullptr);
+    return effect.deadline &&
+           (step.direct == nullptr || step.place.wants_feed() || lifetimes_.find(effect.key) != nullptr);
   };
   return std::any_of(next.effects.begin(), next.effects.end(), needs_it);
 }
 
 /// Notes the version that each effect replaces. Call this before the record is applied. If the store cannot tell, an
 /// effect gets its own version. The history restarts only when that record is committed, since it may never be.
-void ledger::note_former(record& next, const replica_step& at) const {
-  if (at.config.history_bytes_max == 0 || !at.place.is_replica()) return;
+void ledger::note_former(record& next, const replica_step& step) const {
+  if (step.config.history_bytes_max == 0 || !step.place.is_replica()) return;
   try {
     for (object_effect& effect : next.effects) {
       if (is_reserved(effect.key.text())) continue;
-      const stored before = mutant(mutation::former_is_committed) ? at.objects.fetch_at(effect.key.text(), commit_)
-                                                                  : at.objects.fetch(effect.key.text());
+      const stored before = mutant(mutation::former_is_committed) ? step.objects.fetch_at(effect.key.text(), commit_)
+                                                                  : step.objects.fetch(effect.key.text());
       // The store may have this very record from an earlier attempt, which failed.
       const bool is_applied = before.version.seq >= next.seq;
       effect.former = is_applied ? next.version() : before.value ? before.version : version{};
@@ -200,31 +201,32 @@ void ledger::note_former(record& next, const replica_step& at) const {
   }
 }
 
-void ledger::write_effects(record& next, bool commits, const replica_step& at) {
-  const bool is_copy = at.place.wants_feed() || at.place.is_passive();
+void ledger::write_effects(record& next, bool commits, const replica_step& step) {
+  const bool is_copy = step.place.wants_feed() || step.place.is_passive();
   for (object_effect& effect : next.effects) {
     // A checkpoint may have brought the object with the effect of a later record.
-    if (is_copy && at.objects.fetch(effect.key.text()).version.seq >= next.seq) {
-      if (at.place.is_passive()) found_committed_ = next.version();  // copies and engines hold only committed versions
+    if (is_copy && step.objects.fetch(effect.key.text()).version.seq >= next.seq) {
+      if (step.place.is_passive())
+        found_committed_ = next.version();  // copies and engines hold only committed versions
       continue;
     }
     // A new write of the head is in no log yet, so the store may refuse it, but only before any of it has happened.
-    const bool may_refuse = at.place.is_head() && at.for_new_writes != nullptr && &effect == next.effects.begin();
-    store& objects = may_refuse ? *at.for_new_writes : at.objects;
+    const bool may_refuse = step.place.is_head() && step.for_new_writes != nullptr && &effect == next.effects.begin();
+    store& objects = may_refuse ? *step.for_new_writes : step.objects;
     bool was_clean = false;  // for certain
-    if (at.direct != nullptr) {
-      was_clean = apply_directly(effect, next.version(), commits, *at.direct);
+    if (step.direct != nullptr) {
+      was_clean = apply_directly(effect, next.version(), commits, *step.direct);
     } else if (commits) {
       objects.apply_committed(effect.key.text(), version_made_by(effect, next));
     } else {
       objects.apply(effect.key.text(), version_made_by(effect, next));
     }
     trouble_.is_over();
-    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, version_made_by(effect, next), at.now);
+    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, version_made_by(effect, next), step.now);
     if (commits) continue;
     // A learner cannot tell when a record was written. It may have been at any time before.
     constexpr time_point long_ago = time_point{} - consistency::staleness_max / 2;
-    const time_point arrived = is_copy ? long_ago : at.now;
+    const time_point arrived = is_copy ? long_ago : step.now;
     was_clean ? dirty_.add_clean(effect.key, next.seq, arrived) : dirty_.add(effect.key, next.seq, arrived);
   }
 }
@@ -241,20 +243,20 @@ bool ledger::apply_directly(object_effect& effect, const version& as, bool commi
 }
 
 /// Commits the newest version of an object. If the store loses versions in doing so, they are written to it again.
-void ledger::commit_object(const object_effect& effect, const record& of, const replica_step& at) {
+void ledger::commit_object(const object_effect& effect, const record& of, const replica_step& step) {
   const std::uint64_t committed = mutant(mutation::drops_version_early) ? log_.last_seq() : of.seq;
-  if (at.direct != nullptr) {
-    if (effect.ends_a_version()) at.direct->commit_version(effect.key.text(), committed);
+  if (step.direct != nullptr) {
+    if (effect.ends_a_version()) step.direct->commit_version(effect.key.text(), committed);
     return;
   }
   try {
-    at.objects.commit(effect.key.text(), committed);
+    step.objects.commit(effect.key.text(), committed);
   } catch (const store_failure&) {
-    at.objects.apply_committed(effect.key.text(), version_made_by(effect, of));
+    step.objects.apply_committed(effect.key.text(), version_made_by(effect, of));
     for (std::uint64_t seq = of.seq + 1; seq <= log_.last_seq(); ++seq) {
       const record& newer = log_.at(seq).record;
       for (const object_effect& each : newer.effects) {
-        if (each.key == effect.key) at.objects.apply(each.key.text(), version_made_by(each, newer));
+        if (each.key == effect.key) step.objects.apply(each.key.text(), version_made_by(each, newer));
       }
     }
   }

@@ -47,10 +47,10 @@ public:
   // --- the way of a record ---
 
   /// Checks the values of the next record, and completes those of its appends.
-  [[nodiscard]] bool admit(record& next, const replica_step& at);
+  [[nodiscard]] bool admit(record& next, const replica_step& step);
   /// Writes the next record to the store. `commits`: it may be committed at once. Returns whether the store has it as
   /// committed. If so, `pass` follows, otherwise `append`.
-  [[nodiscard]] bool apply(record& next, bool commits, const replica_step& at);
+  [[nodiscard]] bool apply(record& next, bool commits, const replica_step& step);
   void pass(const record& next) {
     log_.pass(next);
     commit_ = next.seq;
@@ -59,7 +59,7 @@ public:
   /// Prefetches the objects of the next records up to `watermark`, at least of one. Returns the seq of the last.
   [[nodiscard]] std::uint64_t prefetch_commits(std::uint64_t watermark, const direct_store& objects) const;
   /// Commits the oldest uncommitted record, on the way to `watermark`, and returns it.
-  [[nodiscard]] log_entry commit_next(std::uint64_t watermark, const replica_step& at);
+  [[nodiscard]] log_entry commit_next(std::uint64_t watermark, const replica_step& step);
   void trim(std::uint64_t needed_after, std::size_t bytes_max) { log_.trim(needed_after, bytes_max); }
 
   // --- at the head: requests that wait for the commit of a record ---
@@ -70,20 +70,20 @@ public:
 
   // --- views ---
 
-  void begin_epoch(const replica_step& at);
+  void begin_epoch(const replica_step& step);
   void note_member(const node_id& who, bool is_gone) { lifetimes_.note_member(who, is_gone); }
 
   // --- state from the disk (R14) or from a checkpoint (R9) ---
 
   /// Takes the committed records and the sessions out of `found`.
-  void restore(restored& found, const replica_step& at);
-  void restore_records(std::vector<record> next, const replica_step& at);
+  void restore(restored& found, const replica_step& step);
+  void restore_records(std::vector<record> next, const replica_step& step);
   void end_restore() noexcept { read_back_ = log_.last_seq(); }
   void found_in_engine(const version& newest) noexcept { found_committed_ = newest; }
-  void clear(const replica_step& at);
+  void clear(const replica_step& step);
   void begin_checkpoint() noexcept { is_whole_ = false; }
   /// Takes the sessions and objects of a part. Returns false if a value is damaged.
-  [[nodiscard]] bool load(checkpoint_part& part, const replica_step& at);
+  [[nodiscard]] bool load(checkpoint_part& part, const replica_step& step);
   void end_checkpoint(const version& base);
   /// After a restart with a learner's copy, some objects include the effects of later records, which no replica holds
   /// any more. The log continues after those records.
@@ -93,11 +93,11 @@ public:
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
 private:
-  [[nodiscard]] bool needs_long_form(const record& next, const replica_step& at) const;
-  void note_former(record& next, const replica_step& at) const;
-  void write_effects(record& next, bool commits, const replica_step& at);
+  [[nodiscard]] bool needs_long_form(const record& next, const replica_step& step) const;
+  void note_former(record& next, const replica_step& step) const;
+  void write_effects(record& next, bool commits, const replica_step& step);
   [[nodiscard]] bool apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to);
-  void commit_object(const object_effect& effect, const record& of, const replica_step& at);
+  void commit_object(const object_effect& effect, const record& of, const replica_step& step);
 
   replication::log log_;
   std::uint64_t commit_ = 0;

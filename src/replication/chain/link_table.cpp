@@ -14,36 +14,36 @@ link_table::link_table(const replica_config& config, std::uint64_t seed)
       answer_bytes_max_{config.answer_bytes_max},
       accepted_{seed} {}
 
-void link_table::begin_epoch(const replica_step& at) {
+void link_table::begin_epoch(const replica_step& step) {
   predecessor_gone_since_.reset();
-  if (at.place.has_predecessor()) predecessor_gone_since_ = at.now;
-  if (!at.place.has_successor()) return;
-  successor_ = link_to(at.place.successor());
-  to_tail_ = link_to(at.place.tail());
-  connect(successor_, at);
-  connect(to_tail_, at);
+  if (step.place.has_predecessor()) predecessor_gone_since_ = step.now;
+  if (!step.place.has_successor()) return;
+  successor_ = link_to(step.place.successor());
+  to_tail_ = link_to(step.place.tail());
+  connect(successor_, step);
+  connect(to_tail_, step);
 }
 
-void link_table::connect(outgoing_link& link, const replica_step& at) {
-  ++at.counters.links_opened;
-  link.connect(next_stream_, at.now, at.out);
+void link_table::connect(outgoing_link& link, const replica_step& step) {
+  ++step.counters.links_opened;
+  link.connect(next_stream_, step.now, step.out);
   next_stream_ += 2;
 }
 
-void link_table::send_hello(outgoing_link& link, const replica_step& at) {
-  link.connected(at.now);
-  const link_role as = &link == &successor_    ? link_role::predecessor
-                       : at.place.is_passive() ? link_role::restarted
-                       : at.place.wants_feed() ? link_role::learner
-                                               : link_role::reader;
-  encode(at.scratch, at.cluster,
+void link_table::send_hello(outgoing_link& link, const replica_step& step) {
+  link.connected(step.now);
+  const link_role as = &link == &successor_      ? link_role::predecessor
+                       : step.place.is_passive() ? link_role::restarted
+                       : step.place.wants_feed() ? link_role::learner
+                                                 : link_role::reader;
+  encode(step.scratch, step.cluster,
          hello{.role = as,
-               .chain = at.config.chain,
-               .epoch = at.place.view().epoch,
-               .from = at.place.self(),
-               .at = at.place.listens_at(),
-               .former = at.place.former()});
-  at.send_encoded(link.number());
+               .chain = step.config.chain,
+               .epoch = step.place.view().epoch,
+               .from = step.place.self(),
+               .at = step.place.listens_at(),
+               .former = step.place.former()});
+  step.send_encoded(link.number());
 }
 
 void link_table::successor_welcomed(std::uint8_t speaks) noexcept {
@@ -51,8 +51,8 @@ void link_table::successor_welcomed(std::uint8_t speaks) noexcept {
   successor_speaks_ = speaks;
 }
 
-bool link_table::is_short(const replica_step& at) const noexcept {
-  return short_at_ && *short_at_ + 2 * at.config.reconnect_max > at.now;
+bool link_table::is_short(const replica_step& step) const noexcept {
+  return short_at_ && *short_at_ + 2 * step.config.reconnect_max > step.now;
 }
 
 bool link_table::is_client(std::uint64_t stream) const noexcept {
@@ -77,14 +77,14 @@ std::uint64_t link_table::replaced_by(const hello& peer) const {
   return 0;
 }
 
-void link_table::accept(std::uint64_t stream, const hello& peer, std::uint64_t commit, const replica_step& at) {
+void link_table::accept(std::uint64_t stream, const hello& peer, std::uint64_t commit, const replica_step& step) {
   if (peer.role == link_role::predecessor) {
     predecessor_ = stream;
-    predecessor_heard_ = at.now;
-    predecessor_since_ = at.now;
+    predecessor_heard_ = step.now;
+    predecessor_since_ = step.now;
     predecessor_gone_since_.reset();
   }
-  if (peer.role == link_role::client && ++clients_ == 1) clients_asked_at_ = at.now + at.config.client_silence_max;
+  if (peer.role == link_role::client && ++clients_ == 1) clients_asked_at_ = step.now + step.config.client_silence_max;
   std::erase_if(ungreeted_, [stream](const ungreeted_link& l) { return l.number == stream; });
   accepted_.insert({.key = stream, .role = peer.role, .from = peer.from, .version = peer.speaks, .told = commit});
 }
@@ -103,11 +103,11 @@ std::optional<accepted_link> link_table::remove(std::uint64_t stream, time_point
   return ended;
 }
 
-void link_table::tell_clients(const replica_step& at) const {
+void link_table::send_view_to_clients(const replica_step& step) const {
   for (const accepted_link& link : accepted_) {
     if (link.role != link_role::client) continue;
-    encode_view(at.scratch, at.place.view().epoch, at.place.view());
-    at.send_encoded(link.key);
+    encode_view(step.scratch, step.place.view().epoch, step.place.view());
+    step.send_encoded(link.key);
   }
 }
 
@@ -124,26 +124,26 @@ void link_table::count_answer(std::uint64_t stream, std::size_t weight) noexcept
   link->answered += weight;
 }
 
-void link_table::ask_neighbours(const replica_step& at) const {
-  encode_bare(at.scratch, frame_kind::ping, at.place.epoch());
+void link_table::ask_neighbours(const replica_step& step) const {
+  encode_bare(step.scratch, frame_kind::ping, step.place.epoch());
   for (const accepted_link& link : accepted_) {
-    if (link.role != link_role::client) at.send_encoded(link.key);
+    if (link.role != link_role::client) step.send_encoded(link.key);
   }
-  if (at.place.has_successor() && successor_.open()) at.send_encoded(successor_.number());
-  if (at.place.has_successor() && to_tail_.open()) at.send_encoded(to_tail_.number());
+  if (step.place.has_successor() && successor_.open()) step.send_encoded(successor_.number());
+  if (step.place.has_successor() && to_tail_.open()) step.send_encoded(to_tail_.number());
 }
 
-void link_table::ask_predecessor(const replica_step& at) {
+void link_table::ask_predecessor(const replica_step& step) {
   const auto due = asks_predecessor_at();
-  if (!due || at.now < *due) return;
-  predecessor_asked_at_ = at.now;
-  at.send_bare(predecessor_, frame_kind::ping);
+  if (!due || step.now < *due) return;
+  predecessor_asked_at_ = step.now;
+  step.send_bare(predecessor_, frame_kind::ping);
 }
 
-void link_table::doubt_predecessor(const replica_step& at) {
-  ++at.counters.hints;
-  predecessor_heard_ = std::min(predecessor_heard_, at.now - silence_max_);
-  at.send_bare(predecessor_, frame_kind::ping);
+void link_table::doubt_predecessor(const replica_step& step) {
+  ++step.counters.hints;
+  predecessor_heard_ = std::min(predecessor_heard_, step.now - silence_max_);
+  step.send_bare(predecessor_, frame_kind::ping);
 }
 
 std::optional<std::uint64_t> link_table::next_silent(time_point now) const {
@@ -154,16 +154,16 @@ std::optional<std::uint64_t> link_table::next_silent(time_point now) const {
   return std::nullopt;
 }
 
-std::vector<std::uint64_t> link_table::ask_silent_clients(const replica_step& at) {
-  if (clients_ == 0 || at.now < clients_asked_at_) return {};
-  clients_asked_at_ = at.now + at.config.client_silence_max;
+std::vector<std::uint64_t> link_table::ask_silent_clients(const replica_step& step) {
+  if (clients_ == 0 || step.now < clients_asked_at_) return {};
+  clients_asked_at_ = step.now + step.config.client_silence_max;
   std::vector<std::uint64_t> gone;
   for (accepted_link& link : accepted_) {
     if (link.role != link_role::client) continue;
     const bool silent = !std::exchange(link.heard, false);
     if (silent && link.asked) gone.push_back(link.key);
     if (silent && !link.asked) {
-      at.send_bare(link.key, frame_kind::ping);
+      step.send_bare(link.key, frame_kind::ping);
     }
     link.asked = silent;
   }

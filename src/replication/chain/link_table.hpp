@@ -33,13 +33,13 @@ public:
   [[nodiscard]] std::uint8_t successor_speaks() const noexcept { return successor_speaks_; }
   [[nodiscard]] outgoing_link link_to(const member& other) const { return {other.at, pause_, silence_max_}; }
   /// Opens the links that this replica has in a new view.
-  void begin_epoch(const replica_step& at);
-  void connect(outgoing_link& link, const replica_step& at);
-  void send_hello(outgoing_link& link, const replica_step& at);
+  void begin_epoch(const replica_step& step);
+  void connect(outgoing_link& link, const replica_step& step);
+  void send_hello(outgoing_link& link, const replica_step& step);
   void successor_welcomed(std::uint8_t speaks) noexcept;
   /// This machine lacked the resources to open a stream. For a while, links that are down say nothing about peers.
   void note_shortage(time_point now) noexcept { short_at_ = now; }
-  [[nodiscard]] bool is_short(const replica_step& at) const noexcept;
+  [[nodiscard]] bool is_short(const replica_step& step) const noexcept;
 
   // --- streams that peers open ---
 
@@ -54,11 +54,11 @@ public:
   /// Returns the stream of another replica that this hello replaces; 0: none.
   [[nodiscard]] std::uint64_t replaced_by(const hello& peer) const;
   /// `commit`: the watermark that the welcome tells the peer.
-  void accept(std::uint64_t stream, const hello& peer, std::uint64_t commit, const replica_step& at);
+  void accept(std::uint64_t stream, const hello& peer, std::uint64_t commit, const replica_step& step);
   /// Removes a stream that has ended. Returns it if it was accepted.
   [[nodiscard]] std::optional<accepted_link> remove(std::uint64_t stream, time_point now);
   /// Sends the view to the clients. A client whose head has failed would otherwise notice that only after a timeout.
-  void tell_clients(const replica_step& at) const;
+  void send_view_to_clients(const replica_step& step) const;
   /// Whether a client may get another large answer. A stream reports its congestion only after the step, so the answers
   /// since the last flush count, too.
   [[nodiscard]] bool takes_answers(std::uint64_t stream) const noexcept;
@@ -82,16 +82,16 @@ public:
     return peer;
   }
   /// Pings every node of the chain that has a link to or from this one.
-  void ask_neighbours(const replica_step& at) const;
+  void ask_neighbours(const replica_step& step) const;
   /// Pings the predecessor if it has been silent for long.
-  void ask_predecessor(const replica_step& at);
+  void ask_predecessor(const replica_step& step);
   /// Acts as if the predecessor had missed the time for its next probe of this node, and pings it.
-  void doubt_predecessor(const replica_step& at);
+  void doubt_predecessor(const replica_step& step);
   /// Returns the predecessor's stream or one without a hello, if it has been silent for too long.
   [[nodiscard]] std::optional<std::uint64_t> next_silent(time_point now) const;
   /// A client may be idle for any length of time. Only a ping distinguishes it from a client whose machine has failed.
   /// Returns the streams of those that did not answer the last one.
-  [[nodiscard]] std::vector<std::uint64_t> ask_silent_clients(const replica_step& at);
+  [[nodiscard]] std::vector<std::uint64_t> ask_silent_clients(const replica_step& step);
   /// Since when the first of its links to or from a neighbour has been down.
   [[nodiscard]] std::optional<time_point> down_since(const placement& place) const;
   /// Returns when this replica counts as cut off from its chain: it has no lease, and its link to the tail (at the

@@ -27,87 +27,88 @@ bool persistence::may_open(const ledger& data, const placement& place) const noe
   return !place.waits_for_disks() || (disk_.knows_epoch() && durable(data, place) >= last_at_adoption_);
 }
 
-void persistence::keep(const kept_item& what, const replica_step& at) {
+void persistence::persist(const kept_item& what, const replica_step& step) {
   if (!disk_.on_disk()) return;
-  at.out.keep(what);
+  step.out.keep(what);
   disk_.handed_out(weight_of(what));
 }
 
-void persistence::persist(record& next, std::uint64_t commit, const replica_step& at) {
+void persistence::persist(record& next, std::uint64_t commit, const replica_step& step) {
   // With an engine, only the engine knows what it has.
-  if (!disk_.has_engine() && disk_.notes_commit(commit)) keep(kept_committed{commit}, at);
+  if (!disk_.has_engine() && disk_.notes_commit(commit)) persist(kept_committed{commit}, step);
   // At a restart, an engine or a copy may already have a later version of the object.
   const bool has_former = !disk_.has_engine() && (!disk_copy_.is_under_way() || mutant(mutation::suffix_beside_copy));
   if (has_former && has_appends(next)) {
-    keep(kept_record{in_long_form(with_suffixes(next))}, at);
+    persist(kept_record{in_long_form(with_suffixes(next))}, step);
   } else if (has_short_deadlines(next)) {
-    keep(kept_record{in_long_form(next)}, at);
+    persist(kept_record{in_long_form(next)}, step);
   } else {
     kept_item kept = kept_record{std::move(next)};
-    keep(kept, at);
+    persist(kept, step);
     next = std::get<kept_record>(std::move(kept)).record;
   }
   disk_.holds(next.seq);
-  disk_.took_record(at.now);
+  disk_.took_record(step.now);
   // The log must not grow much during a copy. So writes speed the copy up, beyond the limit of its bandwidth.
   constexpr std::uint64_t copied_for_each_written = 4;
   if (disk_copy_.is_under_way()) disk_copy_.hurry(copied_for_each_written * next.weight());
 }
 
-void persistence::begin_epoch(const ledger& data, const replica_step& at) {
+void persistence::begin_epoch(const ledger& data, const replica_step& step) {
   last_at_adoption_ = data.log().last_seq();
-  keep(kept_epoch{at.place.view().epoch}, at);
+  persist(kept_epoch{step.place.view().epoch}, step);
   disk_.epoch_begins();
 }
 
-void persistence::clear(const replica_step& at) {
+void persistence::clear(const replica_step& step) {
   disk_copy_.end();
-  keep(kept_nothing{}, at);
+  persist(kept_nothing{}, step);
   disk_.holds_nothing();
-  keep_branches(at);
+  persist_branches(step);
 }
 
-void persistence::begin_checkpoint(const version& base, const replica_step& at) {
-  keep(kept_checkpoint{base}, at);
-  if (disk_.has_engine()) keep(kept_elsewhere{}, at);
-  keep_branches(at);
+void persistence::begin_checkpoint(const version& base, const replica_step& step) {
+  persist(kept_checkpoint{base}, step);
+  if (disk_.has_engine()) persist(kept_elsewhere{}, step);
+  persist_branches(step);
 }
 
-void persistence::persist(const checkpoint_part& part, const replica_step& at) {
-  if (disk_.on_disk()) keep(kept_part{part.sessions, disk_.has_engine() ? std::vector<object>{} : part.objects}, at);
+void persistence::persist(const checkpoint_part& part, const replica_step& step) {
+  if (disk_.on_disk())
+    persist(kept_part{part.sessions, disk_.has_engine() ? std::vector<object>{} : part.objects}, step);
 }
 
-void persistence::end_checkpoint(const version& base, const replica_step& at) {
+void persistence::end_checkpoint(const version& base, const replica_step& step) {
   static_cast<void>(disk_.notes_commit(base.seq));  // the checkpoint says so
-  keep(kept_whole{}, at);
+  persist(kept_whole{}, step);
   disk_.holds(base.seq);
 }
 
-bool persistence::begin_copy(const ledger& data, const replica_step& at) {
+bool persistence::begin_copy(const ledger& data, const replica_step& step) {
   if (!disk_.on_disk() || !data.is_whole() || disk_copy_.is_under_way() || data.log().last_seq() == 0) return false;
-  disk_copy_.begin(data.log().last(), disk_.has_engine() ? 1 : at.objects.parts());
+  disk_copy_.begin(data.log().last(), disk_.has_engine() ? 1 : step.objects.parts());
   const std::deque<session_row> rows = data.sessions().rows();
-  keep(kept_copy{data.log().last(), {rows.begin(), rows.end()}}, at);
-  if (disk_.has_engine()) keep(kept_elsewhere{}, at);
-  keep_branches(at);
-  disk_copy_.wrote_piece(disk_.items(), 0, at.now);
+  persist(kept_copy{data.log().last(), {rows.begin(), rows.end()}}, step);
+  if (disk_.has_engine()) persist(kept_elsewhere{}, step);
+  persist_branches(step);
+  disk_copy_.wrote_piece(disk_.items(), 0, step.now);
   return true;
 }
 
-void persistence::continue_copy(const ledger& data, copy_id& next_copy, const replica_step& at) {
+void persistence::continue_copy(const ledger& data, copy_id& next_copy, const replica_step& step) {
   // The records up to the base are not kept any more, so the objects must include their effects.
   if (data.commit() < disk_copy_.base().seq && !mutant(mutation::copies_uncommitted)) return;
-  if (disk_copy_.copying != 0 || !disk_.has(disk_copy_.piece()) || disk_copy_.is_early(at.now)) return;
+  if (disk_copy_.copying != 0 || !disk_.has(disk_copy_.piece()) || disk_copy_.is_early(step.now)) return;
   std::size_t weight = 0;
-  if (auto objects = disk_copy_.next_objects(at.config.append_bytes_max, weight); !objects.empty()) {
-    keep(kept_part{{}, std::move(objects)}, at);
-    return disk_copy_.wrote_piece(disk_.items(), weight, at.now);
+  if (auto objects = disk_copy_.next_objects(step.config.append_bytes_max, weight); !objects.empty()) {
+    persist(kept_part{{}, std::move(objects)}, step);
+    return disk_copy_.wrote_piece(disk_.items(), weight, step.now);
   }
   if (disk_copy_.goes_on()) {
     copy_request next = disk_copy_.next(next_copy++, data.commit());
-    return disk_.has_engine() ? at.out.sync_engine(next.which) : at.out.copy(next);
+    return disk_.has_engine() ? step.out.sync_engine(next.which) : step.out.copy(next);
   }
-  keep(kept_copied{}, at);
+  persist(kept_copied{}, step);
   disk_copy_.end();
 }
 
@@ -117,14 +118,14 @@ void persistence::restore(restored& found) {
   branches_ = branch_history{std::move(found.branches)};
 }
 
-void persistence::end_restore(const ledger& data, const replica_step& at) {
+void persistence::end_restore(const ledger& data, const replica_step& step) {
   // An incomplete checkpoint is useless, and must not damage what is written after it.
   if (data.log().last_seq() == 0) {
-    keep(kept_nothing{}, at);
-    keep_branches(at);
+    persist(kept_nothing{}, step);
+    persist_branches(step);
   }
   // What was read may have been only in a cache. It counts once this mark is on disk.
-  keep(kept_mark{}, at);
+  persist(kept_mark{}, step);
   disk_.holds(data.log().last_seq());
   if (mutant(mutation::trusts_what_it_read)) disk_.synced(1);
 }
@@ -144,55 +145,56 @@ std::optional<std::vector<branch_point>> persistence::branches_for(const hello& 
   return branches_.points();
 }
 
-bool persistence::note_branch(const view_transition& from, const own_past& past, const replica_step& at) {
+bool persistence::note_branch(const view_transition& from, const own_past& past, const replica_step& step) {
   const version last = past.last;
   const std::uint64_t before = from.before.epoch;
-  const std::uint64_t epoch = at.place.view().epoch;
-  if (before == 0 && is_epoch_of_restored(kept_epoch_) && at.place.is_listed_as_replica()) {
+  const std::uint64_t epoch = step.place.view().epoch;
+  if (before == 0 && is_epoch_of_restored(kept_epoch_) && step.place.is_listed_as_replica()) {
     branches_.add_restored(epoch, last);
-  } else if (!at.place.is_replica() || (from.was_replica && epoch - before < epoch_jump_min)) {
+  } else if (!step.place.is_replica() || (from.was_replica && epoch - before < epoch_jump_min)) {
     return false;
   } else if (from.was_replica || (before != 0 && epoch - before >= epoch_jump_min)) {  // a force, also at a learner
     branches_.add({epoch, last, true});
   } else if (before == 0) {  // a founding, or the start of a chain whose view never changes
     branches_.add({epoch, last, last.seq == 0});
   } else if (past.alone_epoch == before + 1 &&
-             at.place.has_one_replica()) {  // R14 keeps the disks, `begun_again` does not
+             step.place.has_one_replica()) {  // R14 keeps the disks, `begun_again` does not
     // A replica that was forced before it took part again has not marked the force yet.
     const bool was_forced = epoch - std::max(last.epoch, branches_.history_begins()) >= epoch_jump_min;
-    const auto stamp = static_cast<std::uint64_t>(at.now.time_since_epoch().count());
-    branches_.add({epoch, last, was_forced || at.place.view().storage != storage_mode::disk, stamp});
+    const auto stamp = static_cast<std::uint64_t>(step.now.time_since_epoch().count());
+    branches_.add({epoch, last, was_forced || step.place.view().storage != storage_mode::disk, stamp});
   } else {  // a promotion
     return true;
   }
-  keep_branches(at);
+  persist_branches(step);
   return false;
 }
 
-void persistence::follow(branch_history of_tail, const replica_step& at) {
+void persistence::follow(branch_history of_tail, const replica_step& step) {
   const bool differs = of_tail != branches_;
   branches_ = std::move(of_tail);
-  if (differs) keep(kept_branches{branches_.points()}, at);
+  if (differs) persist(kept_branches{branches_.points()}, step);
 }
 
 bool persistence::save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
-                                const replica_step& at) {
+                                const replica_step& step) {
   if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return true;
   if (of_chain.has_committed(data.known_committed(), at_tail) &&
       !of_chain.has_parted_from(branches_, data.known_committed())) {
-    if (auto end = of_chain.left_out(data.log(), branches_, at_tail, at.place.view().epoch)) keep(*std::move(end), at);
+    if (auto end = of_chain.left_out(data.log(), branches_, at_tail, step.place.view().epoch))
+      persist(*std::move(end), step);
     return true;
   }
   if (disk_.has_engine()) return false;
-  keep(kept_aside{data.known_committed()}, at);
+  persist(kept_aside{data.known_committed()}, step);
   return true;
 }
 
-void persistence::expire(std::uint64_t commit, const replica_step& at) {
+void persistence::expire(std::uint64_t commit, const replica_step& step) {
   // R15: after a restart, the replica must be able to tell that its last record was committed.
-  if (const auto due = disk_.commit_note_at(commit); due && *due <= at.now && disk_.notes_commit(commit))
-    keep(kept_committed{commit}, at);
-  static_cast<void>(disk_copy_.is_early(at.now));  // the deadline has passed; `flush` continues the copy
+  if (const auto due = disk_.commit_note_at(commit); due && *due <= step.now && disk_.notes_commit(commit))
+    persist(kept_committed{commit}, step);
+  static_cast<void>(disk_copy_.is_early(step.now));  // the deadline has passed; `flush` continues the copy
 }
 
 void persistence::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
@@ -204,8 +206,8 @@ void persistence::hash(detail::state_hash& into, time_point now, hash_scope scop
 }
 
 /// Call this after each item that lets the disk delete the earlier ones.
-void persistence::keep_branches(const replica_step& at) {
-  if (!branches_.points().empty()) keep(kept_branches{branches_.points()}, at);
+void persistence::persist_branches(const replica_step& step) {
+  if (!branches_.points().empty()) persist(kept_branches{branches_.points()}, step);
 }
 
 }  // namespace artillery::replication

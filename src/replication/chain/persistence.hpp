@@ -44,20 +44,20 @@ public:
 
   // --- writing ---
 
-  void keep(const kept_item& what, const replica_step& at);
+  void persist(const kept_item& what, const replica_step& step);
   /// Writes the next record, and leaves it as it was. There must be a disk.
-  void persist(record& next, std::uint64_t commit, const replica_step& at);
-  void begin_epoch(const ledger& data, const replica_step& at);
-  void clear(const replica_step& at);
-  void begin_checkpoint(const version& base, const replica_step& at);
-  void persist(const checkpoint_part& part, const replica_step& at);
-  void end_checkpoint(const version& base, const replica_step& at);
+  void persist(record& next, std::uint64_t commit, const replica_step& step);
+  void begin_epoch(const ledger& data, const replica_step& step);
+  void clear(const replica_step& step);
+  void begin_checkpoint(const version& base, const replica_step& step);
+  void persist(const checkpoint_part& part, const replica_step& step);
+  void end_checkpoint(const version& base, const replica_step& step);
 
   // --- a copy of everything, so that the log before it can be deleted ---
 
-  [[nodiscard]] bool begin_copy(const ledger& data, const replica_step& at);
+  [[nodiscard]] bool begin_copy(const ledger& data, const replica_step& step);
   /// Continues the copy. The disk has each piece before the next one follows, so that records need not wait for long.
-  void continue_copy(const ledger& data, copy_id& next_copy, const replica_step& at);
+  void continue_copy(const ledger& data, copy_id& next_copy, const replica_step& step);
   [[nodiscard]] bool is_copying() const noexcept { return disk_copy_.is_under_way(); }
   [[nodiscard]] bool awaits(copy_id which) const noexcept { return disk_copy_.copying == which; }
   void copied(copied_range result) { disk_copy_.take(std::move(result)); }
@@ -67,7 +67,7 @@ public:
 
   /// Takes the branch points out of `found`.
   void restore(restored& found);
-  void end_restore(const ledger& data, const replica_step& at);
+  void end_restore(const ledger& data, const replica_step& step);
   /// The epoch in force before the restart.
   [[nodiscard]] std::uint64_t stored_epoch() const noexcept { return kept_epoch_; }
   [[nodiscard]] view fit_to_disk(view alone, const ledger& data) const;
@@ -79,21 +79,21 @@ public:
   [[nodiscard]] std::optional<std::vector<branch_point>> branches_for(const hello& peer, const placement& place) const;
   /// Adds a branch point if the chain continues with this replica's log alone in the view that was just adopted.
   /// Returns true if this node was promoted instead, so that the former tail's branch points apply.
-  [[nodiscard]] bool note_branch(const view_transition& from, const own_past& past, const replica_step& at);
-  void follow(branch_history of_tail, const replica_step& at);
+  [[nodiscard]] bool note_branch(const view_transition& from, const own_past& past, const replica_step& step);
+  void follow(branch_history of_tail, const replica_step& step);
   /// R15: saves what the chain lacks, before the log is erased. Returns false if that is impossible. This node then
   /// stays out of the chain.
   [[nodiscard]] bool save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
-                                   const replica_step& at);
+                                   const replica_step& step);
 
-  void expire(std::uint64_t commit, const replica_step& at);
+  void expire(std::uint64_t commit, const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(std::uint64_t commit) const noexcept {
     return earlier_of(disk_copy_.waits_until(), disk_.commit_note_at(commit));
   }
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
 private:
-  void keep_branches(const replica_step& at);
+  void persist_branches(const replica_step& step);
 
   durability disk_;
   disk_copy disk_copy_;

@@ -21,52 +21,52 @@ std::size_t largest_value(const record& of) noexcept {
 void pipeline::begin_epoch(const ledger& data, time_point now) noexcept {
   sent_ = data.log().committed().seq;
   sent_weight_ = 0;
-  told_durable_ = 0;
+  sent_durable_ = 0;
   fenced_ = false;
   progress_at_ = now;
 }
 
-bool pipeline::reconcile(const welcome& peer, const ledger& data, const replica_step& at) {
+bool pipeline::reconcile(const welcome& peer, const ledger& data, const replica_step& step) {
   // A fenced member holds records that this replica lacks, or lacks committed ones. Nothing is ever overwritten.
   const bool fits = data.log().knows(peer.last) && peer.commit <= peer.last.seq;
-  if (!fits && !fenced_) at.announce(event::kind::fenced, peer.from);
+  if (!fits && !fenced_) step.announce(event::kind::fenced, peer.from);
   fenced_ = !fits;
   return fits;
 }
 
-void pipeline::resume(const welcome& peer, const ledger& data, const replica_step& at) {
-  note_refusal(peer, data, at);
-  told_durable_ = 0;
+void pipeline::resume(const welcome& peer, const ledger& data, const replica_step& step) {
+  note_refusal(peer, data, step);
+  sent_durable_ = 0;
   const std::uint64_t sent_before = sent_;
   if (!mutant(mutation::no_resend)) sent_ = peer.last.seq;
-  if (sent_before > sent_) at.counters.resent_records += sent_before - sent_;
+  if (sent_before > sent_) step.counters.resent_records += sent_before - sent_;
   sent_weight_ = 0;
   for (std::uint64_t seq = data.log().committed().seq + 1; seq <= sent_; ++seq)
     sent_weight_ += data.log().at(seq).record.weight();
 }
 
-void pipeline::send_records(const ledger& data, const link_table& links, const replica_step& at) {
-  while (links.successor().can_send() && sent_ < data.log().last_seq() && sent_weight_ < at.config.link_bytes_max) {
-    append_encoder records{at.scratch, at.place.epoch(), sent_ + 1, links.successor_speaks()};
+void pipeline::send_records(const ledger& data, const link_table& links, const replica_step& step) {
+  while (links.successor().can_send() && sent_ < data.log().last_seq() && sent_weight_ < step.config.link_bytes_max) {
+    append_encoder records{step.scratch, step.place.epoch(), sent_ + 1, links.successor_speaks()};
     while (sent_ < data.log().last_seq() && records.count() < records_at_once()) {
       const record& next = data.log().at(sent_ + 1).record;
-      if (records.count() > 0 && records.size() + next.weight() > at.config.append_bytes_max) break;
+      if (records.count() > 0 && records.size() + next.weight() > step.config.append_bytes_max) break;
       const bool sends_suffixes = links.successor_speaks() >= stream_version_with_large_records && has_appends(next);
       sends_suffixes ? records.add(with_suffixes(next)) : records.add(next);
       sent_weight_ += next.weight();
       ++sent_;
     }
     records.finish();
-    ++at.counters.append_frames;
-    at.send_encoded(links.successor().number());
+    ++step.counters.append_frames;
+    step.send_encoded(links.successor().number());
   }
 }
 
-void pipeline::tell_durable(std::uint64_t durable, const link_table& links, const replica_step& at) {
-  if (!links.successor().can_send() || durable <= told_durable_) return;
-  told_durable_ = durable;
-  encode_durable(at.scratch, at.place.epoch(), told_durable_);
-  at.send_encoded(links.successor().number());
+void pipeline::send_durable(std::uint64_t durable, const link_table& links, const replica_step& step) {
+  if (!links.successor().can_send() || durable <= sent_durable_) return;
+  sent_durable_ = durable;
+  encode_durable(step.scratch, step.place.epoch(), sent_durable_);
+  step.send_encoded(links.successor().number());
 }
 
 void pipeline::accepted(std::uint64_t stream, const hello& peer, std::uint64_t commit,
@@ -74,52 +74,52 @@ void pipeline::accepted(std::uint64_t stream, const hello& peer, std::uint64_t c
   if (peer.role == link_role::reader && same_replica(peer.from, place.head().id)) head_ = stream;
   if (peer.role != link_role::predecessor) return;
   acked_ = commit;
-  told_opened_ = false;
+  sent_opened_ = false;
 }
 
-void pipeline::acknowledge(std::uint64_t commit, link_table& links, const replica_step& at) {
-  if (at.place.is_tail()) tell_head(commit, links, at);
-  const bool has_news = acked_ < commit || (at.place.is_managed() && told_opened_ != at.place.tail_opened());
+void pipeline::acknowledge(std::uint64_t commit, link_table& links, const replica_step& step) {
+  if (step.place.is_tail()) send_commit_to_head(commit, links, step);
+  const bool has_news = acked_ < commit || (step.place.is_managed() && sent_opened_ != step.place.tail_opened());
   if (links.predecessor() == 0 || !has_news) return;
-  ++at.counters.acks;
+  ++step.counters.acks;
   acked_ = commit;
-  told_opened_ = at.place.tail_opened();
-  at.send(links.predecessor(), watermark_ack{.watermark = commit, .tail_opened = told_opened_});
+  sent_opened_ = step.place.tail_opened();
+  step.send(links.predecessor(), watermark_ack{.watermark = commit, .tail_opened = sent_opened_});
 }
 
-void pipeline::report_progress(const ledger& data, const link_table& links, const replica_step& at) {
-  if (!at.place.is_replica()) return;
-  const auto stops = stops_at(data, links, at.place, at.config);
-  const bool stopped = fenced_ || (stops && *stops <= at.now);
+void pipeline::report_progress(const ledger& data, const link_table& links, const replica_step& step) {
+  if (!step.place.is_replica()) return;
+  const auto stops = stops_at(data, links, step.place, step.config);
+  const bool stopped = fenced_ || (stops && *stops <= step.now);
   if (stopped == stopped_) return;
   stopped_ = stopped;
   const bool above =
-      links.predecessor_gone_since() && (at.place.is_tail() || (links.successor().open() && data.log().empty()));
+      links.predecessor_gone_since() && (step.place.is_tail() || (links.successor().open() && data.log().empty()));
   // A replica that is the whole chain waits only for itself: for its gate.
-  const member& other = at.place.has_one_replica()    ? at.place.head()
-                        : above || at.place.is_tail() ? at.place.predecessor()
-                                                      : at.place.successor();
-  at.announce(stopped ? event::kind::chain_stopped : event::kind::chain_resumed, other.id);
+  const member& other = step.place.has_one_replica()    ? step.place.head()
+                        : above || step.place.is_tail() ? step.place.predecessor()
+                                                        : step.place.successor();
+  step.announce(stopped ? event::kind::chain_stopped : event::kind::chain_resumed, other.id);
 }
 
 void pipeline::hash(detail::state_hash& into, time_point now, const ledger& data, hash_scope scope) const {
-  into.add(sent_).add(acked_).add(told_opened_).add(stopped_).add(fenced_);
+  into.add(sent_).add(acked_).add(sent_opened_).add(stopped_).add(fenced_);
   if (!data.log().empty()) into.add(progress_at_, now);
-  if (scope.disks) into.add(told_durable_);
+  if (scope.disks) into.add(sent_durable_);
 }
 
 /// A peer of an older release ends the stream when it receives a value above its own limit. The first record that it
 /// lacks is then sent alone, so that all records before it get through. If link after link ends with that record in
 /// flight, its size is the reason.
-void pipeline::note_refusal(const welcome& peer, const ledger& data, const replica_step& at) {
+void pipeline::note_refusal(const welcome& peer, const ledger& data, const replica_step& step) {
   const bool was_sent = sent_ > peer.last.seq && peer.speaks < stream_version_with_settings;
   const bool stands_still = was_sent && refusal_.by == peer.from && refusal_.last == peer.last;
   refusal_ = {peer.from, peer.last, stands_still ? refusal_.times + 1 : 0};
   if (refusal_.times != refusal::times_max) return;
-  at.out.deliver({.what = event::kind::value_refused,
-                  .epoch = at.place.epoch(),
-                  .other = peer.from,
-                  .own = largest_value(data.log().at(peer.last.seq + 1).record)});
+  step.out.deliver({.what = event::kind::value_refused,
+                    .epoch = step.place.epoch(),
+                    .other = peer.from,
+                    .own = largest_value(data.log().at(peer.last.seq + 1).record)});
 }
 
 std::size_t pipeline::records_at_once() const noexcept {
@@ -128,14 +128,14 @@ std::size_t pipeline::records_at_once() const noexcept {
 
 /// The tail tells the head directly what it has committed, since clients wait for the answers of the head. An
 /// acknowledgement takes a step for each replica between them.
-void pipeline::tell_head(std::uint64_t commit, link_table& links, const replica_step& at) const {
-  if (at.place.position() < 2) return;
+void pipeline::send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const {
+  if (step.place.position() < 2) return;
   accepted_link* const head = links.find(head_);
   if (head == nullptr || head->told >= commit || head->version < stream_version_with_told_head) return;
-  if (!same_replica(head->from, at.place.head().id)) return;
+  if (!same_replica(head->from, step.place.head().id)) return;
   head->told = commit;
-  encode_committed(at.scratch, at.place.epoch(), commit);
-  at.send_encoded(head_);
+  encode_committed(step.scratch, step.place.epoch(), commit);
+  step.send_encoded(head_);
 }
 
 std::optional<time_point> pipeline::stops_at(const ledger& data, const link_table& links, const placement& place,

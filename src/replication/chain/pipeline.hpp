@@ -21,13 +21,13 @@ public:
   // --- down the chain ---
 
   /// Returns whether the log of a successor that has just answered can be continued from this one.
-  [[nodiscard]] bool reconcile(const welcome& peer, const ledger& data, const replica_step& at);
+  [[nodiscard]] bool reconcile(const welcome& peer, const ledger& data, const replica_step& step);
   /// Continues after the successor's last record. So what a failed replica or link has lost is sent again.
-  void resume(const welcome& peer, const ledger& data, const replica_step& at);
+  void resume(const welcome& peer, const ledger& data, const replica_step& step);
   /// Whether the successor will never take the next record.
   [[nodiscard]] bool is_refused() const noexcept { return refusal_.times >= refusal::times_max; }
-  void send_records(const ledger& data, const link_table& links, const replica_step& at);
-  void tell_durable(std::uint64_t durable, const link_table& links, const replica_step& at);
+  void send_records(const ledger& data, const link_table& links, const replica_step& step);
+  void send_durable(std::uint64_t durable, const link_table& links, const replica_step& step);
   /// Newest record sent to the successor.
   [[nodiscard]] std::uint64_t sent() const noexcept { return sent_; }
   /// The record is committed, so it no longer counts as in flight.
@@ -39,13 +39,13 @@ public:
 
   /// A peer's stream was accepted, with a welcome that tells it `commit`.
   void accepted(std::uint64_t stream, const hello& peer, std::uint64_t commit, const placement& place) noexcept;
-  void acknowledge(std::uint64_t commit, link_table& links, const replica_step& at);
+  void acknowledge(std::uint64_t commit, link_table& links, const replica_step& step);
 
   // --- progress ---
 
   void note_progress(time_point now) noexcept { progress_at_ = now; }
   /// Delivers an event if the chain has stopped or resumed.
-  void report_progress(const ledger& data, const link_table& links, const replica_step& at);
+  void report_progress(const ledger& data, const link_table& links, const replica_step& step);
   [[nodiscard]] bool is_stopped() const noexcept { return stopped_; }
   [[nodiscard]] std::optional<time_point> next_deadline(const ledger& data, const link_table& links,
                                                         const placement& place, const replica_config& config) const {
@@ -54,20 +54,20 @@ public:
   void hash(detail::state_hash& into, time_point now, const ledger& data, hash_scope scope) const;
 
 private:
-  void note_refusal(const welcome& peer, const ledger& data, const replica_step& at);
+  void note_refusal(const welcome& peer, const ledger& data, const replica_step& step);
   [[nodiscard]] std::size_t records_at_once() const noexcept;
-  void tell_head(std::uint64_t commit, link_table& links, const replica_step& at) const;
+  void send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const;
   [[nodiscard]] std::optional<time_point> stops_at(const ledger& data, const link_table& links, const placement& place,
                                                    const replica_config& config) const;
 
   std::uint64_t sent_ = 0;
   std::size_t sent_weight_ = 0;     // of the records that are sent and not committed
-  std::uint64_t told_durable_ = 0;  // last value sent to the successor over this stream
+  std::uint64_t sent_durable_ = 0;  // last value sent to the successor over this stream
   refusal refusal_;
   bool fenced_ = false;
 
   std::uint64_t acked_ = 0;   // watermark last sent to the predecessor
-  bool told_opened_ = false;  // the predecessor was told that the tail has opened
+  bool sent_opened_ = false;  // the predecessor was told that the tail has opened
   std::uint64_t head_ = 0;    // at the tail: the stream on which the head asks for watermarks
 
   time_point progress_at_{};  // when the watermark last rose

@@ -52,55 +52,56 @@ storage_mode settings_exchange::next_storage(const placement& place) const noexc
   return are_synced ? storage_mode::disk : storage_mode::syncing;
 }
 
-void settings_exchange::tell(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds,
-                             const replica_step& at) const {
+void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds,
+                                const replica_step& step) const {
   if (speaks < stream_version_with_settings) return;
-  const rear_report least = limits(feeds, at.place);
+  const rear_report least = limits(feeds, step.place);
   std::vector<std::uint64_t> tags;
-  for (const auto& [name, value] : at.config.tags) {
+  for (const auto& [name, value] : step.config.tags) {
     if (tags.size() < settings_tags_max) tags.push_back(routing::tagged(name, value).tag());
   }
-  at.send(stream, peer_settings{.value_size_max = at.config.value_size_max,
-                                .takes = least.takes,
-                                .results_per_session_max = at.config.results_per_session_max,
-                                .replicas_wanted = at.config.replicas_wanted,
-                                .replicas_min = at.config.replicas_min,
-                                .disks = least.disks,
-                                .effects_max = least.effects_max,
-                                .tags = std::move(tags)});
+  step.send(stream, peer_settings{.value_size_max = step.config.value_size_max,
+                                  .takes = least.takes,
+                                  .results_per_session_max = step.config.results_per_session_max,
+                                  .replicas_wanted = step.config.replicas_wanted,
+                                  .replicas_min = step.config.replicas_min,
+                                  .disks = least.disks,
+                                  .effects_max = least.effects_max,
+                                  .tags = std::move(tags)});
 }
 
-void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& at) {
-  const rear_report now = limits(feeds, at.place);
+void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
+  const rear_report now = limits(feeds, step.place);
   if (now == spread_) return;
   const bool concerns_clients = now.takes != spread_.takes || now.disks != spread_.disks;
   spread_ = now;
   for (const accepted_link& link : links.accepted()) {
     const bool has_use = link.key == links.predecessor() || (link.role == link_role::client && concerns_clients);
-    if (has_use) tell(link.key, link.version, feeds, at);
+    if (has_use) send_to(link.key, link.version, feeds, step);
   }
 }
 
-void settings_exchange::spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& at) const {
+void settings_exchange::spread_tags(const link_table& links, const learner_feeds& feeds,
+                                    const replica_step& step) const {
   for (const accepted_link& link : links.accepted()) {
     if (link.role == link_role::client && link.version >= stream_version_with_plans)
-      tell(link.key, link.version, feeds, at);
+      send_to(link.key, link.version, feeds, step);
   }
 }
 
-void settings_exchange::receive(const connection& from, const peer_settings& told, const link_table& links,
-                                learner_feeds& feeds, const replica_step& at) {
+void settings_exchange::receive(const connection& from, const peer_settings& answer, const link_table& links,
+                                learner_feeds& feeds, const replica_step& step) {
   if (from.outgoing()) {
-    const bool is_successor = at.place.has_successor() && from.number == links.successor().number();
-    if (is_successor) behind_ = {told.takes, told.disks, told.effects_max};
-    return compare(told, is_successor ? at.place.successor().id : at.place.tail().id, at);
+    const bool is_successor = step.place.has_successor() && from.number == links.successor().number();
+    if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max};
+    return compare(answer, is_successor ? step.place.successor().id : step.place.tail().id, step);
   }
   const accepted_link* const peer = links.find(from.number);
   if (peer == nullptr || peer->role == link_role::client) return;
   if (learner_feed* const feed = feeds.find(peer->from); feed != nullptr && peer->role == link_role::learner) {
-    feed->takes = told.takes;
+    feed->takes = answer.takes;
   }
-  compare(told, peer->from, at);
+  compare(answer, peer->from, step);
 }
 
 void settings_exchange::successor_welcomed(std::uint8_t speaks) noexcept {
@@ -108,7 +109,7 @@ void settings_exchange::successor_welcomed(std::uint8_t speaks) noexcept {
 }
 
 void settings_exchange::note_difference(const settings_difference& what, const replica_id& who,
-                                        const replica_step& at) {
+                                        const replica_step& step) {
   const auto known = std::find_if(differences_.begin(), differences_.end(), [&](const known_difference& each) {
     return each.who == who.node && each.what.setting == what.setting;
   });
@@ -118,25 +119,25 @@ void settings_exchange::note_difference(const settings_difference& what, const r
   if (what.own == what.others || what.others == 0) return;
   if (differences_.size() == differences_max) differences_.erase(differences_.begin());
   differences_.push_back({what, who.node});
-  at.out.deliver({.what = event::kind::settings_differ,
-                  .epoch = at.place.epoch(),
-                  .other = who,
-                  .setting = what.setting,
-                  .own = what.own,
-                  .others = what.others});
+  step.out.deliver({.what = event::kind::settings_differ,
+                    .epoch = step.place.epoch(),
+                    .other = who,
+                    .setting = what.setting,
+                    .own = what.own,
+                    .others = what.others});
 }
 
-void settings_exchange::answer_other_cluster(const connection& from, const bytes& frame, const replica_step& at) {
-  note_difference({"cluster", at.cluster, cluster_of(frame)}, {}, at);
-  encode(at.scratch, at.cluster,
+void settings_exchange::answer_other_cluster(const connection& from, const bytes& frame, const replica_step& step) {
+  note_difference({"cluster", step.cluster, cluster_of(frame)}, {}, step);
+  encode(step.scratch, step.cluster,
          welcome{.status = reply_status::not_serving,
-                 .chain = at.config.chain,
+                 .chain = step.config.chain,
                  .epoch = 0,
-                 .from = at.place.self(),
+                 .from = step.place.self(),
                  .last = {},
                  .commit = 0});
-  add_cluster_name(at.scratch, at.config.cluster);
-  at.send_encoded(from.number);
+  add_cluster_name(step.scratch, step.config.cluster);
+  step.send_encoded(from.number);
 }
 
 void settings_exchange::note_release(const replica_id& who, std::uint8_t speaks) {
@@ -157,10 +158,10 @@ disks_in_chain settings_exchange::disks_from_here(const placement& place) const 
   return behind_.disks == disks_in_chain::unknown ? disks_in_chain::unknown : std::max(own_disk_, behind_.disks);
 }
 
-void settings_exchange::compare(const peer_settings& theirs, const replica_id& who, const replica_step& at) {
-  note_difference({"value_size_max", at.config.value_size_max, theirs.value_size_max}, who, at);
-  note_difference({"replicas_wanted", at.config.replicas_wanted, theirs.replicas_wanted}, who, at);
-  note_difference({"replicas_min", at.config.replicas_min, theirs.replicas_min}, who, at);
+void settings_exchange::compare(const peer_settings& theirs, const replica_id& who, const replica_step& step) {
+  note_difference({"value_size_max", step.config.value_size_max, theirs.value_size_max}, who, step);
+  note_difference({"replicas_wanted", step.config.replicas_wanted, theirs.replicas_wanted}, who, step);
+  note_difference({"replicas_min", step.config.replicas_min, theirs.replicas_min}, who, step);
 }
 
 }  // namespace artillery::replication

@@ -33,21 +33,21 @@ public:
   // --- sending ---
 
   /// Sends the settings to a peer that speaks this version, if it can read them.
-  void tell(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds, const replica_step& at) const;
+  void send_to(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds, const replica_step& step) const;
   /// If what this replica reports has changed, sends it to the predecessor and the clients.
-  void spread(const link_table& links, const learner_feeds& feeds, const replica_step& at);
-  void spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& at) const;
+  void spread(const link_table& links, const learner_feeds& feeds, const replica_step& step);
+  void spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& step) const;
 
   // --- receiving ---
 
-  void receive(const connection& from, const peer_settings& told, const link_table& links, learner_feeds& feeds,
-               const replica_step& at);
+  void receive(const connection& from, const peer_settings& answer, const link_table& links, learner_feeds& feeds,
+               const replica_step& step);
   /// A successor of an older release sends no settings.
   void successor_welcomed(std::uint8_t speaks) noexcept;
   /// Reports each difference only once, although links are opened again and views change.
-  void note_difference(const settings_difference& what, const replica_id& who, const replica_step& at);
+  void note_difference(const settings_difference& what, const replica_id& who, const replica_step& step);
   /// A peer that opened a stream to a replica of another cluster has a wrong address or name. This answer reveals that.
-  void answer_other_cluster(const connection& from, const bytes& frame, const replica_step& at);
+  void answer_other_cluster(const connection& from, const bytes& frame, const replica_step& step);
   /// Releases before `settings` store nothing on disk.
   void note_release(const replica_id& who, std::uint8_t speaks);
   /// Whether this node cannot become a replica, since the chain waits for the disk of each.
@@ -56,7 +56,7 @@ public:
 
 private:
   [[nodiscard]] disks_in_chain disks_from_here(const placement& place) const noexcept;
-  void compare(const peer_settings& theirs, const replica_id& who, const replica_step& at);
+  void compare(const peer_settings& theirs, const replica_id& who, const replica_step& step);
 
   std::size_t value_size_max_;
   disks_in_chain own_disk_;

@@ -36,25 +36,25 @@ bool holds(const condition& when, const stored& newest) noexcept {
   return false;
 }
 
-void refuse_write(const asker& who, reply_status status, const write_step& at) {
+void refuse_write(const asker& who, reply_status status, const write_step& step) {
   if (status == reply_status::full) {
-    const accepted_link* const to = at.links.find(who.stream);
-    if ((to != nullptr ? to->version : at.links.successor_speaks()) < stream_version_with_large_records)
+    const accepted_link* const to = step.links.find(who.stream);
+    if ((to != nullptr ? to->version : step.links.successor_speaks()) < stream_version_with_large_records)
       status = reply_status::busy;
   }
-  at.send(who.stream, write_reply{.request = who.request, .status = status, .result = {}, .session = 0});
+  step.send(who.stream, write_reply{.request = who.request, .status = status, .result = {}, .session = 0});
 }
 
-void refuse_busy(const asker& who, const write_step& at) {
-  ++at.counters.refused_busy;
-  refuse_write(who, reply_status::busy, at);
+void refuse_busy(const asker& who, const write_step& step) {
+  ++step.counters.refused_busy;
+  refuse_write(who, reply_status::busy, step);
 }
 
 /// Returns true if a peer that sends writes understands the status `unsettled`. Older releases do not, and write only
 /// to the head.
-bool knows_forwarding(std::uint64_t stream, const write_step& at) noexcept {
-  if (at.links.is_successor(stream, at.place)) return true;
-  return at.links.is_client(stream) && at.links.find(stream)->version >= stream_version_with_forwarding;
+bool knows_forwarding(std::uint64_t stream, const write_step& step) noexcept {
+  if (step.links.is_successor(stream, step.place)) return true;
+  return step.links.is_client(stream) && step.links.find(stream)->version >= stream_version_with_forwarding;
 }
 
 bool has_damaged_value(const write_request& request) {
@@ -62,62 +62,63 @@ bool has_damaged_value(const write_request& request) {
   return has_value && detail::crc32c(request.value) != request.checksum;
 }
 
-bool window_takes(const record& next, const write_step& at) noexcept {
+bool window_takes(const record& next, const write_step& step) noexcept {
   if (mutant(mutation::no_window)) return true;
   // After a restart, this replica would not know an epoch that is not on disk, and could assign a place twice.
-  if (at.place.is_short_of(at.config.replicas_min) || !at.durable.disk().knows_epoch()) return false;
-  if (at.place.is_new_chain() || at.durable.has_lost_records(at.data, at.place)) return false;
+  if (step.place.is_short_of(step.config.replicas_min) || !step.durable.disk().knows_epoch()) return false;
+  if (step.place.is_new_chain() || step.durable.has_lost_records(step.data, step.place)) return false;
   // A record of about the window's size would otherwise wait until nobody else writes.
   constexpr std::size_t counted_max = std::size_t{4} << 20U;
-  return at.data.log().empty() ||
-         at.data.log().weight() + std::min(next.weight(), counted_max) <= at.config.window_bytes_max;
+  return step.data.log().empty() ||
+         step.data.log().weight() + std::min(next.weight(), counted_max) <= step.config.window_bytes_max;
 }
 
-head_state newest_state(const write_step& at) {
-  return {.objects = at.objects,
-          .direct = at.direct,
-          .lifetimes = at.data.lifetimes(),
-          .config = at.config,
-          .next = {at.place.epoch(), at.data.log().last_seq() + 1},
-          .now = at.now,
-          .value_size_max = static_cast<std::size_t>(at.limits.takes.size),
-          .effects_max = std::max(static_cast<std::size_t>(at.limits.effects_max), effects_of_older_max)};
+head_state newest_state(const write_step& step) {
+  return {.objects = step.objects,
+          .direct = step.direct,
+          .lifetimes = step.data.lifetimes(),
+          .config = step.config,
+          .next = {step.place.epoch(), step.data.log().last_seq() + 1},
+          .now = step.now,
+          .value_size_max = static_cast<std::size_t>(step.limits.takes.size),
+          .effects_max = std::max(static_cast<std::size_t>(step.limits.effects_max), effects_of_older_max)};
 }
 
 /// Session ids are random. If a chain that begins anew counted from the start again, it would take a client of its
 /// former life for a current one.
-std::uint64_t draw_session(const write_step& at) {
-  std::uint64_t drawn = at.random.next();
-  while (drawn == 0 || at.data.sessions().contains(drawn)) drawn = at.random.next();
+std::uint64_t draw_session(const write_step& step) {
+  std::uint64_t drawn = step.random.next();
+  while (drawn == 0 || step.data.sessions().contains(drawn)) drawn = step.random.next();
   return drawn;
 }
 
 /// R10: returns whether the request is new. Otherwise it gets the result of its first attempt, now or at the commit.
-bool is_first_attempt(const asker& who, const write_request& request, const write_step& at) {
-  const sessions::lookup earlier = at.data.sessions().find(request.session, request.number, request.lowest);
+bool is_first_attempt(const asker& who, const write_request& request, const write_step& step) {
+  const sessions::lookup earlier = step.data.sessions().find(request.session, request.number, request.lowest);
   // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.
   const auto release = [&](const asker& each) {
-    if (at.links.is_successor(each.stream, at.place)) refuse_write(each, reply_status::unsettled, at);
+    if (step.links.is_successor(each.stream, step.place)) refuse_write(each, reply_status::unsettled, step);
   };
   switch (earlier.what) {
-    case sessions::finding::unknown_session: refuse_write(who, reply_status::unknown_session, at); break;
+    case sessions::finding::unknown_session: refuse_write(who, reply_status::unknown_session, step); break;
     case sessions::finding::settled:
-      ++at.counters.duplicate_writes;
+      ++step.counters.duplicate_writes;
       release(who);
       break;
-    case sessions::finding::no_room: refuse_write(who, reply_status::busy, at); break;
+    case sessions::finding::no_room: refuse_write(who, reply_status::busy, step); break;
     case sessions::finding::known:
       if (mutant(mutation::dedup_off)) return true;
-      if (mutant(mutation::dedup_committed_only) && earlier.found.seq > at.data.commit()) return true;
+      if (mutant(mutation::dedup_committed_only) && earlier.found.seq > step.data.commit()) return true;
       if (mutant(mutation::plan_applied_again) && request.what == write_request::kind::plan) return true;
-      ++at.counters.duplicate_writes;
-      if (earlier.found.seq <= at.data.commit() || request.is_acked_by_head) {
-        write_path::answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome}, at);
+      ++step.counters.duplicate_writes;
+      if (earlier.found.seq <= step.data.commit() || request.is_acked_by_head) {
+        write_path::answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome},
+                           step);
         break;
       }
-      if (const auto& waiting = at.data.log().at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
+      if (const auto& waiting = step.data.log().at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
         release(waiting.front());  // it is replaced
-      at.data.attach(earlier.found.seq, who);
+      step.data.attach(earlier.found.seq, who);
       break;
     case sessions::finding::fresh: return true;
   }
@@ -126,43 +127,43 @@ bool is_first_attempt(const asker& who, const write_request& request, const writ
 
 /// Returns `ok`, or why the key or the value cannot be written. Check this only for a new request: an earlier attempt
 /// may have been accepted under another limit.
-reply_status check_object(const write_request& request, const write_step& at) {
+reply_status check_object(const write_request& request, const write_step& step) {
   const bool is_plan = request.what == write_request::kind::plan;
-  if (!is_plan && request.value.size() > at.limits.takes.size) return reply_status::too_large;
+  if (!is_plan && request.value.size() > step.limits.takes.size) return reply_status::too_large;
   // The descriptor of a large value would be written without its pieces.
   if (is_reserved(request.key.text()) || (!is_plan && decode_large_value(request.value))) return reply_status::invalid;
   if (request.what != write_request::kind::put) return reply_status::ok;
   // The answer must be the same for each attempt, since one of them may have been accepted.
-  const std::error_code objection = at.objects.admits(request.key.text(), request.value);
+  const std::error_code objection = step.objects.admits(request.key.text(), request.value);
   if (!objection) return reply_status::ok;
   return objection == errc::too_large ? reply_status::too_large : reply_status::invalid;
 }
 
 /// A plain write ends the lifetime of its object.
-void end_lifetime(record& next, const write_step& at) {
+void end_lifetime(record& next, const write_step& step) {
   if (next.effects.empty()) return;
   object_effect& effect = next.effects.front();
-  if (at.data.lifetimes().short_deadline(at.direct, effect.key) != duration{0}) effect.deadline = duration{0};
-  if (at.data.lifetimes().find(effect.key) == nullptr) return;
-  const head_state state = newest_state(at);
+  if (step.data.lifetimes().short_deadline(step.direct, effect.key) != duration{0}) effect.deadline = duration{0};
+  if (step.data.lifetimes().find(effect.key) == nullptr) return;
+  const head_state state = newest_state(step);
   draft cleanup{state};
   cleanup.drop_terms(effect.key, effect.what == object_effect::kind::put);
   cleanup.finish(next);
 }
 
 /// Completes the record of a put or an erase, with the request's key and value.
-reply_status record_object(write_request& request, record& next, const write_step& at) {
+reply_status record_object(write_request& request, record& next, const write_step& step) {
   const std::string_view key = request.key.text();
   // A put without a condition does not depend on the object, so it is not read.
   const bool depends = request.what != write_request::kind::put || request.when.what() != condition::kind::always;
   const stored newest = !depends                               ? stored{}
-                        : mutant(mutation::cas_on_stale_state) ? at.objects.fetch_at(key, at.data.commit())
-                                                               : at.objects.fetch(key);
+                        : mutant(mutation::cas_on_stale_state) ? step.objects.fetch_at(key, step.data.commit())
+                                                               : step.objects.fetch(key);
   next.result.applied = holds(request.when, newest);
   if (!next.result.applied) {
     next.result.version = newest.value ? newest.version : version{};
-    ++at.counters.failed_conditions;
-    return window_takes(next, at) ? reply_status::ok : reply_status::busy;
+    ++step.counters.failed_conditions;
+    return window_takes(next, step) ? reply_status::ok : reply_status::busy;
   }
   next.result.version = next.version();
   if (request.what == write_request::kind::put) {
@@ -171,81 +172,83 @@ reply_status record_object(write_request& request, record& next, const write_ste
   } else if (newest.value) {
     next.effects.push_back({object_effect::kind::erase, std::move(request.key), {}, 0});
   }
-  end_lifetime(next, at);
-  return window_takes(next, at) ? reply_status::ok : reply_status::busy;
+  end_lifetime(next, step);
+  return window_takes(next, step) ? reply_status::ok : reply_status::busy;
 }
 
 /// Likewise for a transaction, a command, or a step of a client's session or upload.
-reply_status record_plan(const write_request& request, record& next, const write_step& at) {
+reply_status record_plan(const write_request& request, record& next, const write_step& step) {
   // The record shares a small plan. Without a copy, it would keep the stream from reusing its buffer.
   const auto plan = decode_plan(request.value.size() <= inline_value_max ? bytes::copy(request.value) : request.value);
   if (!plan) return reply_status::invalid;
   // Do not run a command while no record is taken at all.
-  if (!window_takes(next, at)) return reply_status::busy;
-  const head_state state = newest_state(at);
-  evaluate_plan(*plan, state, at.data.appends(), at.random, next);
+  if (!window_takes(next, step)) return reply_status::busy;
+  const head_state state = newest_state(step);
+  evaluate_plan(*plan, state, step.data.appends(), step.random, next);
   if (std::string text = objection_of_older(state.effects_max, state.value_size_max, next); !text.empty()) {
-    if (at.limits.effects_max == 0) return reply_status::busy;
+    if (step.limits.effects_max == 0) return reply_status::busy;
     refuse_plan({errc::too_large, std::move(text)}, next);
   }
-  if (!window_takes(next, at)) return reply_status::busy;
+  if (!window_takes(next, step)) return reply_status::busy;
   if (next.outcome.view().front() != std::byte{0}) {
-    ++at.counters.refused_requests;
+    ++step.counters.refused_requests;
   } else if (!next.result.applied) {
-    ++at.counters.failed_conditions;
+    ++step.counters.failed_conditions;
   }
   return reply_status::ok;
 }
 
 }  // namespace
 
-write_verdict write_path::receive(const asker& who, std::uint64_t epoch, write_request& request, const write_step& at) {
-  if (!at.place.is_replica() || epoch != at.place.epoch()) {
-    const bool is_stale = at.place.is_replica() && epoch < at.place.epoch();
-    if (is_stale) ++at.counters.refused_epoch;
-    refuse_write(who, is_stale ? reply_status::stale_epoch : reply_status::not_serving, at);
+write_verdict write_path::receive(const asker& who, std::uint64_t epoch, write_request& request,
+                                  const write_step& step) {
+  if (!step.place.is_replica() || epoch != step.place.epoch()) {
+    const bool is_stale = step.place.is_replica() && epoch < step.place.epoch();
+    if (is_stale) ++step.counters.refused_epoch;
+    refuse_write(who, is_stale ? reply_status::stale_epoch : reply_status::not_serving, step);
     return write_verdict::handled;
   }
-  if (!at.place.is_head()) return forward(who, request, at);
+  if (!step.place.is_head()) return forward(who, request, step);
   if (request.what == write_request::kind::open_session || request.what == write_request::kind::close_session)
     return write_verdict::session;
   if (has_damaged_value(request)) return write_verdict::damaged;
-  return is_first_attempt(who, request, at) ? write_verdict::fresh : write_verdict::handled;
+  return is_first_attempt(who, request, step) ? write_verdict::fresh : write_verdict::handled;
 }
 
-bool write_path::evaluate(const asker& who, write_request& request, record& next, const write_step& at) {
-  next.seq = at.data.log().last_seq() + 1;
-  next.epoch = at.place.epoch();
+bool write_path::evaluate(const asker& who, write_request& request, record& next, const write_step& step) {
+  next.seq = step.data.log().last_seq() + 1;
+  next.epoch = step.place.epoch();
   next.session = request.session;
   next.number = request.number;
   next.lowest = request.lowest;
   const bool is_plan = request.what == write_request::kind::plan;
-  reply_status status = check_object(request, at);
-  if (status == reply_status::ok) status = is_plan ? record_plan(request, next, at) : record_object(request, next, at);
+  reply_status status = check_object(request, step);
+  if (status == reply_status::ok)
+    status = is_plan ? record_plan(request, next, step) : record_object(request, next, step);
   if (status != reply_status::ok) {
-    status == reply_status::busy ? refuse_busy(who, at) : refuse_write(who, status, at);
+    status == reply_status::busy ? refuse_busy(who, step) : refuse_write(who, status, step);
     return false;
   }
   return true;
 }
 
 std::optional<record> write_path::evaluate_session(const asker& who, const write_request& request,
-                                                   const write_step& at) {
+                                                   const write_step& step) {
   const bool opens = request.what == write_request::kind::open_session;
-  if (!opens && !at.data.sessions().contains(request.session)) {
-    refuse_write(who, reply_status::unknown_session, at);
+  if (!opens && !step.data.sessions().contains(request.session)) {
+    refuse_write(who, reply_status::unknown_session, step);
     return std::nullopt;
   }
   record next{.what = opens ? record::kind::open_session : record::kind::close_session,
-              .seq = at.data.log().last_seq() + 1,
-              .epoch = at.place.epoch(),
-              .session = opens ? draw_session(at) : request.session,
-              .number = opens ? at.data.sessions().idle_longest().value_or(0) : 0,
+              .seq = step.data.log().last_seq() + 1,
+              .epoch = step.place.epoch(),
+              .session = opens ? draw_session(step) : request.session,
+              .number = opens ? step.data.sessions().idle_longest().value_or(0) : 0,
               .result = {},
               .effects = {}};
   next.result = {.applied = true, .version = next.version()};
-  if (window_takes(next, at)) return next;
-  refuse_write(who, reply_status::busy, at);
+  if (window_takes(next, step)) return next;
+  refuse_write(who, reply_status::busy, step);
   return std::nullopt;
 }
 
@@ -255,12 +258,12 @@ std::optional<time_point> write_path::expiry_due_at(const ledger& data, const pl
   return work ? std::optional{std::max(*work, expiry_pause_until_)} : std::nullopt;
 }
 
-std::optional<record> write_path::next_expiry(const write_step& at) {
-  expiry_pause_until_ = at.now + expiry_retry_pause;
-  record next{.seq = at.data.log().last_seq() + 1, .epoch = at.place.epoch(), .result = {}, .effects = {}};
-  if (!window_takes(next, at)) return std::nullopt;
-  evaluate_expiry(newest_state(at), next);
-  if (next.effects.empty() || !window_takes(next, at)) return std::nullopt;
+std::optional<record> write_path::next_expiry(const write_step& step) {
+  expiry_pause_until_ = step.now + expiry_retry_pause;
+  record next{.seq = step.data.log().last_seq() + 1, .epoch = step.place.epoch(), .result = {}, .effects = {}};
+  if (!window_takes(next, step)) return std::nullopt;
+  evaluate_expiry(newest_state(step), next);
+  if (next.effects.empty() || !window_takes(next, step)) return std::nullopt;
   return next;
 }
 
@@ -268,48 +271,48 @@ void write_path::expiry_appended(time_point now) noexcept {
   expiry_pause_until_ = now + expiry_pause;
 }
 
-void write_path::answer(const asker& who, const record& done, const replica_step& at) {
-  at.send(who.stream, write_reply{.request = who.request,
-                                  .status = reply_status::ok,
-                                  .result = done.result,
-                                  .session = done.what == record::kind::open_session ? done.session : 0,
-                                  .outcome = done.outcome});
+void write_path::answer(const asker& who, const record& done, const replica_step& step) {
+  step.send(who.stream, write_reply{.request = who.request,
+                                    .status = reply_status::ok,
+                                    .result = done.result,
+                                    .session = done.what == record::kind::open_session ? done.session : 0,
+                                    .outcome = done.outcome});
 }
 
-void write_path::answer_early(std::uint64_t watermark, ledger& data, const replica_step& at) {
+void write_path::answer_early(std::uint64_t watermark, ledger& data, const replica_step& step) {
   for (std::uint64_t seq = data.commit() + 1; seq <= watermark; ++seq) {
     data.waiting_for(seq).erase_if([&](const asker& who) {
-      if (who.stream != 0) answer(who, data.log().at(seq).record, at);
+      if (who.stream != 0) answer(who, data.log().at(seq).record, step);
       return who.stream != 0;
     });
   }
 }
 
-void write_path::store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& at) {
-  if (why.why() == store_failure::kind::full) return refuse_write(who, reply_status::full, at);
-  if (why.why() != store_failure::kind::copying) at.data.trouble().refused(key, at.now);
-  refuse_busy(who, at);
+void write_path::store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& step) {
+  if (why.why() == store_failure::kind::full) return refuse_write(who, reply_status::full, step);
+  if (why.why() != store_failure::kind::copying) step.data.trouble().refused(key, step.now);
+  refuse_busy(who, step);
 }
 
-void write_path::give_up_waiting(const write_step& at) {
-  for (std::uint64_t seq = at.data.log().committed().seq + 1; seq <= at.data.log().last_seq(); ++seq) {
-    for (const asker& who : std::exchange(at.data.waiting_for(seq), {})) {
-      const bool knows = knows_forwarding(who.stream, at);
-      refuse_write(who, knows ? reply_status::unsettled : reply_status::not_serving, at);
+void write_path::give_up_waiting(const write_step& step) {
+  for (std::uint64_t seq = step.data.log().committed().seq + 1; seq <= step.data.log().last_seq(); ++seq) {
+    for (const asker& who : std::exchange(step.data.waiting_for(seq), {})) {
+      const bool knows = knows_forwarding(who.stream, step);
+      refuse_write(who, knows ? reply_status::unsettled : reply_status::not_serving, step);
     }
   }
 }
 
-void write_path::pass_back(write_reply& reply, const write_step& at) {
+void write_path::pass_back(write_reply& reply, const write_step& step) {
   const auto who = forwarded_.take(reply.request);
   if (!who) return;
-  if (reply.status == reply_status::full) return refuse_write(*who, reply.status, at);
+  if (reply.status == reply_status::full) return refuse_write(*who, reply.status, step);
   reply.request = who->request;
-  at.send(who->stream, reply);
+  step.send(who->stream, reply);
 }
 
-void write_path::give_up_forwarded(const write_step& at) {
-  for (const asker& who : forwarded_.take_all()) refuse_write(who, reply_status::unsettled, at);
+void write_path::give_up_forwarded(const write_step& step) {
+  for (const asker& who : forwarded_.take_all()) refuse_write(who, reply_status::unsettled, step);
 }
 
 void write_path::forget(std::uint64_t stream, ledger& data, const placement& place) {
@@ -317,26 +320,27 @@ void write_path::forget(std::uint64_t stream, ledger& data, const placement& pla
   forwarded_.forget(stream);
 }
 
-write_verdict write_path::forward(const asker& who, write_request& request, const write_step& at) {
-  const accepted_link* const above = at.links.predecessor() == 0 ? nullptr : at.links.find(at.links.predecessor());
+write_verdict write_path::forward(const asker& who, write_request& request, const write_step& step) {
+  const accepted_link* const above =
+      step.links.predecessor() == 0 ? nullptr : step.links.find(step.links.predecessor());
   const bool is_plan = request.what == write_request::kind::plan;
   const bool has_way =
       above != nullptr && above->version >= (is_plan ? stream_version_with_plans : stream_version_with_forwarding);
-  if (!has_way || !knows_forwarding(who.stream, at)) {
-    refuse_write(who, reply_status::not_head, at);
+  if (!has_way || !knows_forwarding(who.stream, step)) {
+    refuse_write(who, reply_status::not_head, step);
     return write_verdict::handled;
   }
   // The head would close the link on which it receives a damaged value.
   if (has_damaged_value(request)) return write_verdict::damaged;
   const std::size_t weight = forwarding_overhead + request.key.size() + request.value.size();
-  if (!forwarded_.has_room(weight, at.config.link_bytes_max)) {
-    refuse_busy(who, at);
+  if (!forwarded_.has_room(weight, step.config.link_bytes_max)) {
+    refuse_busy(who, step);
     return write_verdict::handled;
   }
   if (above->version < stream_version_with_plans) request.is_acked_by_head = false;
-  ++at.counters.forwarded_writes;
+  ++step.counters.forwarded_writes;
   request.request = forwarded_.add(who, weight);
-  at.send(at.links.predecessor(), request);
+  step.send(step.links.predecessor(), request);
   return write_verdict::handled;
 }
 

@@ -41,45 +41,45 @@ class write_path {
 public:
   /// `epoch`: of the request's frame.
   [[nodiscard]] write_verdict receive(const asker& who, std::uint64_t epoch, write_request& request,
-                                      const write_step& at);
+                                      const write_step& step);
 
   // --- records ---
 
   /// Fills the empty record `next`, and may move key and value into it. Returns false if the write was refused instead.
   /// Throws `store_failure`.
-  [[nodiscard]] static bool evaluate(const asker& who, write_request& request, record& next, const write_step& at);
+  [[nodiscard]] static bool evaluate(const asker& who, write_request& request, record& next, const write_step& step);
   /// Returns the record that opens or closes a session, unless the request was refused.
   [[nodiscard]] static std::optional<record> evaluate_session(const asker& who, const write_request& request,
-                                                              const write_step& at);
+                                                              const write_step& step);
   [[nodiscard]] std::optional<time_point> expiry_due_at(const ledger& data, const placement& place) const noexcept;
   /// Returns a record that erases what has expired, if the chain takes one. Throws `store_failure`.
-  [[nodiscard]] std::optional<record> next_expiry(const write_step& at);
+  [[nodiscard]] std::optional<record> next_expiry(const write_step& step);
   /// That record was appended, so the next one may follow soon.
   void expiry_appended(time_point now) noexcept;
 
   // --- answers ---
 
-  static void answer(const asker& who, const record& done, const replica_step& at);
+  static void answer(const asker& who, const record& done, const replica_step& step);
   /// The tail has told the head its watermark. The records stay until the acknowledgement arrives from the successor:
   /// the log limits what the other replicas hold. Callers in this process wait for that, too. They would read at once,
   /// and the object is still dirty.
-  static void answer_early(std::uint64_t watermark, ledger& data, const replica_step& at);
+  static void answer_early(std::uint64_t watermark, ledger& data, const replica_step& step);
   /// The answer `busy` does not end the write, since an earlier attempt may still be in flight and may succeed.
-  static void store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& at);
+  static void store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& step);
   /// This node is no replica any more. Clients that wait for a record here ask elsewhere. It may still be committed.
-  static void give_up_waiting(const write_step& at);
+  static void give_up_waiting(const write_step& step);
   /// Passes the predecessor's reply to a forwarded write on.
-  void pass_back(write_reply& reply, const write_step& at);
+  void pass_back(write_reply& reply, const write_step& step);
   /// Answers all forwarded writes after the link to the predecessor has ended. The head may have accepted them, but its
   /// replies can no longer arrive.
-  void give_up_forwarded(const write_step& at);
+  void give_up_forwarded(const write_step& step);
   /// Forgets who sent the writes of a stream that has ended, since replies can no longer be passed back.
   void forget(std::uint64_t stream, ledger& data, const placement& place);
 
   void hash(detail::state_hash& into) const { forwarded_.hash(into); }
 
 private:
-  [[nodiscard]] write_verdict forward(const asker& who, write_request& request, const write_step& at);
+  [[nodiscard]] write_verdict forward(const asker& who, write_request& request, const write_step& step);
 
   forwarded_writes forwarded_;
   time_point expiry_pause_until_{};

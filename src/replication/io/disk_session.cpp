@@ -86,7 +86,7 @@ void disk_session::begin_log(std::uint64_t incarnation) {
   kept_before_ = 1;
 }
 
-void disk_session::keep(const kept_item& what) {
+void disk_session::persist(const kept_item& what) {
   if (disk_ == nullptr) return;
   disk_->keep(what);
   if (!watch_.is_busy()) watch_.begins(clock::now());

@@ -51,7 +51,7 @@ public:
   void begin_log(std::uint64_t incarnation);
 
   // --- writes ---
-  void keep(const kept_item& what);
+  void persist(const kept_item& what);
   /// Whether the head waits for more writes. `last`: its newest record. `open`: number of unacknowledged records.
   [[nodiscard]] bool gathers_writes(std::uint64_t last, std::size_t open, time_point now);
   void flush() {

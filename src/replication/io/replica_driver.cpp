@@ -95,7 +95,7 @@ replica_driver::replica_driver(asio::any_io_executor executor, replica_config co
              [this](log_level level, std::string line) {
                post_weak([this, level, line = std::move(line)] { log(level, line); });
              }},
-      decides_{decides},
+      authority_{decides},
       engine_{store_.find_engine(), options_.copies_on},
       core_{config_, detail::random{detail::entropy()}, kept_in()},
       front_{store_.objects()},
@@ -116,7 +116,7 @@ void replica_driver::let_go() noexcept {
   {
     const std::lock_guard guard{mutex_};
     store_.detach();
-    decides_ = nullptr;
+    authority_ = nullptr;
     front_.publish({});
   }
   // The executor may never run again. No thread of this object may post to it, or keep the directory locked.
@@ -172,7 +172,7 @@ void replica_driver::flush() {
     });
     is_flush_due_ = false;  // this step needs no further flush, but a link that fails while sending does
   });
-  tend_backup();
+  poll_backup();
   // Only now, since the thread that writes would take the processor, and delay the successor.
   if (!gathers) disk_.flush();
 }
@@ -329,7 +329,7 @@ std::error_code replica_driver::put_in_force(const view& chosen) {
 
 /// Called in a step of the core, under the mutex. The answer comes on any thread, perhaps before this returns.
 void replica_driver::put_to_authority(const authority_question& question) {
-  if (decides_ == nullptr) return;
+  if (authority_ == nullptr) return;
   const auto answered = [weak = weak_from_this()](std::error_code fault, const authority_answer& answer) {
     const auto alive = weak.lock();
     if (!alive) return;
@@ -338,7 +338,7 @@ void replica_driver::put_to_authority(const authority_question& question) {
   // An authority that throws counts as one that does not answer: the core asks again.
   std::string thrown = "an exception of an unknown type";
   try {
-    return put_question(*decides_, core_.self(), question, answered);
+    return put_question(*authority_, core_.self(), question, answered);
   } catch (const std::exception& error) {
     thrown = error.what();
   } catch (...) {  // NOLINT(bugprone-empty-catch): the text says so
@@ -622,7 +622,7 @@ void replica_driver::has_data() {
 
 void replica_driver::keep(const kept_item& what) {
   if (engine_queue* queue = engine_.queue()) return queue->keep(what);
-  disk_.keep(what);
+  disk_.persist(what);
 }
 
 void replica_driver::disk_synced(std::uint64_t items) {
@@ -753,7 +753,7 @@ void replica_driver::release_store() noexcept {
 void replica_driver::begin_engine() {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return;
-  engine_.begin([this](const kept_item& what) { disk_.keep(what); },
+  engine_.begin([this](const kept_item& what) { disk_.persist(what); },
                 [this](const std::exception_ptr& failure) { post_weak([this, failure] { engine_written(failure); }); });
 }
 
@@ -801,7 +801,7 @@ void replica_driver::begin_backup(const std::shared_ptr<backup_job>& job) {
 }
 
 /// Passes on what is ready, and requests more from the core.
-void replica_driver::tend_backup() {
+void replica_driver::poll_backup() {
   if (backup_ == nullptr) return;
   const std::shared_ptr<backup_job> job = backup_;  // a step that fails ends the backup
   if (const auto why = job->failure()) return end_backup(why);
@@ -817,7 +817,7 @@ void replica_driver::tend_backup() {
         if (!self->is_current(which)) return;
         self->backup_->piece_taken();
         if (error) return self->end_backup(error);
-        self->tend_backup();
+        self->poll_backup();
       });
     });
   } else if (job->is_complete()) {

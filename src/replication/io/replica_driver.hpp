@@ -184,7 +184,7 @@ private:
   [[nodiscard]] bool is_current(const std::weak_ptr<backup_job>& job) const {
     return backup_ != nullptr && backup_ == job.lock();
   }
-  void tend_backup();
+  void poll_backup();
   void end_backup(std::error_code why);
 
   // constant members
@@ -196,7 +196,7 @@ private:
   // changed on the strand under the mutex, by `let_go` too
   store_session store_;  // before all members that use the store
   mutable std::mutex mutex_;
-  authority* decides_;  // null: none, or after `let_go`
+  authority* authority_;  // null: none, or after `let_go`
   engine_writer engine_;
   core core_;
   pause_watch pauses_;

@@ -7,8 +7,8 @@
 #include "replication/chain/disk_copy.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/core_effects.hpp"
+#include "replication/reads/epoch_checks.hpp"
 #include "replication/reads/read_step.hpp"
-#include "replication/reads/still_questions.hpp"
 #include "replication/replica_step.hpp"
 
 namespace artillery::replication {
@@ -19,18 +19,18 @@ public:
   /// A replica of the view in force has every acknowledged write in its log. Those that it does not know to be
   /// committed are committed before the first object is copied. Without leases, the authority is asked whether the view
   /// is in force, as for a read, and the backup ends only after its answer.
-  [[nodiscard]] std::error_code begin(const read_step& at);
+  [[nodiscard]] std::error_code begin(const read_step& step);
   /// The driver has room for the next part.
   void await_part() noexcept { is_awaited_ = true; }
   [[nodiscard]] bool is_under_way() const noexcept { return copy_.has_value(); }
   /// Passes a record that was committed while the backup is under way.
-  void add(const record& next, const replica_step& at) const;
+  void add(const record& next, const replica_step& step) const;
   /// Passes the next objects. All records up to the watermark with which a part is copied were passed before. So the
   /// backup can end after the last part, unless it is still among the `unconfirmed` reads.
-  void flush(const ledger& data, const still_questions& unconfirmed, copy_id& next_copy, const replica_step& at);
+  void flush(const ledger& data, const epoch_checks& unconfirmed, copy_id& next_copy, const replica_step& step);
   [[nodiscard]] bool awaits(copy_id which) const noexcept { return copy_ && copy_->copying == which; }
   void copied(copied_range result) { copy_->take(std::move(result)); }
-  void fail(std::error_code why, const step_context& at);
+  void fail(std::error_code why, const step_context& step);
 
 private:
   std::optional<disk_copy> copy_;

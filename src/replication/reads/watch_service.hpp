@@ -19,10 +19,10 @@ namespace artillery::replication {
 /// client, and any replica can answer the next query.
 class watch_service {
 public:
-  void begin(waiting_read read, const branch_history& branches, const read_step& at);
-  void note_committed(const record& next, const replica_step& at);
+  void begin(waiting_read read, const branch_history& branches, const read_step& step);
+  void note_committed(const record& next, const replica_step& step);
   /// Sends new changes, and answers the watches that are due.
-  void flush(const branch_history& branches, const read_step& at);
+  void flush(const branch_history& branches, const read_step& step);
   void begin_epoch(bool was_replica, const ledger& data);
   /// The changes up to `seq` are not known.
   void restart_history(std::uint64_t seq);
@@ -38,9 +38,9 @@ public:
 
 private:
   [[nodiscard]] std::error_code objection_to(const version& position, std::uint64_t seq, const branch_history& branches,
-                                             const read_step& at) const;
-  void serve(open_watch watch, bool may_wait, const branch_history& branches, const read_step& at);
-  void push_changes(const read_step& at);
+                                             const read_step& step) const;
+  void serve(open_watch watch, bool may_wait, const branch_history& branches, const read_step& step);
+  void push_changes(const read_step& step);
 
   change_history history_;
   waiting_watches watches_;

@@ -18,95 +18,96 @@ void authority_client::forget_view() noexcept {
   first_question_ = next_question_;
 }
 
-void authority_client::ask_newest(const replica_step& at) {
-  reading_ = inquiry{next_question_++, at.now};
-  read_at_ = at.now + at.config.authority_timeout;
-  at.out.ask(authority_read{reading_->id});
+void authority_client::ask_newest(const replica_step& step) {
+  reading_ = inquiry{next_question_++, step.now};
+  read_at_ = step.now + step.config.authority_timeout;
+  step.out.ask(authority_read{reading_->id});
 }
 
-bool authority_client::on_view(const authority_view& told, const replica_step& at) {
-  if (told.id < first_question_) return false;
-  const view& newest = told.newest.view;
-  if (reading_ && reading_->id == told.id) {
-    if (reading_->asked_at > at.place.adopted_at())
-      went_back_ = newest.epoch <= at.place.view().epoch && newest != at.place.view();
+bool authority_client::on_view(const authority_view& answer, const replica_step& step) {
+  if (answer.id < first_question_) return false;
+  const view& newest = answer.newest.view;
+  if (reading_ && reading_->id == answer.id) {
+    if (reading_->asked_at > step.place.adopted_at())
+      went_back_ = newest.epoch <= step.place.view().epoch && newest != step.place.view();
     reading_.reset();
     // A replica of the view notices a change when it renews its lease. All other nodes have to ask.
-    read_at_ = at.now + (!at.place.is_replica() ? at.config.silence_max / 4 : at.config.silence_max);
+    read_at_ = step.now + (!step.place.is_replica() ? step.config.silence_max / 4 : step.config.silence_max);
   }
-  return newest.chain == at.config.chain && !check_view(newest);
+  return newest.chain == step.config.chain && !check_view(newest);
 }
 
-void authority_client::compare_with_heard(const replica_step& at) {
-  const bool is_behind = heard_epoch_ > at.place.view().epoch;
+void authority_client::compare_with_heard(const replica_step& step) {
+  const bool is_behind = heard_epoch_ > step.place.view().epoch;
   heard_epoch_ = 0;
   // A peer mentioned a later epoch. It may not have been chosen yet when the authority answered, or the peer is wrong.
-  if (is_behind) read_at_ = std::min(read_at_, at.now + at.config.authority_timeout / 4);
+  if (is_behind) read_at_ = std::min(read_at_, step.now + step.config.authority_timeout / 4);
 }
 
-void authority_client::begin_lease(const replica_step& at) {
+void authority_client::begin_lease(const replica_step& step) {
   lease_.drop();
-  if (at.place.is_managed() && at.place.view().leases == lease_mode::endless) lease_.hold(at.now, duration::max());
-  if (renews_lease(at.place)) ask_lease(at);
+  if (step.place.is_managed() && step.place.view().leases == lease_mode::endless)
+    lease_.hold(step.now, duration::max());
+  if (renews_lease(step.place)) ask_lease(step);
 }
 
-question_id authority_client::ask_still(const replica_step& at) {
+question_id authority_client::confirm_epoch(const replica_step& step) {
   const question_id id = next_question_++;
-  at.out.ask(authority_renew{id, at.place.view().epoch});
+  step.out.ask(authority_renew{id, step.place.view().epoch});
   return id;
 }
 
-void authority_client::on_renewed(const authority_renewed& told, const replica_step& at) {
-  if (!told.yes) return refresh(at);
-  if (at.place.view().leases != lease_mode::none) lease_.granted(told.id, at.place.view().lease, at.now);
+void authority_client::on_renewed(const authority_renewed& answer, const replica_step& step) {
+  if (!answer.yes) return refresh(step);
+  if (step.place.view().leases != lease_mode::none) lease_.granted(answer.id, step.place.view().lease, step.now);
 }
 
-void authority_client::propose(const view& next, const replica_step& at) {
-  proposal_ = view_proposal{.cas = {next_question_++, at.now}};
-  ++at.counters.proposals;
-  if (mutant(mutation::early_before_adoption)) ask_quiet(next.epoch, {}, {}, at);
-  at.out.ask(authority_cas{proposal_->cas.id, at.place.view().epoch, next});
+void authority_client::propose(const view& next, const replica_step& step) {
+  proposal_ = view_proposal{.cas = {next_question_++, step.now}};
+  ++step.counters.proposals;
+  if (mutant(mutation::early_before_adoption)) ask_quiet(next.epoch, {}, {}, step);
+  step.out.ask(authority_cas{proposal_->cas.id, step.place.view().epoch, next});
 }
 
-bool authority_client::on_proposed(const authority_cas_done& told, const replica_step& at) {
-  if (!proposal_ || proposal_->cas.id != told.id) return false;
-  if (told.what == authority_cas_done::outcome::unknown || !told.now) {
+bool authority_client::on_proposed(const authority_cas_done& answer, const replica_step& step) {
+  if (!proposal_ || proposal_->cas.id != answer.id) return false;
+  if (answer.what == authority_cas_done::outcome::unknown || !answer.now) {
     proposal_->unresolved = true;
-    ask_newest(at);
+    ask_newest(step);
     return false;
   }
-  const bool is_newer = told.now->view.epoch > at.place.view().epoch && !check_view(told.now->view);
+  const bool is_newer = answer.now->view.epoch > step.place.view().epoch && !check_view(answer.now->view);
   if (is_newer) propose_pause_.reset();
   return is_newer;
 }
 
-void authority_client::give_up_proposal(const replica_step& at) {
+void authority_client::give_up_proposal(const replica_step& step) {
   proposal_.reset();
-  propose_at_ = at.now + propose_pause_.next(at.random);
+  propose_at_ = step.now + propose_pause_.next(step.random);
 }
 
 void authority_client::ask_quiet(std::uint64_t epoch, const ballot& chosen_in, const std::vector<replica_id>& readers,
-                                 const replica_step& at) {
-  asking_quiet_ = inquiry{next_question_++, at.now};
-  quiet_at_ = at.now + at.config.authority_timeout;
-  at.out.ask(authority_quiet{asking_quiet_->id, epoch, chosen_in,
-                             gate_length(at.place.view().lease, at.place.view().drift_ppm), readers});
+                                 const replica_step& step) {
+  asking_quiet_ = inquiry{next_question_++, step.now};
+  quiet_at_ = step.now + step.config.authority_timeout;
+  step.out.ask(authority_quiet{asking_quiet_->id, epoch, chosen_in,
+                               gate_length(step.place.view().lease, step.place.view().drift_ppm), readers});
 }
 
-bool authority_client::on_quieted(const authority_quieted& told, bool is_gated, const replica_step& at) {
-  if (!asking_quiet_ || asking_quiet_->id != told.id) return false;
+bool authority_client::on_quieted(const authority_quieted& answer, bool is_gated, const replica_step& step) {
+  if (!asking_quiet_ || asking_quiet_->id != answer.id) return false;
   asking_quiet_.reset();
-  if (is_gated && !told.yes) quiet_at_ = at.now + at.place.view().lease / 4 + duration{1};
-  return is_gated && told.yes;
+  if (is_gated && !answer.yes) quiet_at_ = step.now + step.place.view().lease / 4 + duration{1};
+  return is_gated && answer.yes;
 }
 
-void authority_client::expire(const replica_step& at) {
-  if (renews_lease(at.place) && lease_.next_question() <= at.now) ask_lease(at);
-  if (proposal_ && !proposal_->unresolved && proposal_->cas.asked_at + at.config.authority_timeout <= at.now) {
+void authority_client::expire(const replica_step& step) {
+  if (renews_lease(step.place) && lease_.next_question() <= step.now) ask_lease(step);
+  if (proposal_ && !proposal_->unresolved && proposal_->cas.asked_at + step.config.authority_timeout <= step.now) {
     proposal_->unresolved = true;
-    ask_newest(at);
+    ask_newest(step);
   }
-  if (read_at_ <= at.now) ask_newest(at);
+  if (read_at_ <= step.now) ask_newest(step);
 }
 
 time_point authority_client::next_deadline(const placement& place, const replica_config& config) const {
@@ -124,7 +125,7 @@ void authority_client::hash(detail::state_hash& into, time_point now, hash_scope
   if (proposal_) into.add_name(proposal_->cas.id).add(proposal_->cas.asked_at, now).add(proposal_->unresolved);
 }
 
-std::uint64_t authority_client::hash_of(const authority_question& asked, const still_questions& reads) const {
+std::uint64_t authority_client::hash_of(const authority_question& asked, const epoch_checks& reads) const {
   detail::state_hash into;
   into.add(asked.index());
   if (const auto* read = std::get_if<authority_read>(&asked)) {
@@ -139,8 +140,8 @@ std::uint64_t authority_client::hash_of(const authority_question& asked, const s
   return into.value();
 }
 
-void authority_client::ask_lease(const replica_step& at) {
-  lease_.asked(ask_still(at), at.now, at.place.view().lease);
+void authority_client::ask_lease(const replica_step& step) {
+  lease_.asked(confirm_epoch(step), step.now, step.place.view().lease);
 }
 
 }  // namespace artillery::replication

@@ -8,7 +8,7 @@
 #include "base/backoff.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/placement.hpp"
-#include "replication/reads/still_questions.hpp"
+#include "replication/reads/epoch_checks.hpp"
 #include "replication/replica_step.hpp"
 #include "replication/views/lease.hpp"
 #include "replication/views/opening.hpp"
@@ -30,20 +30,20 @@ public:
 
   // --- the newest view ---
 
-  void ask_newest(const replica_step& at);
+  void ask_newest(const replica_step& step);
   /// Likewise, unless such a request is in flight.
-  void refresh(const replica_step& at) {
-    if (!reading_) ask_newest(at);
+  void refresh(const replica_step& step) {
+    if (!reading_) ask_newest(step);
   }
   /// R3: a peer has mentioned this epoch, which may be a later one.
-  void heard_of(std::uint64_t epoch, const replica_step& at) {
-    if (!at.place.is_managed() || epoch <= at.place.view().epoch) return;
+  void on_later_epoch(std::uint64_t epoch, const replica_step& step) {
+    if (!step.place.is_managed() || epoch <= step.place.view().epoch) return;
     heard_epoch_ = std::max(heard_epoch_, epoch);
-    refresh(at);
+    refresh(step);
   }
   /// Returns whether the answer has a valid view of this chain. If so, call `compare_with_heard` after acting on it.
-  [[nodiscard]] bool on_view(const authority_view& told, const replica_step& at);
-  void compare_with_heard(const replica_step& at);
+  [[nodiscard]] bool on_view(const authority_view& answer, const replica_step& step);
+  void compare_with_heard(const replica_step& step);
   /// Whether the authority's newest view is before the one in force, or another one of that epoch.
   [[nodiscard]] bool went_back() const noexcept { return went_back_; }
 
@@ -51,8 +51,8 @@ public:
 
   [[nodiscard]] const replication::lease& lease() const noexcept { return lease_; }
   /// Whether the view needs a timed lease, and this replica has none.
-  [[nodiscard]] bool has_lapsed(const replica_step& at) const noexcept {
-    return at.place.view().leases == lease_mode::timed && lease_.until() <= at.now;
+  [[nodiscard]] bool has_lapsed(const replica_step& step) const noexcept {
+    return step.place.view().leases == lease_mode::timed && lease_.until() <= step.now;
   }
   [[nodiscard]] static bool renews_lease(const placement& place) noexcept {
     return place.is_managed() && place.is_replica() && place.view().leases == lease_mode::timed;
@@ -60,10 +60,10 @@ public:
   /// Holds a lease that came with a view that never changes.
   void hold_lease(time_point asked_at, duration length) noexcept { lease_.hold(asked_at, length); }
   /// Gets a new lease. Requests in flight are forgotten: a lease would count from the time at which they were sent.
-  void begin_lease(const replica_step& at);
+  void begin_lease(const replica_step& step);
   /// Asks whether the epoch is still in force.
-  [[nodiscard]] question_id ask_still(const replica_step& at);
-  void on_renewed(const authority_renewed& told, const replica_step& at);
+  [[nodiscard]] question_id confirm_epoch(const replica_step& step);
+  void on_renewed(const authority_renewed& answer, const replica_step& step);
 
   // --- proposals, one at a time ---
 
@@ -72,30 +72,30 @@ public:
   [[nodiscard]] time_point propose_at() const noexcept { return propose_at_; }
   void postpone_proposals(time_point until) noexcept { propose_at_ = std::max(propose_at_, until); }
   void hurry_proposals(time_point now) noexcept { propose_at_ = std::min(propose_at_, now); }
-  void propose(const view& next, const replica_step& at);
+  void propose(const view& next, const replica_step& step);
   /// Returns whether the answer has a view to adopt.
-  [[nodiscard]] bool on_proposed(const authority_cas_done& told, const replica_step& at);
+  [[nodiscard]] bool on_proposed(const authority_cas_done& answer, const replica_step& step);
   /// Whether a proposal with an unknown outcome was made before this request.
   [[nodiscard]] bool is_unresolved_before(question_id id) const noexcept {
     return proposal_ && proposal_->unresolved && id >= proposal_->cas.id;
   }
-  void give_up_proposal(const replica_step& at);
+  void give_up_proposal(const replica_step& step);
 
   // --- whether excluded readers still hold leases ---
 
   void ask_quiet(std::uint64_t epoch, const ballot& chosen_in, const std::vector<replica_id>& readers,
-                 const replica_step& at);
+                 const replica_step& step);
   [[nodiscard]] bool is_asking_quiet() const noexcept { return asking_quiet_.has_value(); }
   /// When to ask again.
   [[nodiscard]] time_point quiet_at() const noexcept { return quiet_at_; }
   /// Returns whether the gate ends. `is_gated`: this replica is a tail that has not opened.
-  [[nodiscard]] bool on_quieted(const authority_quieted& told, bool is_gated, const replica_step& at);
+  [[nodiscard]] bool on_quieted(const authority_quieted& answer, bool is_gated, const replica_step& step);
 
-  void expire(const replica_step& at);
+  void expire(const replica_step& step);
   [[nodiscard]] time_point next_deadline(const placement& place, const replica_config& config) const;
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
   /// Hashes what an answer to this request would be used for.
-  [[nodiscard]] std::uint64_t hash_of(const authority_question& asked, const still_questions& reads) const;
+  [[nodiscard]] std::uint64_t hash_of(const authority_question& asked, const epoch_checks& reads) const;
 
 private:
   struct inquiry {
@@ -107,7 +107,7 @@ private:
     bool unresolved = false;  // the outcome is unknown: the view may still be chosen
   };
 
-  void ask_lease(const replica_step& at);
+  void ask_lease(const replica_step& step);
 
   question_id next_question_ = 1;
   question_id first_question_ = 0;  // earlier ones went to the authority of another chain

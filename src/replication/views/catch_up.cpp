@@ -6,75 +6,76 @@
 
 namespace artillery::replication {
 
-bool catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& at) {
+bool catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
+                                  const replica_step& step) {
   if (!of_tail.branches || !durable.disk().on_disk()) return true;
   const branch_history of_chain{*of_tail.branches};
   if (of_chain.has_committed(data.known_committed(), of_tail.last) &&
       !of_chain.has_parted_from(durable.branches(), data.log().last()))
     return true;
-  if (!durable.save_unshared(of_chain, of_tail.last, data, at)) return false;
-  forget_all(data, durable, at);
+  if (!durable.save_unshared(of_chain, of_tail.last, data, step)) return false;
+  forget_all(data, durable, step);
   return true;
 }
 
-void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& at) {
-  if (!data.is_whole()) forget_all(data, durable, at);
+void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step) {
+  if (!data.is_whole()) forget_all(data, durable, step);
   offered_.emplace(of_tail.branches.value_or(std::vector<branch_point>{}));  // a tail of an older release sends none
-  if (data.log().last_seq() == 0 && of_tail.branches) follow_tail(durable, at);
+  if (data.log().last_seq() == 0 && of_tail.branches) follow_tail(durable, step);
   parts_taken_ = 0;
   // Unlike any position, so that the first one on this stream is always reported.
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};
 }
 
 checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, ledger& data, persistence& durable,
-                                           const replica_step& at) {
+                                           const replica_step& step) {
   const bool begins = part.what == checkpoint_part::stage::begin;
   if (begins != data.is_whole()) return checkpoint_verdict::malformed;
-  if (begins && !durable.save_unshared(offered_ ? *offered_ : durable.branches(), part.base, data, at))
+  if (begins && !durable.save_unshared(offered_ ? *offered_ : durable.branches(), part.base, data, step))
     return checkpoint_verdict::withheld;
   ++parts_taken_;
   if (begins) {
-    data.clear(at);
-    durable.clear(at);
-    follow_tail(durable, at);
+    data.clear(step);
+    durable.clear(step);
+    follow_tail(durable, step);
     objects_received_ = 0;
     base_ = part.base;
     data.begin_checkpoint();
-    durable.begin_checkpoint(base_, at);
+    durable.begin_checkpoint(base_, step);
   }
-  durable.persist(part, at);
-  if (!data.load(part, at)) return checkpoint_verdict::damaged;
+  durable.persist(part, step);
+  if (!data.load(part, step)) return checkpoint_verdict::damaged;
   objects_received_ += part.objects.size();
   if (part.what == checkpoint_part::stage::end) {
     data.end_checkpoint(base_);
-    durable.end_checkpoint(base_, at);
+    durable.end_checkpoint(base_, step);
   }
   return checkpoint_verdict::taken;
 }
 
-void catch_up::follow_tail(persistence& durable, const replica_step& at) {
-  if (offered_) durable.follow(*std::exchange(offered_, std::nullopt), at);
+void catch_up::follow_tail(persistence& durable, const replica_step& step) {
+  if (offered_) durable.follow(*std::exchange(offered_, std::nullopt), step);
 }
 
 void catch_up::report_position(const outgoing_link& to_tail, const ledger& data, const durability& disk,
-                               const replica_step& at) {
+                               const replica_step& step) {
   if (!to_tail.can_send()) return;
   // Without reports the tail soon sends no more. Otherwise this process would hold in memory what a slow disk has not
   // written yet.
-  if (disk.unwritten() > at.config.link_bytes_max) return;
+  if (disk.unwritten() > step.config.link_bytes_max) return;
   const version last = data.is_whole() ? data.log().last() : version{};
   // Nobody waits for the disk of a learner that has none.
   const std::uint64_t synced = disk.on_disk() ? std::min(disk.synced(), last.seq) : last.seq;
   const learner_position now{.last = last, .parts = parts_taken_, .synced = synced};
   if (now.last == reported_.last && now.parts == reported_.parts && now.synced == reported_.synced) return;
   reported_ = now;
-  at.send(to_tail.number(), now);
+  step.send(to_tail.number(), now);
 }
 
-void catch_up::forget_all(ledger& data, persistence& durable, const replica_step& at) {
-  data.clear(at);
+void catch_up::forget_all(ledger& data, persistence& durable, const replica_step& step) {
+  data.clear(step);
   parts_taken_ = 0;
-  durable.clear(at);
+  durable.clear(step);
 }
 
 void catch_up::hash(detail::state_hash& into) const {

@@ -29,19 +29,19 @@ public:
   /// R15: handles the tail's welcome, whether it admits this node or not. So a spare raises its alarm at once, too.
   /// Returns false if this node must stay out of the chain.
   [[nodiscard]] bool compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
-                                        const replica_step& at);
+                                        const replica_step& step);
   /// The tail has admitted this node on a new stream.
-  void begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& at);
+  void begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step);
   /// Throws `store_failure`. Call `repeat_part` before the part is passed again.
   [[nodiscard]] checkpoint_verdict on_checkpoint(checkpoint_part& part, ledger& data, persistence& durable,
-                                                 const replica_step& at);
+                                                 const replica_step& step);
   void repeat_part() noexcept { --parts_taken_; }
   /// This log is a part of the tail's from now on, so it has the same branch points.
-  void follow_tail(persistence& durable, const replica_step& at);
+  void follow_tail(persistence& durable, const replica_step& step);
   void report_position(const outgoing_link& to_tail, const ledger& data, const durability& disk,
-                       const replica_step& at);
+                       const replica_step& step);
   /// Erases this node's copy.
-  void forget_all(ledger& data, persistence& durable, const replica_step& at);
+  void forget_all(ledger& data, persistence& durable, const replica_step& step);
 
   /// Of the checkpoint that is partly received.
   [[nodiscard]] std::uint64_t objects_received() const noexcept { return objects_received_; }

@@ -18,13 +18,13 @@ void chain_restart::forget_view() {
   alone_epoch_ = 0;
 }
 
-void chain_restart::begin_election(const ledger& data, const replica_step& at) {
+void chain_restart::begin_election(const ledger& data, const replica_step& step) {
   // Any serving replica drops one that does not answer. That takes `failed_after` and one step of the authority.
-  const duration patience = 3 * at.config.failed_after + 2 * at.config.authority_timeout;
-  const auto spread = static_cast<std::uint64_t>(at.config.failed_after.count());
-  const duration drawn{static_cast<duration::rep>(at.random.below(spread))};
-  election_ = {at.place.view(), at.place.self(), data.log().last(), patience + drawn, at.now};
-  at.announce(event::kind::not_serving);
+  const duration patience = 3 * step.config.failed_after + 2 * step.config.authority_timeout;
+  const auto spread = static_cast<std::uint64_t>(step.config.failed_after.count());
+  const duration drawn{static_cast<duration::rep>(step.random.below(spread))};
+  election_ = {step.place.view(), step.place.self(), data.log().last(), patience + drawn, step.now};
+  step.announce(event::kind::not_serving);
 }
 
 bool chain_restart::is_proven_damaged(const welcome& peer, const authority_client& authority,
@@ -35,11 +35,11 @@ bool chain_restart::is_proven_damaged(const welcome& peer, const authority_clien
   return must_have_all && election_.proves_damage(peer);
 }
 
-std::optional<view> chain_restart::stand_alone(const authority_client& authority, const replica_step& at) {
-  const auto due = stands_alone_at(authority, at.place);
-  if (!due || at.now < *due) return std::nullopt;
-  election_.postpone(at.now + at.config.failed_after);
-  auto next = alone(at.place.view(), {at.place.self(), at.place.listens_at()});
+std::optional<view> chain_restart::stand_alone(const authority_client& authority, const replica_step& step) {
+  const auto due = stands_alone_at(authority, step.place);
+  if (!due || step.now < *due) return std::nullopt;
+  election_.postpone(step.now + step.config.failed_after);
+  auto next = alone(step.place.view(), {step.place.self(), step.place.listens_at()});
   if (next) alone_epoch_ = next->epoch;
   return next;
 }
@@ -55,14 +55,14 @@ std::optional<time_point> chain_restart::stands_alone_at(const authority_client&
   return due ? std::optional{std::max(*due, authority.propose_at())} : std::nullopt;
 }
 
-std::optional<errc> chain_restart::objection(const ledger& data, const replica_step& at) const {
-  if (at.place.is_replica()) return errc::chain_in_use;
-  if (!at.place.follows_views() || at.place.is_removed() || at.place.withholds() || at.place.view().epoch == 0 ||
-      at.place.listens_at().is_none())
+std::optional<errc> chain_restart::objection(const ledger& data, const replica_step& step) const {
+  if (step.place.is_replica()) return errc::chain_in_use;
+  if (!step.place.follows_views() || step.place.is_removed() || step.place.withholds() ||
+      step.place.view().epoch == 0 || step.place.listens_at().is_none())
     return errc::not_serving;
-  if (data.log().last().epoch > at.place.view().epoch)
+  if (data.log().last().epoch > step.place.view().epoch)
     return errc::stale_epoch;  // the log is of another chain, with later versions
-  const bool is_answered = replica_answered_at_ && *replica_answered_at_ + 2 * at.config.silence_max > at.now;
+  const bool is_answered = replica_answered_at_ && *replica_answered_at_ + 2 * step.config.silence_max > step.now;
   return is_answered ? std::optional{errc::chain_in_use} : std::nullopt;
 }
 
@@ -74,9 +74,10 @@ const member* chain_restart::still_to_ask(const placement& place) const noexcept
   return found == place.view().replicas.end() ? nullptr : &*found;
 }
 
-void chain_restart::note_answer(const welcome& peer, const replica_step& at) {
-  const bool is_reading = peer.status == reply_status::busy && includes_node(at.place.view().replicas, peer.from.node);
-  if (is_replica(at.place.view(), peer.from) || is_reading) replica_answered_at_ = at.now;
+void chain_restart::note_answer(const welcome& peer, const replica_step& step) {
+  const bool is_reading =
+      peer.status == reply_status::busy && includes_node(step.place.view().replicas, peer.from.node);
+  if (is_replica(step.place.view(), peer.from) || is_reading) replica_answered_at_ = step.now;
 }
 
 void chain_restart::note_unanswered(const endpoint& by) {

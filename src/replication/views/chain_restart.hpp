@@ -26,7 +26,7 @@ public:
 
   /// The view lists this replica, but it takes no part. It asks the other replicas to continue without it. If none
   /// serves, the one with the longest log continues alone.
-  void begin_election(const ledger& data, const replica_step& at);
+  void begin_election(const ledger& data, const replica_step& step);
   [[nodiscard]] bool asks_to_be_dropped(const placement& place) const noexcept {
     return place.is_passive() && election_.has_peers();
   }
@@ -35,19 +35,19 @@ public:
   [[nodiscard]] bool is_proven_damaged(const welcome& peer, const authority_client& authority,
                                        const placement& place) const;
   /// Returns the view of this replica alone, when it is time to propose it.
-  [[nodiscard]] std::optional<view> stand_alone(const authority_client& authority, const replica_step& at);
+  [[nodiscard]] std::optional<view> stand_alone(const authority_client& authority, const replica_step& step);
   [[nodiscard]] std::optional<time_point> stands_alone_at(const authority_client& authority,
                                                           const placement& place) const noexcept;
 
   // --- a requested restart ---
 
   /// Returns why this node cannot begin the chain again, if it cannot.
-  [[nodiscard]] std::optional<errc> objection(const ledger& data, const replica_step& at) const;
+  [[nodiscard]] std::optional<errc> objection(const ledger& data, const replica_step& step) const;
   /// A restart was requested, so each replica is asked once more.
   void ask_all_again() noexcept { unanswered_.clear(); }
   /// Returns a replica of this view that has not yet failed to answer since a restart was requested.
   [[nodiscard]] const member* still_to_ask(const placement& place) const noexcept;
-  void note_answer(const welcome& peer, const replica_step& at);
+  void note_answer(const welcome& peer, const replica_step& step);
   void note_unanswered(const endpoint& by);
   /// Returns when the chain begins again with this node. Nothing unless that was requested and no replica of the view
   /// answers.

@@ -9,7 +9,7 @@ namespace artillery::replication {
 
 void health_monitor::begin_epoch(time_point now) {
   evidence_ = {};
-  tell_lapse_at_ = now;
+  send_lapse_at_ = now;
 }
 
 void health_monitor::note_failed(const node_id& who) {
@@ -23,50 +23,51 @@ void health_monitor::note_answer_of(const node_id& who, time_point now) {
   answers_.push_back({who, now});
 }
 
-void health_monitor::note_pong(const connection& from, const link_table& links, const replica_step& at) {
+void health_monitor::note_pong(const connection& from, const link_table& links, const replica_step& step) {
   if (const accepted_link* const accepted = links.find(from.number)) {
-    if (accepted->role != link_role::client) note_answer_of(accepted->from.node, at.now);
-  } else if (at.place.has_successor()) {
-    const member& which = from.number == links.successor().number() ? at.place.successor() : at.place.tail();
-    note_answer_of(which.id.node, at.now);
+    if (accepted->role != link_role::client) note_answer_of(accepted->from.node, step.now);
+  } else if (step.place.has_successor()) {
+    const member& which = from.number == links.successor().number() ? step.place.successor() : step.place.tail();
+    note_answer_of(which.id.node, step.now);
   }
-  if (evidence_.seeks_live_peer_since && at.place.is_replica() && has_live_peer(links, at)) {
+  if (evidence_.seeks_live_peer_since && step.place.is_replica() && has_live_peer(links, step)) {
     evidence_.seeks_live_peer_since.reset();
-    at.announce(event::kind::replaced);
+    step.announce(event::kind::replaced);
   }
 }
 
-void health_monitor::hint(const node_id& about, peer_hint what, const link_table& links, const replica_step& at) {
+void health_monitor::hint(const node_id& about, peer_hint what, const link_table& links, const replica_step& step) {
   std::erase(evidence_.reported_failed, about);
   std::erase_if(evidence_.missed, [&](const node_since& of) { return of.who == about; });
   const bool is_gone = what == peer_hint::failed || what == peer_hint::left;
-  if (is_gone && at.place.follows_views()) note_failed(about);
-  if (what == peer_hint::missed && at.place.follows_views()) note_missed(about, links, at);
+  if (is_gone && step.place.follows_views()) note_failed(about);
+  if (what == peer_hint::missed && step.place.follows_views()) note_missed(about, links, step);
 }
 
-void health_monitor::judge_missed(const link_table& links, const replica_step& at) {
+void health_monitor::judge_missed(const link_table& links, const replica_step& step) {
   std::erase_if(evidence_.missed, [&](const node_since& missed) {
-    const auto found = answers(missed, links, at);
+    const auto found = answers(missed, links, step);
     if (found == false) note_failed(missed.who);
     return found.has_value();
   });
 }
 
 std::vector<replica_id> health_monitor::failed_members(const link_table& links, const join_requests& joins,
-                                                       const replica_step& at) const {
+                                                       const replica_step& step) const {
   std::vector<replica_id> failed;
   const auto is_over = [&](std::optional<time_point> since) {
-    return since && *since + at.config.failed_after <= at.now;
+    return since && *since + step.config.failed_after <= step.now;
   };
-  if (at.place.has_successor() && is_over(links.successor().down_since())) failed.push_back(at.place.successor().id);
-  if (at.place.has_successor() && is_over(links.to_tail().down_since())) failed.push_back(at.place.tail().id);
-  if (at.place.has_predecessor() && is_over(links.predecessor_gone_since()))
-    failed.push_back(at.place.predecessor().id);
+  if (step.place.has_successor() && is_over(links.successor().down_since()))
+    failed.push_back(step.place.successor().id);
+  if (step.place.has_successor() && is_over(links.to_tail().down_since())) failed.push_back(step.place.tail().id);
+  if (step.place.has_predecessor() && is_over(links.predecessor_gone_since()))
+    failed.push_back(step.place.predecessor().id);
   const auto is_said = [&](const node_id& who) {
     return std::find(evidence_.reported_failed.begin(), evidence_.reported_failed.end(), who) !=
            evidence_.reported_failed.end();
   };
-  for (const std::vector<member>* list : {&at.place.view().replicas, &at.place.view().learners}) {
+  for (const std::vector<member>* list : {&step.place.view().replicas, &step.place.view().learners}) {
     for (const member& each : *list) {
       // A node that asks to join under another name no longer holds what the listed process held. If the process that
       // asks has served before, the listed one is the later process.
@@ -78,9 +79,10 @@ std::vector<replica_id> health_monitor::failed_members(const link_table& links, 
   return failed;
 }
 
-bool health_monitor::may_drop(const view& next, link_table& links, const join_requests& joins, const replica_step& at) {
+bool health_monitor::may_drop(const view& next, link_table& links, const join_requests& joins,
+                              const replica_step& step) {
   std::vector<node_id> dropped;
-  for (const member& each : at.place.view().replicas) {
+  for (const member& each : step.place.view().replicas) {
     if (!is_replica(next, each.id)) dropped.push_back(each.id.node);
   }
   const auto is_in = [](const std::vector<node_id>& list, const node_id& who) {
@@ -92,29 +94,29 @@ bool health_monitor::may_drop(const view& next, link_table& links, const join_re
     return is_in(evidence_.reported_failed, who) || (asks != nullptr && !asks->has_served);
   };
   if (std::all_of(dropped.begin(), dropped.end(), is_known) || mutant(mutation::believes_own_links)) return true;
-  if (!evidence_.suspects_since) begin_suspecting(links, at);
-  if (links.is_short(at)) return false;
-  const time_point since = links.down_since(at.place).value_or(*evidence_.suspects_since);
+  if (!evidence_.suspects_since) begin_suspecting(links, step);
+  if (links.is_short(step)) return false;
+  const time_point since = links.down_since(step.place).value_or(*evidence_.suspects_since);
   // Nodes that are not replicas can show that this node's links work, but not that more copies remain on this side.
   const bool keeps_most = dropped.size() <= next.replicas.size();
   const bool is_answered = std::any_of(answers_.begin(), answers_.end(), [&](const node_since& answer) {
     const bool is_kept = includes_node(next.replicas, answer.who);
     return answer.since > since && (is_kept || (keeps_most && !is_in(dropped, answer.who)));
   });
-  return is_answered || *evidence_.suspects_since + at.config.failed_after + 2 * at.config.silence_max <= at.now;
+  return is_answered || *evidence_.suspects_since + step.config.failed_after + 2 * step.config.silence_max <= step.now;
 }
 
-void health_monitor::stop_suspecting(link_table& links, const replica_step& at) {
-  if (asks_predecessor(at.place)) links.to_tail().close(at.now, at.random, at.out);
+void health_monitor::stop_suspecting(link_table& links, const replica_step& step) {
+  if (asks_predecessor(step.place)) links.to_tail().close(step.now, step.random, step.out);
   evidence_.suspects_since.reset();
 }
 
-bool health_monitor::has_live_peer(const link_table& links, const replica_step& at) {
+bool health_monitor::has_live_peer(const link_table& links, const replica_step& step) {
   const bool is_asked =
-      std::exchange(evidence_.seeks_live_peer_since, evidence_.seeks_live_peer_since.value_or(at.now)).has_value();
-  if (!is_asked) links.ask_neighbours(at);
+      std::exchange(evidence_.seeks_live_peer_since, evidence_.seeks_live_peer_since.value_or(step.now)).has_value();
+  if (!is_asked) links.ask_neighbours(step);
   return std::any_of(answers_.begin(), answers_.end(), [&](const node_since& answer) {
-    return includes_node(at.place.view().replicas, answer.who) && answer.since > *evidence_.seeks_live_peer_since;
+    return includes_node(step.place.view().replicas, answer.who) && answer.since > *evidence_.seeks_live_peer_since;
   });
 }
 
@@ -122,74 +124,76 @@ std::optional<time_point> health_monitor::lapse_told_at(const lease& own, const 
                                                         const replica_config& config) const {
   const bool is_leased = place.follows_views() && place.is_replica() && place.view().leases == lease_mode::timed;
   if (!is_leased || place.has_one_replica()) return std::nullopt;
-  return std::max(std::max(own.until(), place.adopted_at()) + config.failed_after, tell_lapse_at_);
+  return std::max(std::max(own.until(), place.adopted_at()) + config.failed_after, send_lapse_at_);
 }
 
-void health_monitor::tell_lapse(const lease& own, bool blocks, const link_table& links, const replica_step& at) {
-  const auto due = lapse_told_at(own, at.place, at.config);
-  if (due && *due <= at.now) send_lapsed(links, at);
-  if (blocks && at.place.is_replica() && at.place.follows_views() && tell_lapse_at_ <= at.now) send_lapsed(links, at);
+void health_monitor::send_lapse(const lease& own, bool blocks, const link_table& links, const replica_step& step) {
+  const auto due = lapse_told_at(own, step.place, step.config);
+  if (due && *due <= step.now) send_lapsed(links, step);
+  if (blocks && step.place.is_replica() && step.place.follows_views() && send_lapse_at_ <= step.now)
+    send_lapsed(links, step);
 }
 
-void health_monitor::on_lapsed(bool is_successor, const lease& own, const durability& disk, const replica_step& at) {
+void health_monitor::on_lapsed(bool is_successor, const lease& own, const durability& disk, const replica_step& step) {
   if (disk.hangs()) return;  // perhaps all have the same disk
   // If this replica had no lease either, it may be the one that is cut off, or nobody could reach the authority.
-  const bool had_lease = own.until() > at.now && at.now - own.held_since() >= at.config.failed_after;
-  if (at.place.view().leases == lease_mode::timed && !had_lease) return;
-  ++at.counters.hints;
-  note_failed((is_successor ? at.place.successor() : at.place.predecessor()).id.node);
+  const bool had_lease = own.until() > step.now && step.now - own.held_since() >= step.config.failed_after;
+  if (step.place.view().leases == lease_mode::timed && !had_lease) return;
+  ++step.counters.hints;
+  note_failed((is_successor ? step.place.successor() : step.place.predecessor()).id.node);
 }
 
 void health_monitor::hash(detail::state_hash& into, time_point now) const {
-  into.add(tell_lapse_at_, now).add(evidence_.reported_failed.size());
+  into.add(send_lapse_at_, now).add(evidence_.reported_failed.size());
   for (const node_id& each : evidence_.reported_failed) into.add(each);
   for (const node_since& each : evidence_.missed) into.add(each.who).add(each.since, now);
   into.add(evidence_.suspects_since, now).add(evidence_.seeks_live_peer_since, now).add(answers_.size());
   for (const node_since& each : answers_) into.add(each.who).add(each.since, now);
 }
 
-void health_monitor::note_missed(const node_id& who, const link_table& links, const replica_step& at) {
+void health_monitor::note_missed(const node_id& who, const link_table& links, const replica_step& step) {
   // No copy is lost with a learner. A replica is judged only by its neighbours.
-  if (includes_node(at.place.view().learners, who)) return note_failed(who);
-  if (!at.place.has_link_to(who)) return;
-  if (evidence_.missed.size() < view_replicas_max) evidence_.missed.push_back({who, at.now});
-  judge_missed(links, at);  // earlier probes may be unanswered already
+  if (includes_node(step.place.view().learners, who)) return note_failed(who);
+  if (!step.place.has_link_to(who)) return;
+  if (evidence_.missed.size() < view_replicas_max) evidence_.missed.push_back({who, step.now});
+  judge_missed(links, step);  // earlier probes may be unanswered already
 }
 
 /// Returns whether the neighbour answers. Nothing while it still has time to. A node that was cut off and is back
 /// reports the others as failed, and the receivers accept that. A neighbour's own observation is more reliable.
-std::optional<bool> health_monitor::answers(const node_since& missed, const link_table& links, const replica_step& at) {
-  const duration patience = at.config.failed_after / 4;
-  bool is_gone = missed.since + patience <= at.now;
+std::optional<bool> health_monitor::answers(const node_since& missed, const link_table& links,
+                                            const replica_step& step) {
+  const duration patience = step.config.failed_after / 4;
+  bool is_gone = missed.since + patience <= step.now;
   const auto hears = [&](const outgoing_link& link, const member& other) {
     if (other.id.node != missed.who) return false;
-    if (!link.open() || link.unanswered_for(patience, at.now)) is_gone = true;
+    if (!link.open() || link.unanswered_for(patience, step.now)) is_gone = true;
     return link.open() && link.heard_since(missed.since);
   };
-  if (at.place.has_successor()) {
-    if (hears(links.successor(), at.place.successor()) || hears(links.to_tail(), at.place.tail())) return true;
+  if (step.place.has_successor()) {
+    if (hears(links.successor(), step.place.successor()) || hears(links.to_tail(), step.place.tail())) return true;
   }
-  if (at.place.has_predecessor() && at.place.predecessor().id.node == missed.who) {
+  if (step.place.has_predecessor() && step.place.predecessor().id.node == missed.who) {
     if (links.predecessor() != 0 && links.predecessor_heard() > missed.since) return true;
-    if (links.predecessor() == 0 || links.predecessor_heard() + at.config.silence_max + patience <= at.now)
+    if (links.predecessor() == 0 || links.predecessor_heard() + step.config.silence_max + patience <= step.now)
       is_gone = true;
   }
   return is_gone ? std::optional{false} : std::nullopt;
 }
 
-void health_monitor::begin_suspecting(link_table& links, const replica_step& at) {
-  evidence_.suspects_since = at.now;
-  links.ask_neighbours(at);
-  if (!asks_predecessor(at.place)) return;
-  links.to_tail() = links.link_to(at.place.predecessor());
-  links.connect(links.to_tail(), at);
+void health_monitor::begin_suspecting(link_table& links, const replica_step& step) {
+  evidence_.suspects_since = step.now;
+  links.ask_neighbours(step);
+  if (!asks_predecessor(step.place)) return;
+  links.to_tail() = links.link_to(step.place.predecessor());
+  links.connect(links.to_tail(), step);
 }
 
-void health_monitor::send_lapsed(const link_table& links, const replica_step& at) {
-  tell_lapse_at_ = at.now + at.config.failed_after / 2;
-  encode_bare(at.scratch, frame_kind::lapsed, at.place.epoch());
-  if (links.predecessor() != 0) at.send_encoded(links.predecessor());
-  if (at.place.has_successor() && links.successor().can_send()) at.send_encoded(links.successor().number());
+void health_monitor::send_lapsed(const link_table& links, const replica_step& step) {
+  send_lapse_at_ = step.now + step.config.failed_after / 2;
+  encode_bare(step.scratch, frame_kind::lapsed, step.place.epoch());
+  if (links.predecessor() != 0) step.send_encoded(links.predecessor());
+  if (step.place.has_successor() && links.successor().can_send()) step.send_encoded(links.successor().number());
 }
 
 }  // namespace artillery::replication

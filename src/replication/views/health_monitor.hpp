@@ -25,10 +25,10 @@ public:
   void note_failed(const node_id& who);
   void note_answer_of(const node_id& who, time_point now);
   /// An answer to a probe proves that the link works in both directions.
-  void note_pong(const connection& from, const link_table& links, const replica_step& at);
-  void hint(const node_id& about, peer_hint what, const link_table& links, const replica_step& at);
+  void note_pong(const connection& from, const link_table& links, const replica_step& step);
+  void hint(const node_id& about, peer_hint what, const link_table& links, const replica_step& step);
   /// Decides on the neighbours that others have missed, once they have answered or their time is over.
-  void judge_missed(const link_table& links, const replica_step& at);
+  void judge_missed(const link_table& links, const replica_step& step);
 
   // --- conclusions ---
 
@@ -36,19 +36,20 @@ public:
     return !evidence_.reported_failed.empty() || evidence_.suspects_since;
   }
   [[nodiscard]] std::vector<replica_id> failed_members(const link_table& links, const join_requests& joins,
-                                                       const replica_step& at) const;
+                                                       const replica_step& step) const;
   /// A node whose own links fail sees all others fail. So a replica that would drop others because of its links needs
   /// an answer from one of the rest. If it gets none, it waits, so that replicas that reach one another can continue
   /// without it.
-  [[nodiscard]] bool may_drop(const view& next, link_table& links, const join_requests& joins, const replica_step& at);
-  void stop_suspecting(link_table& links, const replica_step& at);
+  [[nodiscard]] bool may_drop(const view& next, link_table& links, const join_requests& joins,
+                              const replica_step& step);
+  void stop_suspecting(link_table& links, const replica_step& step);
   /// A tail opens no links. Before it drops its predecessor, it opens one to ask whether the predecessor answers.
   [[nodiscard]] bool asks_predecessor(const placement& place) const noexcept {
     return evidence_.suspects_since && place.is_tail() && place.has_predecessor();
   }
   /// Whether another replica is alive, too. A listed replica may have failed while its link is not down yet. So the
   /// neighbours are pinged, and their answers count at the next call.
-  [[nodiscard]] bool has_live_peer(const link_table& links, const replica_step& at);
+  [[nodiscard]] bool has_live_peer(const link_table& links, const replica_step& step);
 
   // --- a replica that asks its neighbours to continue without it ---
 
@@ -57,9 +58,9 @@ public:
   [[nodiscard]] std::optional<time_point> lapse_told_at(const lease& own, const placement& place,
                                                         const replica_config& config) const;
   /// Sends that report when it is due. `blocks`: the store keeps failing, or the disk hangs, which has the same remedy.
-  void tell_lapse(const lease& own, bool blocks, const link_table& links, const replica_step& at);
-  void postpone_lapse(time_point until) noexcept { tell_lapse_at_ = std::max(tell_lapse_at_, until); }
-  void on_lapsed(bool is_successor, const lease& own, const durability& disk, const replica_step& at);
+  void send_lapse(const lease& own, bool blocks, const link_table& links, const replica_step& step);
+  void postpone_lapse(time_point until) noexcept { send_lapse_at_ = std::max(send_lapse_at_, until); }
+  void on_lapsed(bool is_successor, const lease& own, const durability& disk, const replica_step& step);
 
   void hash(detail::state_hash& into, time_point now) const;
 
@@ -72,15 +73,15 @@ private:
     std::optional<time_point> seeks_live_peer_since;  // it looks for live replicas, to yield its node id
   };
 
-  void note_missed(const node_id& who, const link_table& links, const replica_step& at);
+  void note_missed(const node_id& who, const link_table& links, const replica_step& step);
   [[nodiscard]] static std::optional<bool> answers(const node_since& missed, const link_table& links,
-                                                   const replica_step& at);
-  void begin_suspecting(link_table& links, const replica_step& at);
-  void send_lapsed(const link_table& links, const replica_step& at);
+                                                   const replica_step& step);
+  void begin_suspecting(link_table& links, const replica_step& step);
+  void send_lapsed(const link_table& links, const replica_step& step);
 
   evidence evidence_;
   std::vector<node_since> answers_;  // when each other node last answered, oldest first
-  time_point tell_lapse_at_{};       // the earliest time to report the end of the lease to the neighbours
+  time_point send_lapse_at_{};       // the earliest time to report the end of the lease to the neighbours
 };
 
 }  // namespace artillery::replication

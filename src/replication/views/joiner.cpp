@@ -19,7 +19,7 @@ void joiner::forget_view() noexcept {
   settled_in_ = 0;
 }
 
-const member* joiner::begin(bool was_listed, bool is_first_view, placement& place, const replica_step& at) {
+const member* joiner::begin(bool was_listed, bool is_first_view, placement& place, const replica_step& step) {
   if (place.is_removed()) return nullptr;
   const bool learns = place.is_learner();
   const member* const rival = place.successor_in_place();
@@ -34,10 +34,10 @@ const member* joiner::begin(bool was_listed, bool is_first_view, placement& plac
   }
   if (!learns && (was_listed || is_displaced)) {
     place.remove();
-    at.announce(event::kind::removed);
+    step.announce(event::kind::removed);
     return nullptr;
   }
-  at.announce(learns ? event::kind::learning : event::kind::not_serving);
+  step.announce(learns ? event::kind::learning : event::kind::not_serving);
   return place.wants_feed() ? &place.tail() : nullptr;
 }
 
@@ -53,33 +53,33 @@ endpoint joiner::next_target(const member* preferred, const placement& place) {
   return (asks_tail ? place.tail() : place.view().replicas[attempt / 2 % others]).at;
 }
 
-void joiner::note_answer(const replica_id& by, placement& place, const replica_step& at) {
+void joiner::note_answer(const replica_id& by, placement& place, const replica_step& step) {
   if (by.node != place.self().node) {
     // A later process of the tail's node is not the tail, so other replicas are still asked, too.
     if (same_replica(by, place.tail().id)) attempts_ = 0;
     return;
   }
   const bool is_other = by.incarnation != place.self().incarnation;
-  if (rival_at_) return end_rivalry(is_other, place, at);
+  if (rival_at_) return end_rivalry(is_other, place, step);
   // Another process of this node answered, so it is alive. It is not replaced while it holds the only copy.
-  if (is_other && place.wants_feed() && place.has_one_replica()) report_contest(by, at);
+  if (is_other && place.wants_feed() && place.has_one_replica()) report_contest(by, step);
 }
 
-bool joiner::gives_up_on_rival(placement& place, const replica_step& at) {
+bool joiner::gives_up_on_rival(placement& place, const replica_step& step) {
   constexpr std::uint32_t attempts_max = 3;
   if (!rival_at_ || attempts_ < attempts_max) return false;
-  end_rivalry(false, place, at);
+  end_rivalry(false, place, step);
   return true;
 }
 
-bool joiner::meets_rival(const hello& peer, health_monitor& health, const link_table& links, const replica_step& at) {
-  const replica_id& self = at.place.self();
-  const bool is_earlier = peer.former != 0 && at.place.former() == 0;
+bool joiner::meets_rival(const hello& peer, health_monitor& health, const link_table& links, const replica_step& step) {
+  const replica_id& self = step.place.self();
+  const bool is_earlier = peer.former != 0 && step.place.former() == 0;
   if (peer.from.node != self.node || peer.from.incarnation <= self.incarnation || is_earlier) return false;
-  if (!at.place.is_replica() || health.has_live_peer(links, at) || mutant(mutation::last_copy_gives_way)) {
-    at.announce(event::kind::replaced);
+  if (!step.place.is_replica() || health.has_live_peer(links, step) || mutant(mutation::last_copy_gives_way)) {
+    step.announce(event::kind::replaced);
   } else {
-    report_contest(peer.from, at);
+    report_contest(peer.from, step);
   }
   return true;
 }
@@ -91,15 +91,15 @@ void joiner::hash(detail::state_hash& into, const placement& place) const {
   into.add(settled_in_).add(rival_at_ ? attempts_ : attempts_ % round).add(told_contested_).add(rival_at_.has_value());
 }
 
-void joiner::end_rivalry(bool is_there, placement& place, const replica_step& at) {
+void joiner::end_rivalry(bool is_there, placement& place, const replica_step& step) {
   rival_at_.reset();
   place.remove();
   if (!is_there) settled_in_ = place.view().epoch;
-  at.announce(is_there ? event::kind::replaced : event::kind::removed);
+  step.announce(is_there ? event::kind::replaced : event::kind::removed);
 }
 
-void joiner::report_contest(const replica_id& with, const replica_step& at) {
-  if (!std::exchange(told_contested_, true)) at.announce(event::kind::node_id_contested, with);
+void joiner::report_contest(const replica_id& with, const replica_step& step) {
+  if (!std::exchange(told_contested_, true)) step.announce(event::kind::node_id_contested, with);
 }
 
 }  // namespace artillery::replication

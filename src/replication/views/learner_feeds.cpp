@@ -42,32 +42,32 @@ void place_learner(learner_feed& feed, const learner_position& stands, const led
   feed.synced = stands.synced;
 }
 
-void send_checkpoint_base(learner_feed& feed, const ledger& data, const replica_step& at) {
-  ++at.counters.checkpoints;
+void send_checkpoint_base(learner_feed& feed, const ledger& data, const replica_step& step) {
+  ++step.counters.checkpoints;
   feed.state = learner_feed::phase::checkpoint;
   if (!mutant(mutation::checkpoint_without_sessions)) feed.sessions = data.sessions().rows();
   for (session_row& row : feed.sessions) drop_large_outcomes(effects_of_version(feed.version), row);
   feed.next_part = 0;
   feed.next_from.clear();
-  feed.parts = at.objects.parts();
+  feed.parts = step.objects.parts();
   // With a disk there are records that are not committed yet. They follow the checkpoint. The sessions already include
   // them, and count each record only once.
   feed.sent = data.log().committed().seq;
   feed.position = data.log().committed().seq;  // the records after this one stay in memory
   feed.told = 0;
   ++feed.parts_sent;
-  at.send(feed.stream, checkpoint_part{.base = data.log().committed(), .sessions = {}, .objects = {}});
+  step.send(feed.stream, checkpoint_part{.base = data.log().committed(), .sessions = {}, .objects = {}});
 }
 
 /// Returns the next frame of a checkpoint. Nothing while the objects for it are being copied.
 std::optional<checkpoint_part> next_checkpoint_part(learner_feed& feed, const ledger& data, copy_id& next_copy,
-                                                    const replica_step& at) {
+                                                    const replica_step& step) {
   checkpoint_part part;
   std::size_t weight = 0;
   const auto fill = [&](auto& from, auto& into) {
     while (!from.empty() && into.size() < checkpoint_items_max) {
       weight += weight_of(from.front());
-      if (!into.empty() && weight > at.config.append_bytes_max) break;
+      if (!into.empty() && weight > step.config.append_bytes_max) break;
       into.push_back(std::move(from.front()));
       from.pop_front();
     }
@@ -78,9 +78,9 @@ std::optional<checkpoint_part> next_checkpoint_part(learner_feed& feed, const le
     return part;
   }
   if (feed.copying != 0) return std::nullopt;
-  if (feed.objects.empty() && feed.next_part < at.objects.parts()) {
+  if (feed.objects.empty() && feed.next_part < step.objects.parts()) {
     feed.copying = next_copy++;
-    at.out.copy({feed.copying, feed.next_part, std::exchange(feed.next_from, {}), data.commit()});
+    step.out.copy({feed.copying, feed.next_part, std::exchange(feed.next_from, {}), data.commit()});
     return std::nullopt;
   }
   part.what = feed.objects.empty() ? checkpoint_part::stage::end : checkpoint_part::stage::objects;
@@ -88,52 +88,52 @@ std::optional<checkpoint_part> next_checkpoint_part(learner_feed& feed, const le
   return part;
 }
 
-void send_checkpoint_parts(learner_feed& feed, const ledger& data, copy_id& next_copy, const replica_step& at) {
+void send_checkpoint_parts(learner_feed& feed, const ledger& data, copy_id& next_copy, const replica_step& step) {
   while (feed.takes_parts()) {
-    const std::optional<checkpoint_part> part = next_checkpoint_part(feed, data, next_copy, at);
+    const std::optional<checkpoint_part> part = next_checkpoint_part(feed, data, next_copy, step);
     if (!part) return;
     ++feed.parts_sent;
-    at.send(feed.stream, *part);
+    step.send(feed.stream, *part);
     if (part->what != checkpoint_part::stage::end) continue;
     feed.state = learner_feed::phase::records;
     return;
   }
 }
 
-void send_backlog(learner_feed& feed, const ledger& data, const replica_step& at) {
-  while (!feed.congested && feed.sent < data.log().last_seq() && feed.in_flight < at.config.link_bytes_max) {
+void send_backlog(learner_feed& feed, const ledger& data, const replica_step& step) {
+  while (!feed.congested && feed.sent < data.log().last_seq() && feed.in_flight < step.config.link_bytes_max) {
     const std::uint64_t first = feed.sent + 1;
     const bool are_committed = first <= data.log().committed().seq;
     const auto committed = are_committed ? data.log().committed_after(feed.sent) : std::vector<record>{};
     const std::uint64_t end = are_committed ? first + committed.size() : data.log().last_seq() + 1;
-    append_encoder records{at.scratch, at.place.epoch(), first, feed.version};
+    append_encoder records{step.scratch, step.place.epoch(), first, feed.version};
     for (std::uint64_t seq = first; seq < end && records.count() < append_records_max; ++seq) {
       const record& next = are_committed ? committed[static_cast<std::size_t>(seq - first)] : data.log().at(seq).record;
-      if (records.count() > 0 && records.size() + next.weight() > at.config.append_bytes_max) break;
+      if (records.count() > 0 && records.size() + next.weight() > step.config.append_bytes_max) break;
       records.add(next);
     }
     records.finish();
     feed.sends(records.count(), records.size());
-    ++at.counters.append_frames;
-    at.send_encoded(feed.stream);
+    ++step.counters.append_frames;
+    step.send_encoded(feed.stream);
   }
   const std::uint64_t committed = std::min(data.commit(), feed.sent);
   if (feed.told >= committed || feed.congested) return;
   feed.told = committed;
-  encode_committed(at.scratch, at.place.epoch(), committed);
-  at.send_encoded(feed.stream);
+  encode_committed(step.scratch, step.place.epoch(), committed);
+  step.send_encoded(feed.stream);
 }
 
 }  // namespace
 
-void learner_feeds::begin_epoch(const link_table& links, const replica_step& at) {
+void learner_feeds::begin_epoch(const link_table& links, const replica_step& step) {
   std::vector<learner_feed> before = std::exchange(feeds_, {});
-  if (!at.place.is_tail()) return;
-  for (const member& each : at.place.view().learners) {
+  if (!step.place.is_tail()) return;
+  for (const member& each : step.place.view().learners) {
     const auto known =
         std::find_if(before.begin(), before.end(), [&](const learner_feed& f) { return f.id == each.id; });
     feeds_.push_back({.id = each.id,
-                      .since = at.now,
+                      .since = step.now,
                       .path = links.link_to(each),
                       .sessions = {},
                       .next_from = {},
@@ -173,7 +173,7 @@ void learner_feeds::link_changed(std::uint64_t stream, link_state state) noexcep
   }
 }
 
-void learner_feeds::lost(const accepted_link& link, const replica_step& at) {
+void learner_feeds::lost(const accepted_link& link, const replica_step& step) {
   learner_feed* const found = find(link.from);
   if (found == nullptr || found->stream != link.key) return;
   learner_feed& feed = *found;
@@ -182,17 +182,17 @@ void learner_feeds::lost(const accepted_link& link, const replica_step& at) {
   const bool refuses = link.version < stream_version_with_settings && was_fed && !gets_on;
   feed.refusals = refuses ? feed.refusals + 1 : 0;
   feed.stood = feed.position;
-  feed.lost(at.now);
+  feed.lost(step.now);
   if (feed.refusals < refusal::times_max || feed.lags) return;
   feed.lags = true;
-  ++at.counters.learners_expelled;
+  ++step.counters.learners_expelled;
 }
 
-void learner_feeds::tell_refusals(const replica_step& at) {
+void learner_feeds::send_refusals(const replica_step& step) {
   for (learner_feed& feed : feeds_) {
     if (feed.refusals < refusal::times_max) continue;
     feed.refusals = 0;
-    at.out.deliver({.what = event::kind::value_refused, .epoch = at.place.epoch(), .other = feed.id});
+    step.out.deliver({.what = event::kind::value_refused, .epoch = step.place.epoch(), .other = feed.id});
   }
 }
 
@@ -213,15 +213,15 @@ bool learner_feeds::on_position(std::uint64_t stream, const learner_position& po
 }
 
 bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
-                                const replica_step& at) {
-  const bool is_settled = data.log().empty() || at.place.waits_for_disks();
+                                const replica_step& step) {
+  const bool is_settled = data.log().empty() || step.place.waits_for_disks();
   try {
-    if (feed.state == learner_feed::phase::waits && tail_commits && is_settled) send_checkpoint_base(feed, data, at);
-    if (feed.state == learner_feed::phase::checkpoint) send_checkpoint_parts(feed, data, next_copy, at);
+    if (feed.state == learner_feed::phase::waits && tail_commits && is_settled) send_checkpoint_base(feed, data, step);
+    if (feed.state == learner_feed::phase::checkpoint) send_checkpoint_parts(feed, data, next_copy, step);
   } catch (const store_failure&) {
     return false;
   }
-  if (feed.state == learner_feed::phase::records) send_backlog(feed, data, at);
+  if (feed.state == learner_feed::phase::records) send_backlog(feed, data, step);
   return true;
 }
 
@@ -258,25 +258,25 @@ learner_feed* learner_feeds::trim_log(ledger& data, const replica_config& config
 }
 
 bool learner_feeds::seems_unreachable(const learner_feed& feed, const link_table& links,
-                                      const replica_step& at) noexcept {
+                                      const replica_step& step) noexcept {
   const std::optional<time_point> since = feed.path.down_since();
   const bool was_tried = since && *since != time_point::min();
-  return feed.is_to_be_reached() && was_tried && *since + at.config.failed_after <= at.now && !links.is_short(at);
+  return feed.is_to_be_reached() && was_tried && *since + step.config.failed_after <= step.now && !links.is_short(step);
 }
 
-void learner_feeds::report_if_unreachable(const learner_feed& feed, const link_table& links, const replica_step& at) {
+void learner_feeds::report_if_unreachable(const learner_feed& feed, const link_table& links, const replica_step& step) {
   const bool is_reported = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) > 0;
-  if (is_reported || !seems_unreachable(feed, links, at)) return;
+  if (is_reported || !seems_unreachable(feed, links, step)) return;
   if (unreachable_.size() == view_replicas_max) unreachable_.erase(unreachable_.begin());
   unreachable_.push_back(feed.id.node);
-  at.out.deliver(
-      {.what = event::kind::learner_unreachable, .epoch = at.place.epoch(), .other = feed.id, .at = feed.path.to()});
+  step.out.deliver(
+      {.what = event::kind::learner_unreachable, .epoch = step.place.epoch(), .other = feed.id, .at = feed.path.to()});
 }
 
-void learner_feeds::note_reached(learner_feed& feed, const replica_id& by, const replica_step& at) {
+void learner_feeds::note_reached(learner_feed& feed, const replica_id& by, const replica_step& step) {
   feed.is_reached = by.node == feed.id.node;
   if (feed.is_reached) std::erase(unreachable_, by.node);
-  feed.path.close(at.now, at.random, at.out);
+  feed.path.close(step.now, step.random, step.out);
 }
 
 void learner_feeds::describe(replica_status& into, const ledger& data) const {

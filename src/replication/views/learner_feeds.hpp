@@ -18,7 +18,7 @@ namespace artillery::replication {
 class learner_feeds {
 public:
   /// A replica that was the tail before continues from where its learners stand.
-  void begin_epoch(const link_table& links, const replica_step& at);
+  void begin_epoch(const link_table& links, const replica_step& step);
 
   [[nodiscard]] bool empty() const noexcept { return feeds_.empty(); }
   void clear() noexcept { feeds_.clear(); }
@@ -35,8 +35,8 @@ public:
   void link_changed(std::uint64_t stream, link_state state) noexcept;
   /// A learner of an older release ends its stream at a value above its own limit. Synchronising it would fail again
   /// and again, so it is expelled and kept out, longer each time.
-  void lost(const accepted_link& link, const replica_step& at);
-  void tell_refusals(const replica_step& at);
+  void lost(const accepted_link& link, const replica_step& step);
+  void send_refusals(const replica_step& step);
 
   // --- synchronisation ---
 
@@ -44,7 +44,7 @@ public:
   [[nodiscard]] bool on_position(std::uint64_t stream, const learner_position& position, const ledger& data);
   /// Sends what the learner lacks and has room for. Returns false if the store failed, so that it must be expelled.
   [[nodiscard]] static bool synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
-                                        const replica_step& at);
+                                        const replica_step& step);
   /// Returns the learner that waits for this copy of objects, if one still does.
   [[nodiscard]] learner_feed* awaiting(copy_id which) noexcept;
   void copied(copy_id which, copied_range result);
@@ -57,11 +57,11 @@ public:
   /// Whether a learner that is connected to this tail has not answered at its address for long. The address is probably
   /// wrong or blocked.
   [[nodiscard]] static bool seems_unreachable(const learner_feed& feed, const link_table& links,
-                                              const replica_step& at) noexcept;
+                                              const replica_step& step) noexcept;
   /// Delivers an event if so, once for each node.
-  void report_if_unreachable(const learner_feed& feed, const link_table& links, const replica_step& at);
+  void report_if_unreachable(const learner_feed& feed, const link_table& links, const replica_step& step);
   /// A process has answered at a learner's address.
-  void note_reached(learner_feed& feed, const replica_id& by, const replica_step& at);
+  void note_reached(learner_feed& feed, const replica_id& by, const replica_step& step);
 
   [[nodiscard]] std::optional<time_point> next_deadline() const {
     std::optional<time_point> next;

@@ -52,16 +52,16 @@ std::optional<errc> objection_to_change(const view_change& what, std::optional<e
 }  // namespace
 
 bool reconfiguration::request(request_id id, const view_change& what, std::optional<time_point> deadline,
-                              std::optional<errc> against_restart, const replica_step& at) {
-  if (const auto objection = objection_to_change(what, against_restart, at.place);
+                              std::optional<errc> against_restart, const replica_step& step) {
+  if (const auto objection = objection_to_change(what, against_restart, step.place);
       objection || changes_.size() == changes_max) {
-    at.out.changed(id, objection.value_or(errc::busy));
+    step.out.changed(id, objection.value_or(errc::busy));
     return false;
   }
   const bool is_of_view = what.epoch != 0 && !mutant(mutation::restarts_any_view);
-  changes_.push_back({id, what, deadline, at.now, is_of_view ? what.epoch : at.place.view().epoch});
+  changes_.push_back({id, what, deadline, step.now, is_of_view ? what.epoch : step.place.view().epoch});
   if (what.what == view_change::kind::repair) {
-    next_look_ = at.now;
+    next_look_ = step.now;
     repair_.forgive();
   }
   return true;
@@ -71,18 +71,18 @@ void reconfiguration::cancel(request_id request) {
   std::erase_if(changes_, [request](const asked_change& each) { return each.request == request; });
 }
 
-void reconfiguration::settle(std::optional<errc> against_restart, const replica_step& at) {
+void reconfiguration::settle(std::optional<errc> against_restart, const replica_step& step) {
   std::vector<asked_change> asked = std::exchange(changes_, {});
   for (const asked_change& each : asked) {
-    const bool has_restarted = each.what.what == view_change::kind::restart && at.place.is_listed_as_replica();
-    if (has_restarted || is_done(at.place.view(), each.what)) {
-      at.out.changed(each.request, {});
-    } else if (each.what.what == view_change::kind::restart && each.asked_in != at.place.view().epoch) {
-      at.out.changed(each.request, errc::chain_in_use);  // another view was chosen
-    } else if (const auto objection = objection_to_change(each.what, against_restart, at.place)) {
-      at.out.changed(each.request, *objection);
-    } else if (each.deadline && *each.deadline <= at.now) {
-      at.out.changed(each.request, errc::timed_out);
+    const bool has_restarted = each.what.what == view_change::kind::restart && step.place.is_listed_as_replica();
+    if (has_restarted || is_done(step.place.view(), each.what)) {
+      step.out.changed(each.request, {});
+    } else if (each.what.what == view_change::kind::restart && each.asked_in != step.place.view().epoch) {
+      step.out.changed(each.request, errc::chain_in_use);  // another view was chosen
+    } else if (const auto objection = objection_to_change(each.what, against_restart, step.place)) {
+      step.out.changed(each.request, *objection);
+    } else if (each.deadline && *each.deadline <= step.now) {
+      step.out.changed(each.request, errc::timed_out);
     } else {
       changes_.push_back(each);
     }
@@ -114,35 +114,38 @@ void reconfiguration::hint(const node_id& about, peer_hint what, time_point now)
   if (what == peer_hint::present) repair_.returned(about);
 }
 
-bool reconfiguration::takes_look(const replica_step& at) noexcept {
-  if (at.now < next_look_) return false;
-  next_look_ = at.now + at.config.failed_after / 4;
+bool reconfiguration::takes_look(const replica_step& step) noexcept {
+  if (step.now < next_look_) return false;
+  next_look_ = step.now + step.config.failed_after / 4;
   return true;
 }
 
 std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed, const join_requests& joins,
                                                  const learner_feeds& feeds, const link_table& links,
-                                                 const settings_exchange& settings, const replica_step& at) const {
-  chain_health seen{
-      .self = at.place.self(), .failed = std::move(failed), .candidates = {}, .tail_opened = at.place.tail_opened()};
+                                                 const settings_exchange& settings, const replica_step& step) const {
+  chain_health seen{.self = step.place.self(),
+                    .failed = std::move(failed),
+                    .candidates = {},
+                    .tail_opened = step.place.tail_opened()};
   for (const learner_feed& feed : feeds) {
     const bool is_in_the_way =
-        learner_feeds::seems_unreachable(feed, links, at) && is_wanted_by_others(feed, joins, at);
-    const bool is_away = feed.stream == 0 && feed.since + at.config.failed_after <= at.now;
-    if (feed.lags || is_in_the_way || is_away || settings.cannot_store(feed.id.node, at.place))
+        learner_feeds::seems_unreachable(feed, links, step) && is_wanted_by_others(feed, joins, step);
+    const bool is_away = feed.stream == 0 && feed.since + step.config.failed_after <= step.now;
+    if (feed.lags || is_in_the_way || is_away || settings.cannot_store(feed.id.node, step.place))
       seen.failed.push_back(feed.id);
   }
   for (const candidate& each : joins.candidates()) {
-    if (!settings.cannot_store(each.who.id.node, at.place)) seen.candidates.push_back(each.who);
+    if (!settings.cannot_store(each.who.id.node, step.place)) seen.candidates.push_back(each.who);
   }
-  return repair_.next_step(at.place.view(), seen, at.now);
+  return repair_.next_step(step.place.view(), seen, step.now);
 }
 
-bool reconfiguration::may_end_first_epoch(const link_table& links, const replica_step& at) noexcept {
-  if (!at.place.is_new_chain() || !at.place.tail_opened()) return false;
-  const time_point patience_over = at.place.adopted_at() + at.config.failed_after + 2 * at.config.silence_max;
-  return at.place.is_head() || (at.place.is_tail() && links.predecessor() != 0 &&
-                                std::max(links.predecessor_since() + at.config.silence_max, patience_over) <= at.now);
+bool reconfiguration::may_end_first_epoch(const link_table& links, const replica_step& step) noexcept {
+  if (!step.place.is_new_chain() || !step.place.tail_opened()) return false;
+  const time_point patience_over = step.place.adopted_at() + step.config.failed_after + 2 * step.config.silence_max;
+  return step.place.is_head() ||
+         (step.place.is_tail() && links.predecessor() != 0 &&
+          std::max(links.predecessor_since() + step.config.silence_max, patience_over) <= step.now);
 }
 
 std::optional<time_point> reconfiguration::next_deadline(const placement& place) const {
@@ -159,10 +162,10 @@ void reconfiguration::hash(detail::state_hash& into, time_point now) const {
 
 /// Whether another node that could be admitted waits for the place of this learner.
 bool reconfiguration::is_wanted_by_others(const learner_feed& feed, const join_requests& joins,
-                                          const replica_step& at) const {
+                                          const replica_step& step) const {
   return std::any_of(joins.candidates().begin(), joins.candidates().end(), [&](const candidate& other) {
     const node_id& node = other.who.id.node;
-    return node != feed.id.node && !is_kept_out(at.place.view(), node) && !repair_.kept_out_until(node, at.now);
+    return node != feed.id.node && !is_kept_out(step.place.view(), node) && !repair_.kept_out_until(node, step.now);
   });
 }
 

@@ -34,10 +34,10 @@ public:
 
   /// Returns false if the change was refused.
   [[nodiscard]] bool request(request_id id, const view_change& what, std::optional<time_point> deadline,
-                             std::optional<errc> against_restart, const replica_step& at);
+                             std::optional<errc> against_restart, const replica_step& step);
   void cancel(request_id request);
   /// Answers the changes that are done or have become impossible. Called after each step and each new view.
-  void settle(std::optional<errc> against_restart, const replica_step& at);
+  void settle(std::optional<errc> against_restart, const replica_step& step);
   [[nodiscard]] bool has_requests() const noexcept { return !changes_.empty(); }
   /// When the oldest open request for a restart was made.
   [[nodiscard]] std::optional<time_point> restart_asked_at() const noexcept;
@@ -47,17 +47,19 @@ public:
 
   // --- repair ---
 
-  void begin_epoch(const view& before, const replica_step& at) { repair_.followed(before, at.place.view(), at.now); }
+  void begin_epoch(const view& before, const replica_step& step) {
+    repair_.followed(before, step.place.view(), step.now);
+  }
   void hint(const node_id& about, peer_hint what, time_point now);
   /// Returns whether the regular look at the chain is due. If so, sets the time for the next one.
-  [[nodiscard]] bool takes_look(const replica_step& at) noexcept;
+  [[nodiscard]] bool takes_look(const replica_step& step) noexcept;
   /// Returns a view without the `failed` members and the learners that make no progress, or one with a new learner.
   [[nodiscard]] std::optional<view> repair_step(std::vector<replica_id> failed, const join_requests& joins,
                                                 const learner_feeds& feeds, const link_table& links,
-                                                const settings_exchange& settings, const replica_step& at) const;
+                                                const settings_exchange& settings, const replica_step& step) const;
   /// The head ends the first epoch. A head of the first release does not: it writes in that epoch. Then the tail ends
   /// it, once it can tell that it holds what the others hold. It can tell because its predecessor keeps the link to it.
-  [[nodiscard]] static bool may_end_first_epoch(const link_table& links, const replica_step& at) noexcept;
+  [[nodiscard]] static bool may_end_first_epoch(const link_table& links, const replica_step& step) noexcept;
   [[nodiscard]] std::vector<readmission> readmissions() const { return repair_.readmissions(); }
 
   [[nodiscard]] std::optional<time_point> next_deadline(const placement& place) const;
@@ -65,7 +67,7 @@ public:
 
 private:
   [[nodiscard]] bool is_wanted_by_others(const learner_feed& feed, const join_requests& joins,
-                                         const replica_step& at) const;
+                                         const replica_step& step) const;
 
   std::vector<asked_change> changes_;  // oldest first
   repair repair_;

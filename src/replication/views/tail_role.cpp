@@ -20,62 +20,64 @@ tail_state tail_role::state(const placement& place) const noexcept {
   return opening_.is_open() ? tail_state::open : tail_state::waiting_for_leases;
 }
 
-bool tail_role::begin_epoch(const view_transition& from, authority_client& authority, const replica_step& at) {
+bool tail_role::begin_epoch(const view_transition& from, authority_client& authority, const replica_step& step) {
   promoting_.reset();
-  if (!at.place.is_tail()) {
+  if (!step.place.is_tail()) {
     opening_.end();
     return false;
   }
   const bool had_right = from.was_tail && (opening_.keeps_right() || mutant(mutation::right_by_position));
   const bool left_out = mutant(mutation::no_gate) || (from.was_learner && mutant(mutation::append_without_gate));
-  const bool gated = has_gate(at.place.view()) && !left_out;
-  opening_.begin(had_right, gated ? at.now + gate_length(at.place.view().lease, at.place.view().drift_ppm) : at.now);
+  const bool gated = has_gate(step.place.view()) && !left_out;
+  opening_.begin(had_right,
+                 gated ? step.now + gate_length(step.place.view().lease, step.place.view().drift_ppm) : step.now);
   awaited_.clear();
   if (!gated) return true;
-  ++at.counters.gates_waited;
-  awaited_ = at.place.view().readers;
-  std::erase_if(awaited_, [&](const replica_id& reader) { return is_replica(at.place.view(), reader); });
+  ++step.counters.gates_waited;
+  awaited_ = step.place.view().readers;
+  std::erase_if(awaited_, [&](const replica_id& reader) { return is_replica(step.place.view(), reader); });
   if (mutant(mutation::early_before_adoption) && authority.is_asking_quiet()) return false;
-  authority.ask_quiet(at.place.view().epoch, at.place.chosen_in(), awaited_, at);
+  authority.ask_quiet(step.place.view().epoch, step.place.chosen_in(), awaited_, step);
   return false;
 }
 
-void tail_role::ask_quiet(authority_client& authority, const replica_step& at) const {
-  if (is_gated(at.place) && !awaited_.empty() && authority.quiet_at() <= at.now)
-    authority.ask_quiet(at.place.view().epoch, at.place.chosen_in(), awaited_, at);
+void tail_role::ask_quiet(authority_client& authority, const replica_step& step) const {
+  if (is_gated(step.place) && !awaited_.empty() && authority.quiet_at() <= step.now)
+    authority.ask_quiet(step.place.view().epoch, step.place.chosen_in(), awaited_, step);
 }
 
-bool tail_role::on_quieted(const authority_quieted& told, authority_client& authority, const replica_step& at) {
-  if (!authority.on_quieted(told, is_gated(at.place), at)) return false;
-  ++at.counters.gates_ended_early;
-  opening_.hurry(at.now);
-  return opening_.is_due(at.now);
+bool tail_role::on_quieted(const authority_quieted& answer, authority_client& authority, const replica_step& step) {
+  if (!authority.on_quieted(answer, is_gated(step.place), step)) return false;
+  ++step.counters.gates_ended_early;
+  opening_.hurry(step.now);
+  return opening_.is_due(step.now);
 }
 
-bool tail_role::note_former_name(const hello& peer, const replica_step& at) {
-  if (!at.place.is_tail() || awaited_.empty() || peer.former == 0 || peer.epoch < at.place.view().epoch) return false;
+bool tail_role::note_former_name(const hello& peer, const replica_step& step) {
+  if (!step.place.is_tail() || awaited_.empty() || peer.former == 0 || peer.epoch < step.place.view().epoch)
+    return false;
   std::erase(awaited_, replica_id{peer.from.node, peer.former});
   if (mutant(mutation::one_confirms_for_all)) awaited_.clear();
   if (!awaited_.empty() || opening_.is_open()) return false;
-  ++at.counters.gates_confirmed;
-  opening_.hurry(at.now);
-  return opening_.is_due(at.now);
+  ++step.counters.gates_confirmed;
+  opening_.hurry(step.now);
+  return opening_.is_due(step.now);
 }
 
-bool tail_role::begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& at) {
-  if (at.now < promote_at_) return false;
+bool tail_role::begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& step) {
+  if (step.now < promote_at_) return false;
   const learner_feed* best = nullptr;
   for (const learner_feed& feed : feeds) {
     const bool is_complete = feed.parts_taken == feed.parts_sent || mutant(mutation::checkpoint_counts_early);
     const bool is_near = feed.is_fed() && is_complete && feed.position + lag_max > data.log().last_seq();
     if (!feed.is_reached || (!is_near && !mutant(mutation::learner_not_caught_up))) continue;
     // A learner whose disk is full would never catch up.
-    if (best == nullptr || (at.place.waits_for_disks() && feed.synced > best->synced)) best = &feed;
+    if (best == nullptr || (step.place.waits_for_disks() && feed.synced > best->synced)) best = &feed;
   }
   if (best == nullptr) return false;
-  opening_.freeze(data.log().last_seq(), at.now);
+  opening_.freeze(data.log().last_seq(), step.now);
   promoting_ = best->id;
-  ++at.counters.freezes;
+  ++step.counters.freezes;
   return true;
 }
 
@@ -85,14 +87,14 @@ std::optional<view> tail_role::promotion(const learner_feeds& feeds, const place
   return with_tail(place.view(), feed->id, opening_.is_open());
 }
 
-bool tail_role::has_waited_in_vain(const learner_feeds& feeds, const replica_step& at) const {
-  return !promoting_ || feeds.find(*promoting_) == nullptr || opening_.frozen_at() + at.config.freeze_max <= at.now;
+bool tail_role::has_waited_in_vain(const learner_feeds& feeds, const replica_step& step) const {
+  return !promoting_ || feeds.find(*promoting_) == nullptr || opening_.frozen_at() + step.config.freeze_max <= step.now;
 }
 
-void tail_role::thaw(const replica_step& at) {
+void tail_role::thaw(const replica_step& step) {
   opening_.thaw();
   promoting_.reset();
-  promote_at_ = at.now + 2 * at.config.freeze_max;
+  promote_at_ = step.now + 2 * step.config.freeze_max;
 }
 
 std::optional<time_point> tail_role::next_deadline(bool may_open, const authority_client& authority,

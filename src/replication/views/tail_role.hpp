@@ -31,29 +31,29 @@ public:
   // --- R8: the gate ---
 
   /// Returns whether this replica is a tail that may open at once.
-  [[nodiscard]] bool begin_epoch(const view_transition& from, authority_client& authority, const replica_step& at);
+  [[nodiscard]] bool begin_epoch(const view_transition& from, authority_client& authority, const replica_step& step);
   [[nodiscard]] bool is_gated(const placement& place) const noexcept { return place.is_tail() && !opening_.is_open(); }
-  [[nodiscard]] bool is_due(const replica_step& at) const noexcept {
-    return is_gated(at.place) && opening_.is_due(at.now);
+  [[nodiscard]] bool is_due(const replica_step& step) const noexcept {
+    return is_gated(step.place) && opening_.is_due(step.now);
   }
   void open() noexcept { opening_.open(); }
   void resign() noexcept { opening_.end(); }
   /// Asks the authority from time to time whether the excluded readers still hold leases.
-  void ask_quiet(authority_client& authority, const replica_step& at) const;
+  void ask_quiet(authority_client& authority, const replica_step& step) const;
   /// Returns whether the tail may open now.
-  [[nodiscard]] bool on_quieted(const authority_quieted& told, authority_client& authority, const replica_step& at);
+  [[nodiscard]] bool on_quieted(const authority_quieted& answer, authority_client& authority, const replica_step& step);
   /// Likewise. A replica that begins anew has adopted the view that it names, and its lease has ended.
-  [[nodiscard]] bool note_former_name(const hello& peer, const replica_step& at);
+  [[nodiscard]] bool note_former_name(const hello& peer, const replica_step& step);
 
   // --- R9: promotion ---
 
   /// Freezes if a learner is near enough to catch up. Returns whether it did.
-  [[nodiscard]] bool begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& at);
+  [[nodiscard]] bool begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& step);
   [[nodiscard]] const std::optional<replica_id>& promoting() const noexcept { return promoting_; }
   /// Returns the view with that learner as its tail, once it has caught up.
   [[nodiscard]] std::optional<view> promotion(const learner_feeds& feeds, const placement& place) const;
-  [[nodiscard]] bool has_waited_in_vain(const learner_feeds& feeds, const replica_step& at) const;
-  void thaw(const replica_step& at);
+  [[nodiscard]] bool has_waited_in_vain(const learner_feeds& feeds, const replica_step& step) const;
+  void thaw(const replica_step& step);
   void hurry_promotion(time_point now) noexcept { promote_at_ = std::min(promote_at_, now); }
 
   /// `may_open`: the disks have what the opening exposes.

@@ -32,7 +32,7 @@ inline constexpr asker backup_asker{0, static_cast<std::uint64_t>(-1)};
 /// R12: without clocks that can be trusted there are no leases. Instead, the authority is asked whether the epoch is
 /// still in force. This happens after the last thing that an answer depends on, and for many reads at a time. A read
 /// joins only a request that was not sent yet when the read's answer was found.
-class still_questions {
+class epoch_checks {
 public:
   [[nodiscard]] bool due() const noexcept { return asked_.empty() && !gathering_.empty(); }
   [[nodiscard]] std::size_t size() const noexcept { return gathering_.size() + asked_.size(); }
