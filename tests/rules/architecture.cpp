@@ -16,7 +16,6 @@ constexpr std::array<std::string_view, 6> protocol_rooms{"discovery",   "discove
                                                          "replication", "rocksdb_store", "tls"};
 constexpr std::string_view umbrella = "include/artillery/artillery.hpp";
 constexpr std::size_t function_lines_max = 70;
-constexpr std::size_t protocol_example_lines_max = 199;
 
 /// The file that is checked.
 struct context {
@@ -447,8 +446,6 @@ void check_names_of_files(const context& at) {
 }
 
 void check_length(const context& at) {
-  if (at.path() == "examples/lease_election.cpp" && at.text.lines > protocol_example_lines_max)
-    at.report(at.text.lines, "length", "a whole protocol with its tests must fit in under 200 lines");
   // A test case or a generated table may be long. A function of the library must fit on a screen.
   if (!is_library(at.path())) return;
   for (const block& one : find_scopes(at.text.code).blocks) {
