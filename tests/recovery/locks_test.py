@@ -36,3 +36,14 @@ def test_an_agent_that_stops_keeps_the_lock_of_a_program_that_still_runs(cluster
     d.stop()
     check(a.ask("get", key="job").get("found"), "the lock was released before its program had ended")
     check(holder.wait(timeout=PATIENCE) == LOCK_LOST, "the command did not report the loss")
+
+
+def test_a_lock_command_that_begins_during_an_outage_waits_for_the_chain(cluster):
+    a, b, c = cluster.found()
+    a.put("other")
+    cluster.cut_power(b, c)
+    candidate = cluster.spawn("lock", "job", "--socket", a.socket, "--", "true")
+    wait_until("the first attempt has run out of time",
+               lambda: a.metric("replication.client.timed_out") + a.metric("replication.client.outcomes_unknown"))
+    cluster.start(b, c)
+    check(candidate.wait(timeout=PATIENCE) == 0, "the command gave up")

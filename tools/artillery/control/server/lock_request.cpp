@@ -73,11 +73,18 @@ private:
 
   [[nodiscard]] bool may_wait() const { return !wait_ends_ || artillery::clock::now() < *wait_ends_; }
 
+  /// Whether a chain exists, but has not answered in time. A failover can take longer than the timeout of a call.
+  [[nodiscard]] bool is_outage(std::error_code error) {
+    using artillery::errc;
+    return (error == errc::timed_out || error == errc::outcome_unknown || error == errc::session_ended) &&
+           node().chain();
+  }
+
   /// Begins an attempt. This closes the session of an earlier one.
   void open_session() {
     holder_ = {};
     const auto then = [this, waits = may_wait()](std::error_code error, replication::client_session opened) {
-      if (error) return refuse(error);
+      if (error) return is_outage(error) && may_wait() ? open_session() : refuse(error);
       holder_ = std::move(opened);
       waits ? wait() : try_once();
     };
