@@ -230,9 +230,7 @@ user_events::reception user_events::receive(const member_row& from, event_record
                                    [](const held_event& h, std::uint64_t sequence) { return h.sequence < sequence; });
   const bool held = at != o.ahead.end() && at->sequence == record.sequence;
   if (record.sequence <= o.base || held) {
-    if (mutant(mutation::no_deduplication)) {
-      out.push_back(event_of(from.key, record));
-    }
+    if (mutant(mutation::no_deduplication)) out.push_back(event_of(from.key, record));
     return reception::duplicate;
   }
 

@@ -439,10 +439,7 @@ void client_core::send_write(client_request& op, time_point now, client_effects&
   if (op.is_encoded && !knows_plans) return;  // it waits for another head, until its deadline
   if (!requests_.has_room(op, config_.write_bytes_in_flight_max)) return requests_.await_room(op);
   sent(op, *to, now);
-  if (mutant(mutation::retry_is_new_request) && op.attempts > 1 && op.session == session_.id()) {
-    session_.settle(op);
-    session_.assign(op);
-  }
+  if (mutant(mutation::retry_is_new_request) && op.attempts > 1 && op.session == session_.id()) session_.assign(op);
   write_request request{.request = op.key,
                         .what = op.is_encoded                      ? write_request::kind::plan
                                 : op.what.what == write::kind::put ? write_request::kind::put
