@@ -67,7 +67,7 @@ private:
   bool fenced_ = false;
 
   std::uint64_t acked_ = 0;   // watermark last sent to the predecessor
-  bool sent_opened_ = false;  // the predecessor was told that the tail has opened
+  bool sent_opened_ = false;  // `tail_opened` of the last acknowledgement
   std::uint64_t head_ = 0;    // at the tail: the stream on which the head asks for watermarks
 
   time_point progress_at_{};  // when the watermark last rose
