@@ -103,6 +103,9 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::position: return handle_position(from, frame, step);
     case frame_kind::committed: return handle_committed(from, frame, step);
     case frame_kind::lapsed: return handle_lapsed(from, step);
+    case frame_kind::probe:
+      return is_client(from) ? malformed(from, step) : replies_.on_probe(from.number, persistence_, step);
+    case frame_kind::probe_reply: return handle_probe_reply(from, frame, step);
     case frame_kind::durable: return handle_durable(from, frame, step);
     case frame_kind::write_reply: return handle_forwarded_reply(from, frame, step);
     default: return malformed(from, step);  // a frame that only clients receive
@@ -177,13 +180,33 @@ void core::handle_write(const connection& from, const frame_header& header, cons
   if (from.certified.role == certified_role::observer)
     return step.send(who.stream, write_reply{.request = who.request, .status = reply_status::invalid, .result = {}});
   authority_.on_later_epoch(header.epoch, step);
+  if (!poll_held_writes(step)) return take_write(from, header.epoch, *request, step);
+  if (held_.hold(from, frame, config_)) return;
+  ++counters_.refused_busy;
+  step.send(who.stream, write_reply{.request = who.request, .status = reply_status::busy, .result = {}});
+}
+
+/// Takes the held writes if their wait is over. Returns whether writes must wait.
+bool core::poll_held_writes(const replica_step& step) {
+  if (held_.must_wait(authority_.lease().until(), step)) return true;
+  if (held_.empty()) return false;
+  for (const auto& [from, frame] : held_.release()) {
+    if (links_.find(from.number) == nullptr && !links_.is_successor(from.number, place_)) continue;
+    write_request request = decode_write_request(frame).value();
+    take_write(from, decode_header(frame).value().epoch, request, step);
+  }
+  return false;
+}
+
+void core::take_write(const connection& from, std::uint64_t epoch, write_request& request, const replica_step& step) {
+  const asker who{from.number, request.request};
   const write_step writing = for_writes(step);
-  switch (writes_.receive(who, header.epoch, *request, writing)) {
+  switch (writes_.receive(who, epoch, request, writing)) {
     case write_verdict::handled: return;
     case write_verdict::damaged: return damaged(from, step);
-    case write_verdict::fresh: return write(who, *request, writing);
+    case write_verdict::fresh: return write(who, request, writing);
     case write_verdict::session:
-      if (auto next = write_path::evaluate_session(who, *request, writing)) append(std::move(*next), {who}, step);
+      if (auto next = write_path::evaluate_session(who, request, writing)) append(std::move(*next), {who}, step);
   }
 }
 
@@ -392,7 +415,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
     poll_promotion(step);
     poll_repair(step);
   }
-  poll_expiry(step);
+  if (!poll_held_writes(step)) poll_expiry(step);
   if (reads_.has_held_back()) reads_.serve_held_back(reading);
   watches_.flush(branches(), reading);
   links_.note_flush();
@@ -413,6 +436,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
     if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
     reads_.query_tail(links_.to_tail(), step);
   }
+  probes_.poll({step, ledger_, persistence_, links_, feeds_, authority_});
   pipeline_.acknowledge(ledger_.commit(), links_, step);
   pipeline_.report_progress(ledger_, links_, step);
 }
@@ -427,7 +451,7 @@ void core::expire(const step_context& given) {
   links_.ask_predecessor(step);
   while (const auto silent = links_.next_silent(step.now)) drop(connection::stream(*silent), step);
   for (const std::uint64_t gone : links_.ask_silent_clients(step)) drop(connection::stream(gone), step);
-  poll_expiry(step);
+  if (!poll_held_writes(step)) poll_expiry(step);
   watches_.flush(branches(), for_reads(step));
   pipeline_.report_progress(ledger_, links_, step);
   persistence_.expire(ledger_.commit(), step);
@@ -444,6 +468,8 @@ void core::poll_view(const replica_step& step) {
   reads_.expire_epoch_check(backup_, reading);
   if (tail_.is_due(step)) open(step);
   tail_.ask_quiet(authority_, step);
+  breaks_.expire(links_, step);
+  probes_.poll({step, ledger_, persistence_, links_, feeds_, authority_});
   poll_restart(step);
   poll_promotion(step);
   poll_repair(step);
@@ -454,16 +480,17 @@ void core::poll_view(const replica_step& step) {
 }
 
 std::optional<time_point> core::next_deadline() const {
-  auto next = earlier_of(reads_.next_deadline(place_, config_), watches_.next_deadline(),
-                         writes_.expiry_due_at(ledger_, place_), persistence_.next_deadline(ledger_.commit()),
-                         links_.next_deadline(place_, has_tail_link()), feeds_.next_deadline(),
-                         pipeline_.next_deadline(ledger_, links_, place_, config_));
+  const auto writes_at = held_.next_deadline() ? held_.next_deadline() : writes_.expiry_due_at(ledger_, place_);
+  auto next = earlier_of(reads_.next_deadline(place_, config_), watches_.next_deadline(), writes_at,
+                         persistence_.next_deadline(ledger_.commit()), links_.next_deadline(place_, has_tail_link()),
+                         feeds_.next_deadline(), pipeline_.next_deadline(ledger_, links_, place_, config_));
   if (!untaken_.frames.empty()) next = earlier_of(next, untaken_.again_at);
   if (!place_.is_managed()) return next;
+  next = earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())
     next = earlier_of(next, links_.cut_off_at(authority_.lease().until(), place_, config_));
   return earlier_of(next, authority_.next_deadline(place_, config_),
-                    tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_, config_),
+                    tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
                     reconfiguration_.next_deadline(place_), health_.lapse_told_at(authority_.lease(), place_, config_),
                     restart_.stands_alone_at(authority_, place_),
                     restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
@@ -514,6 +541,8 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   pipeline_.begin_epoch(ledger_, step.now);
   watches_.begin_epoch(from.was_replica, ledger_);
   health_.begin_epoch(step.now);
+  breaks_.begin_epoch();
+  probes_.begin_epoch(step);
   reconfiguration_.begin_epoch(from.before, step);
   joins_.begin_epoch(place_);
   feeds_.begin_epoch(links_, step);
@@ -559,6 +588,7 @@ void core::begin_anew(std::uint64_t incarnation, const step_context& given) {
   // A stream has the same replica at its ends for all its life, so the streams of the old name end.
   for (const std::uint64_t number : links_.streams()) drop(connection::stream(number), step);
   links_.to_tail().close(step.now, random_, step.out);
+  replies_.clear();
   tail_.resign();
   feeds_.clear();
   joins_.forget_candidates();
@@ -653,7 +683,7 @@ void core::poll_repair(const replica_step& step) {
   if (!place_.follows_views() || !place_.is_replica()) return;
   const bool looks = reconfiguration_.takes_look(step);
   health_.judge_missed(links_, step);
-  if (authority_.is_proposing() || opening().is_frozen()) return;
+  if (authority_.is_proposing() || opening().is_frozen() || drop_early(step)) return;
   const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, step);
   // Not in the first epoch, which ends when every replica has adopted it.
   const bool has_new_storage =
@@ -665,8 +695,8 @@ void core::poll_repair(const replica_step& step) {
   if (step.now < authority_.propose_at()) return;
   if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), step);
   if (auto next = place_.step_after_move()) return propose(std::move(*next), step);
-  auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, links_,
-                                           settings_, step);
+  auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, probes_,
+                                           links_, settings_, step);
   if (!next) {
     health_.stop_suspecting(links_, step);
     // Every replica has adopted the first epoch. There may be data from the next one on.
@@ -677,9 +707,23 @@ void core::poll_repair(const replica_step& step) {
   }
 }
 
+/// S2 and S3. Returns whether it has proposed a view.
+bool core::drop_early(const replica_step& step) {
+  const auto lost = breaks_.lost_neighbour(health_, links_, step);
+  const auto failed = lost ? lost : probes_.straggler(persistence_.disk(), place_);
+  if (!failed || health_.has_suspects() || !can_spare_replica(place_, config_) || step.now < authority_.propose_at())
+    return false;
+  auto next = without(place_.view(), {&*failed, 1}, place_.tail_opened());
+  if (!next) return false;
+  if (!lost) probes_.report(*failed, step);
+  propose(std::move(*next), step);
+  return true;
+}
+
 void core::poll_promotion(const replica_step& step) {
   if (!place_.is_tail() || authority_.is_proposing()) return;
-  if (!opening().is_frozen() && (step.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, ledger_, step)))
+  if (!opening().is_frozen() &&
+      (step.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, probes_, ledger_, step)))
     return;
   if (auto next = tail_.promotion(feeds_, place_)) return propose(std::move(*next), step);
   if (tail_.has_waited_in_vain(feeds_, step)) thaw(step);
@@ -711,6 +755,7 @@ void core::change(request_id request, const view_change& what, std::optional<tim
     links_.to_tail().hurry(step.now);
   }
   if (what.what == view_change::kind::promote) tail_.hurry_promotion(step.now);
+  if (what.what == view_change::kind::promote || what.what == view_change::kind::repair) probes_.forgive();
   authority_.hurry_proposals(step.now);
   reconfiguration_.settle(restart_.objection(ledger_, step), step);
 }
@@ -732,6 +777,12 @@ void core::apply_hint(outgoing_link& link, peer_hint what, const replica_step& s
   if (what == peer_hint::present) link.hurry(step.now);
   if (what != peer_hint::present && link.open()) link.doubt(step.now);
   poll_link(link, step);
+}
+
+void core::handle_probe_reply(const connection& from, const bytes& frame, const replica_step& step) {
+  const auto reply = decode_probe_reply(frame);
+  if (!reply || is_client(from)) return malformed(from, step);
+  probes_.on_reply(from.number, *reply, step.now);
 }
 
 void core::handle_lapsed(const connection& from, const replica_step& step) {
@@ -937,7 +988,9 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     return withhold(step);
   if (peer->status != reply_status::ok || !is_expected) {
     ++counters_.refused_epoch;
-    return drop_opened(link, step);
+    drop_opened(link, step);
+    if (peer->epoch < place_.view().epoch) retry_soon(link, step);
+    return;
   }
   if (&link == &links_.successor()) return reconcile(*peer, step);
   // A tail that lacks committed records has lost its copy, and knows no watermark.
@@ -945,7 +998,7 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     if (place_.follows_views()) health_.note_failed(peer->from.node);
     return drop_opened(link, step);
   }
-  link.welcomed();
+  links_.tail_welcomed(peer->speaks);
   if (!place_.wants_feed()) return;
   settings_.send_to(link.number(), peer->speaks, feeds_, step);
   catch_up_.begin(*peer, ledger_, persistence_, step);
@@ -1009,6 +1062,7 @@ outgoing_link* core::opened(std::uint64_t number) noexcept {
 void core::link(const connection& which, link_state state, const step_context& given) {
   const replica_step step = make_step(given);
   outgoing_link* link = which.outgoing() ? opened(which.number) : nullptr;
+  if (state == link_state::down) breaks_.on_down(which.number, authority_.beat(step.now), links_, step);
   if (link == nullptr) {
     if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now);
     if (state == link_state::down) forget_accepted(which.number, step);
@@ -1017,7 +1071,10 @@ void core::link(const connection& which, link_state state, const step_context& g
   }
   switch (state) {
     case link_state::up: return links_.send_hello(*link, step);
-    case link_state::down: forget_opened(*link, step); return link->lost(step.now, random_);
+    case link_state::down:
+      forget_opened(*link, step);
+      link->lost(step.now, random_);
+      return retry_soon(*link, step);
     case link_state::congested: return link->set_congested(true);
     case link_state::writable: return link->set_congested(false);
   }
@@ -1063,6 +1120,14 @@ void core::poll_link(outgoing_link& link, const replica_step& step) {
   }
 }
 
+/// Writes wait for a link between replicas. So during its first beat, it is opened again almost at once.
+void core::retry_soon(outgoing_link& link, const replica_step& step) {
+  if (!place_.follows_views() || !place_.has_successor()) return;
+  const duration beat = authority_.beat(step.now);
+  if (link.down_since() > step.now - beat)
+    link.retry_without_backoff(step.now + std::min(beat / 16, config_.reconnect_min));
+}
+
 void core::drop(const connection& which, const replica_step& step) {
   if (outgoing_link* link = opened(which.number)) return drop_opened(*link, step);
   step.out.close(which.number);
@@ -1076,6 +1141,7 @@ void core::drop_opened(outgoing_link& link, const replica_step& step) {
 
 void core::forget_opened(const outgoing_link& link, const replica_step& step) {
   ++counters_.links_lost;
+  replies_.forget(link.number());
   if (&link == &links_.successor()) writes_.forget(link.number(), ledger_, place_);
   if (&link != &links_.to_tail()) return;
   note_unanswered(link, step);
@@ -1088,6 +1154,7 @@ void core::forget_accepted(std::uint64_t number, const replica_step& step) {
   if (!ended) return;
   if (ended->role == link_role::learner) feeds_.lost(*ended, step);
   if (was_predecessor) writes_.give_up_forwarded(for_writes(step));
+  replies_.forget(number);
   reads_.forget(number);
   watches_.forget(number);
   writes_.forget(number, ledger_, place_);
@@ -1102,6 +1169,7 @@ void core::close_member_links(const replica_step& step) {
   if (has_tail_link()) links_.to_tail().close(step.now, random_, step.out);
   for (learner_feed& feed : feeds_) feed.path.close(step.now, random_, step.out);
   reads_.tail_link_lost();
+  replies_.clear();
   if (mutant(mutation::takes_other_epochs)) return;
   for (const std::uint64_t number : links_.streams()) {
     if (!links_.is_client(number)) drop(connection::stream(number), step);
@@ -1129,8 +1197,11 @@ void core::end_restore(const step_context& given) {
 }
 
 void core::synced(std::uint64_t items, const step_context& given) {
+  const replica_step step = make_step(given);
   persistence_.synced(items);
-  commit_durable(make_step(given));
+  commit_durable(step);
+  replies_.on_synced(persistence_.disk(), step);
+  probes_.on_synced(persistence_.disk(), step.now);
 }
 
 std::optional<std::uint64_t> core::engine_may_have() const noexcept {
@@ -1189,6 +1260,7 @@ replica_status core::status() const {
   now.stored_epoch = persistence_.stored_epoch();
   now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
   ledger_.describe(now);
+  probes_.describe(now);
   watches_.describe(now);
   feeds_.describe(now, ledger_);
   for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);
@@ -1211,6 +1283,10 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   if (!scope.views) return into.value();
   persistence_.hash(into, now, scope);
   health_.hash(into, now);
+  breaks_.hash(into, now);
+  probes_.hash(into, now);
+  replies_.hash(into);
+  held_.hash(into, now);
   reconfiguration_.hash(into, now);
   joins_.hash(into, now);
   feeds_.hash(into, now);

@@ -13,11 +13,13 @@
 #include "base/random.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/branch_history.hpp"
+#include "replication/chain/held_writes.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
 #include "replication/chain/persistence.hpp"
 #include "replication/chain/pipeline.hpp"
 #include "replication/chain/placement.hpp"
+#include "replication/chain/probe_replies.hpp"
 #include "replication/chain/settings_exchange.hpp"
 #include "replication/chain/write_path.hpp"
 #include "replication/core_effects.hpp"
@@ -29,6 +31,7 @@
 #include "replication/replica_step.hpp"
 #include "replication/store/store_trouble.hpp"
 #include "replication/views/authority_client.hpp"
+#include "replication/views/broken_links.hpp"
 #include "replication/views/catch_up.hpp"
 #include "replication/views/chain_restart.hpp"
 #include "replication/views/health_monitor.hpp"
@@ -36,6 +39,7 @@
 #include "replication/views/joiner.hpp"
 #include "replication/views/learner_feed.hpp"
 #include "replication/views/learner_feeds.hpp"
+#include "replication/views/probe_rounds.hpp"
 #include "replication/views/reconfiguration.hpp"
 #include "replication/views/tail_role.hpp"
 
@@ -201,6 +205,8 @@ private:
 
   // writes: records down the chain, watermarks up
   void handle_write(const connection& from, const frame_header& header, const bytes& frame, const replica_step& step);
+  void take_write(const connection& from, std::uint64_t epoch, write_request& request, const replica_step& step);
+  bool poll_held_writes(const replica_step& step);
   void write(const asker& who, write_request& request, const write_step& step);
   void poll_expiry(const replica_step& step);
   void handle_append(const connection& from, const bytes& frame, const replica_step& step);
@@ -237,10 +243,12 @@ private:
   // proposing a view (R1)
   void propose(view next, const replica_step& step);
   void poll_repair(const replica_step& step);
+  [[nodiscard]] bool drop_early(const replica_step& step);
   void poll_promotion(const replica_step& step);
   void thaw(const replica_step& step);
   void poll_restart(const replica_step& step);
   void apply_hint(outgoing_link& link, peer_hint what, const replica_step& step);
+  void handle_probe_reply(const connection& from, const bytes& frame, const replica_step& step);
   void handle_lapsed(const connection& from, const replica_step& step);
 
   // learners
@@ -267,6 +275,7 @@ private:
   [[nodiscard]] bool has_tail_link() const noexcept;
   [[nodiscard]] outgoing_link* opened(std::uint64_t number) noexcept;
   void poll_link(outgoing_link& link, const replica_step& step);
+  void retry_soon(outgoing_link& link, const replica_step& step);
   void drop(const connection& which, const replica_step& step);
   void drop_opened(outgoing_link& link, const replica_step& step);
   void forget_opened(const outgoing_link& link, const replica_step& step);
@@ -286,6 +295,8 @@ private:
   settings_exchange settings_;
   pipeline pipeline_;
   write_path writes_;
+  held_writes held_;
+  probe_replies replies_;
 
   // reads/
   read_path reads_;
@@ -295,6 +306,8 @@ private:
   // views/
   authority_client authority_;
   health_monitor health_;
+  broken_links breaks_;
+  probe_rounds probes_;
   reconfiguration reconfiguration_;
   tail_role tail_;
   join_requests joins_;

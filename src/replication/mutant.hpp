@@ -87,6 +87,7 @@ enum class mutation : std::uint8_t {
   trusts_its_name,              ///< a process that has just started takes itself for the replica that the view lists
   writes_in_first_epoch,        ///< the head accepts writes before the first epoch has ended
   forgets_when_dropped,         ///< R2: a dropped replica erases its copy before it receives another
+  accuses_without_witness,      ///< S3: a replica that answers late is dropped, even if all others are as slow
   believes_own_links,           ///< a replica drops the others at once when none answers it
   serves_before_checkpoint,     ///< a new tail answers before it has committed what its checkpoint brought
   restarts_any_view,            ///< a restart that was requested for the replicas of one view replaces a later view
@@ -126,6 +127,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
 /// draws. The tests in tests/sim/ whose names end in _mutants_test.cpp play these orders.
 [[nodiscard]] constexpr bool is_found_by_seeds(mutation which) noexcept {
   switch (which) {
+    case mutation::accuses_without_witness:
     case mutation::believes_own_links:
     case mutation::counts_any_disk:
     case mutation::early_before_adoption:

@@ -151,6 +151,9 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
   all.push_back(joined(out));
   encode_durable(out, epoch, seq);
   all.push_back(joined(out));
+  encode_bare(out, frame_kind::probe, epoch);
+  all.push_back(joined(out));
+  all.push_back(encoded_frame(epoch, probe_reply{.unwritten = seq}));
   add_frames_of_clients(epoch, all);
   add_plans_and_queries(epoch, all);
   return all;

@@ -9,6 +9,7 @@ artillery_test(replication_tests
     message_test.cpp missed_replicas_test.cpp paper_craq_test.cpp paper_recovery_test.cpp pause_watch_test.cpp plans_test.cpp replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp
     short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp view_seeds_test.cpp views_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
     appends_test.cpp branch_history_test.cpp damaged_logs_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
+    sick_replicas_test.cpp
   LINKS artillery_sim_chain)
 # The operations and versions of the simulator have the same names as those of replication. So the sources that use them
 # form separate groups. Sources without a group define names that others define, too, and compile alone.
@@ -19,6 +20,7 @@ set_source_files_properties(backlog_test.cpp chain_test.cpp client_test.cpp clie
   replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
   PROPERTIES UNITY_GROUP replication)
 set_source_files_properties(branch_history_test.cpp damaged_logs_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
+    sick_replicas_test.cpp
   PROPERTIES UNITY_GROUP recovery)
 set_target_properties(replication_tests PROPERTIES UNITY_BUILD_MODE GROUP)
 artillery_test(storage_tests

@@ -113,6 +113,8 @@ void add_samples_of_learners(std::vector<sample>& all) {
   add("position", f, [](const bytes& b) { return decode_position(b).has_value(); });
   encode_committed(f, 2, 9);
   add("committed", f, [](const bytes& b) { return decode_committed(b).has_value(); });
+  encode(f, 2, probe_reply{.unwritten = 9});
+  add("probe reply", f, [](const bytes& b) { return decode_probe_reply(b).has_value(); });
   encode_durable(f, 2, 9);
   add("durable", f, [](const bytes& b) { return decode_durable(b).has_value(); });
   encode(f, 2,
@@ -197,6 +199,7 @@ TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[
        "10000000020000000000000002000000000000000900000000000000040000000000000008000000000000"
        "00"},
       {"committed", "1100000002000000000000000900000000000000"},
+      {"probe reply", "1800000002000000000000000900000000000000"},
       {"durable", "1300000002000000000000000900000000000000"},
       {"settings",
        "1400000002000000000000000601038080400213ac020300000000000000040000000000000005030280080401"

@@ -234,6 +234,12 @@ public:
         host(at_node), [=](auto& p, artillery::time_point now, auto& out) { p.hint(node(about), what, now, out); });
   }
 
+  void retire(std::size_t i) {
+    call<artillery::sim::replica_program>(host(i), [](auto& p, artillery::time_point now, auto& out) {
+      p.run([](auto& core, const auto& /*step*/) { core.retire(); }, now, out);
+    });
+  }
+
   /// The machine of this replica may have been paused.
   void doubt_lease(std::size_t at_node) {
     call<artillery::sim::replica_program>(

@@ -8,6 +8,7 @@
 #include "node/procedures/departure.hpp"
 #include "replication/reads/local_read.hpp"
 #include "replication/simulated_healing_chain.hpp"
+#include "replication/steady_chain.hpp"
 #include "sim/planting.hpp"
 
 using namespace artillery;
@@ -172,4 +173,12 @@ TEST_CASE("mutant: a late request to restart a chain replaces a view that has ne
   CHECK(read_after_a_late_restart() == "1");
   const planting mistake{mutation::restarts_any_view};
   CHECK(read_after_a_late_restart() == "lost");
+}
+
+TEST_CASE("a replica that accuses without a witness drops another when all disks are slow", "[mutants]") {
+  const planting mistake{mutation::accuses_without_witness};
+  steady_chain chain;
+  for (std::size_t i = 0; i < 3; ++i) chain.disk(i).slow_down(std::chrono::milliseconds{600});
+  chain.write_for(std::chrono::seconds{3});
+  CHECK(chain.new_views() > 0);
 }

@@ -51,6 +51,11 @@ void link_table::successor_welcomed(std::uint8_t speaks) noexcept {
   successor_speaks_ = speaks;
 }
 
+void link_table::tail_welcomed(std::uint8_t speaks) noexcept {
+  to_tail_.welcomed();
+  tail_speaks_ = speaks;
+}
+
 bool link_table::is_short(const replica_step& step) const noexcept {
   return short_at_ && *short_at_ + 2 * step.config.reconnect_max > step.now;
 }
@@ -122,6 +127,25 @@ void link_table::count_answer(std::uint64_t stream, std::size_t weight) noexcept
   if (link == nullptr) return;
   if (std::exchange(link->answered_in, flushes_) != flushes_) link->answered = 0;
   link->answered += weight;
+}
+
+probe_path link_table::path_to(const replica_id& who, const placement& place) const noexcept {
+  const auto if_spoken = [](std::uint8_t speaks, probe_path path) {
+    return speaks >= stream_version_with_probes ? path : probe_path{};
+  };
+  if (place.is_tail()) {
+    for (const accepted_link& link : accepted_) {
+      const bool fits = link.role == link_role::reader || link.role == link_role::learner;
+      if (fits && link.from == who) return if_spoken(link.version, {link.key});
+    }
+  } else if (who == place.tail().id && to_tail_.open()) {
+    return if_spoken(tail_speaks_, {to_tail_.number()});
+  } else if (who == place.successor().id && successor_.open()) {
+    return if_spoken(successor_speaks_, {successor_.number(), successor_.heard_at()});
+  }
+  const accepted_link* const above = accepted_.find(predecessor_);
+  if (above == nullptr || above->from != who) return {};
+  return if_spoken(above->version, {predecessor_, predecessor_heard_});
 }
 
 void link_table::ask_neighbours(const replica_step& step) const {

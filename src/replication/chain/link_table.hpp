@@ -13,6 +13,12 @@
 
 namespace artillery::replication {
 
+/// The stream on which a member is probed.
+struct probe_path {
+  std::uint64_t stream = 0;                 ///< 0: there is none, or the member knows no probes
+  time_point heard_at = time_point::min();  ///< only if it carries the chain's records: when something last arrived
+};
+
 /// A replica's streams: the two that it opens, and those that its predecessor, other members and clients open. Knows
 /// who has been silent for how long. The core ends streams, since other parts have to forget them, too.
 class link_table {
@@ -37,6 +43,7 @@ public:
   void connect(outgoing_link& link, const replica_step& step);
   void send_hello(outgoing_link& link, const replica_step& step);
   void successor_welcomed(std::uint8_t speaks) noexcept;
+  void tail_welcomed(std::uint8_t speaks) noexcept;
   /// This machine lacked the resources to open a stream. For a while, links that are down say nothing about peers.
   void note_shortage(time_point now) noexcept { short_at_ = now; }
   [[nodiscard]] bool is_short(const replica_step& step) const noexcept;
@@ -81,6 +88,8 @@ public:
     if (stream == predecessor_) predecessor_heard_ = now;
     return peer;
   }
+  /// Prefers a link for queries, where nothing waits behind records.
+  [[nodiscard]] probe_path path_to(const replica_id& who, const placement& place) const noexcept;
   /// Pings every node of the chain that has a link to or from this one.
   void ask_neighbours(const replica_step& step) const;
   /// Pings the predecessor if it has been silent for long.
@@ -113,6 +122,7 @@ private:
   outgoing_link successor_;
   outgoing_link to_tail_;
   std::uint8_t successor_speaks_ = stream_version;
+  std::uint8_t tail_speaks_ = stream_version;
   std::uint64_t next_stream_ = 1;
   std::optional<time_point> short_at_;
 

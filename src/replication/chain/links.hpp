@@ -67,6 +67,7 @@ public:
   /// Makes a probe due at once, unless one is in flight.
   void doubt(time_point now) noexcept { heard_ = std::min(heard_, now - silence_max_ / 2); }
   [[nodiscard]] bool heard_since(time_point since) const noexcept { return heard_ > since; }
+  [[nodiscard]] time_point heard_at() const noexcept { return heard_; }
   /// Whether a probe has been unanswered for this long.
   [[nodiscard]] bool unanswered_for(duration time, time_point now) const noexcept {
     return probed_at_ && *probed_at_ + time <= now;
@@ -75,6 +76,11 @@ public:
   void redirect(const endpoint& to) noexcept { to_ = to; }
   /// Skips the pause before the next connection.
   void hurry(time_point now) noexcept { retry_at_ = std::min(retry_at_, now); }
+  /// Connects again at this time. The failures so far do not lengthen later pauses.
+  void retry_without_backoff(time_point at) noexcept {
+    retry_at_ = at;
+    pause_.reset();
+  }
   [[nodiscard]] std::optional<time_point> next_deadline(bool watched) const noexcept;
 
   void hash(detail::state_hash& into, time_point now) const;
@@ -136,13 +142,17 @@ inline constexpr duration reassurance_interval = std::chrono::milliseconds{10};
   return true;
 }
 
+/// Returns the time that a link or a disk may take for this many bytes: they are assumed to carry 16 MiB/s.
+[[nodiscard]] constexpr duration transfer_time(std::size_t size) noexcept {
+  constexpr std::size_t bytes_per_millisecond = (std::size_t{16} << 20U) / 1000;
+  return std::chrono::milliseconds{size / bytes_per_millisecond};
+}
+
 /// Returns how long a link may be silent. This is the configured time, or the time that the largest value takes at 16
 /// MiB/s, there and back, if that is longer. A peer of an older release sends nothing while it receives a frame. Data
 /// that the operating system has accepted may also be in transit for a while.
 [[nodiscard]] constexpr duration silence_allowed(duration configured, std::size_t value_size_max) noexcept {
-  constexpr std::size_t bytes_per_millisecond = (std::size_t{16} << 20U) / 1000;
-  const duration value_takes = std::chrono::milliseconds{value_size_max / bytes_per_millisecond};
-  return std::max(configured, 2 * value_takes);
+  return std::max(configured, 2 * transfer_time(value_size_max));
 }
 
 using accepted_links = detail::indexed<accepted_link, detail::number_hash>;

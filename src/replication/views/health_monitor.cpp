@@ -79,6 +79,12 @@ std::vector<replica_id> health_monitor::failed_members(const link_table& links, 
   return failed;
 }
 
+bool health_monitor::has_witness(const node_id& accused, time_point after, const placement& place) const {
+  return std::any_of(answers_.begin(), answers_.end(), [&](const node_since& answer) {
+    return answer.who != accused && includes_node(place.view().replicas, answer.who) && answer.since > after;
+  });
+}
+
 bool health_monitor::may_drop(const view& next, link_table& links, const join_requests& joins,
                               const replica_step& step) {
   std::vector<node_id> dropped;
@@ -115,9 +121,7 @@ bool health_monitor::has_live_peer(const link_table& links, const replica_step& 
   const bool is_asked =
       std::exchange(evidence_.seeks_live_peer_since, evidence_.seeks_live_peer_since.value_or(step.now)).has_value();
   if (!is_asked) links.ask_neighbours(step);
-  return std::any_of(answers_.begin(), answers_.end(), [&](const node_since& answer) {
-    return includes_node(step.place.view().replicas, answer.who) && answer.since > *evidence_.seeks_live_peer_since;
-  });
+  return has_witness({}, *evidence_.seeks_live_peer_since, step.place);
 }
 
 std::optional<time_point> health_monitor::lapse_told_at(const lease& own, const placement& place,

@@ -37,6 +37,8 @@ public:
   }
   [[nodiscard]] std::vector<replica_id> failed_members(const link_table& links, const join_requests& joins,
                                                        const replica_step& step) const;
+  /// Whether a replica other than the accused has answered after this time.
+  [[nodiscard]] bool has_witness(const node_id& accused, time_point after, const placement& place) const;
   /// A node whose own links fail sees all others fail. So a replica that would drop others because of its links needs
   /// an answer from one of the rest. If it gets none, it waits, so that replicas that reach one another can continue
   /// without it.

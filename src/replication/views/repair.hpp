@@ -9,6 +9,7 @@
 #include "artillery/clock.hpp"
 #include "artillery/replication/types.hpp"
 #include "base/state_hash.hpp"
+#include "replication/chain/placement.hpp"
 
 namespace artillery::replication {
 
@@ -20,6 +21,16 @@ struct chain_health {
   std::vector<member> candidates;  // nodes that ask to join; only the tail knows them
   bool tail_opened = false;        // in this epoch
 };
+
+/// Whether this many replicas are enough to give up a further copy for the sake of speed.
+[[nodiscard]] inline bool are_enough_copies(std::size_t replicas, const replica_config& config) noexcept {
+  return replicas >= 2 && replicas >= config.replicas_min && 2 * replicas > config.replicas_wanted;
+}
+
+/// Whether a replica may be dropped within beats (S2, S3).
+[[nodiscard]] inline bool can_spare_replica(const placement& place, const replica_config& config) noexcept {
+  return place.follows_views() && !place.is_new_chain() && are_enough_copies(place.view().replicas.size() - 1, config);
+}
 
 /// The policy by which a chain repairs itself. A failed replica or learner is dropped. A node that asks to join is
 /// admitted while there are fewer replicas and learners than wanted. A node that fails repeatedly is kept out for a

@@ -64,19 +64,22 @@ bool tail_role::note_former_name(const hello& peer, const replica_step& step) {
   return opening_.is_due(step.now);
 }
 
-bool tail_role::begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& step) {
+bool tail_role::begin_promotion(const learner_feeds& feeds, const probe_rounds& probes, const ledger& data,
+                                const replica_step& step) {
   if (step.now < promote_at_) return false;
   const learner_feed* best = nullptr;
   for (const learner_feed& feed : feeds) {
     const bool is_complete = feed.parts_taken == feed.parts_sent || mutant(mutation::checkpoint_counts_early);
     const bool is_near = feed.is_fed() && is_complete && feed.position + lag_max > data.log().last_seq();
     if (!feed.is_reached || (!is_near && !mutant(mutation::learner_not_caught_up))) continue;
+    if (probes.holds_back(feed, step)) continue;
     // A learner whose disk is full would never catch up.
     if (best == nullptr || (step.place.waits_for_disks() && feed.synced > best->synced)) best = &feed;
   }
   if (best == nullptr) return false;
   opening_.freeze(data.log().last_seq(), step.now);
   promoting_ = best->id;
+  freeze_max_ = std::max(step.config.freeze_max, probes.sync_allowance(best->id, step.now));
   ++step.counters.freezes;
   return true;
 }
@@ -88,22 +91,21 @@ std::optional<view> tail_role::promotion(const learner_feeds& feeds, const place
 }
 
 bool tail_role::has_waited_in_vain(const learner_feeds& feeds, const replica_step& step) const {
-  return !promoting_ || feeds.find(*promoting_) == nullptr || opening_.frozen_at() + step.config.freeze_max <= step.now;
+  return !promoting_ || feeds.find(*promoting_) == nullptr || opening_.frozen_at() + freeze_max_ <= step.now;
 }
 
 void tail_role::thaw(const replica_step& step) {
   opening_.thaw();
   promoting_.reset();
-  promote_at_ = step.now + 2 * step.config.freeze_max;
+  promote_at_ = step.now + 2 * freeze_max_;
 }
 
 std::optional<time_point> tail_role::next_deadline(bool may_open, const authority_client& authority,
-                                                   const placement& place, const replica_config& config) const {
+                                                   const placement& place) const {
   std::optional<time_point> next;
   if (is_gated(place) && !awaited_.empty()) next = authority.quiet_at();
   if (is_gated(place) && !opening_.is_frozen() && may_open) next = earlier_of(next, opening_.opens_at());
-  if (opening_.is_frozen() && !authority.is_proposing())
-    next = earlier_of(next, opening_.frozen_at() + config.freeze_max);
+  if (opening_.is_frozen() && !authority.is_proposing()) next = earlier_of(next, opening_.frozen_at() + freeze_max_);
   return next;
 }
 

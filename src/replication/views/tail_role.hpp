@@ -13,6 +13,7 @@
 #include "replication/views/learner_feed.hpp"
 #include "replication/views/learner_feeds.hpp"
 #include "replication/views/opening.hpp"
+#include "replication/views/probe_rounds.hpp"
 
 namespace artillery::replication {
 
@@ -47,8 +48,9 @@ public:
 
   // --- R9: promotion ---
 
-  /// Freezes if a learner is near enough to catch up. Returns whether it did.
-  [[nodiscard]] bool begin_promotion(const learner_feeds& feeds, const ledger& data, const replica_step& step);
+  /// Freezes if a learner is near and fast enough to catch up. Returns whether it did.
+  [[nodiscard]] bool begin_promotion(const learner_feeds& feeds, const probe_rounds& probes, const ledger& data,
+                                     const replica_step& step);
   [[nodiscard]] const std::optional<replica_id>& promoting() const noexcept { return promoting_; }
   /// Returns the view with that learner as its tail, once it has caught up.
   [[nodiscard]] std::optional<view> promotion(const learner_feeds& feeds, const placement& place) const;
@@ -58,7 +60,7 @@ public:
 
   /// `may_open`: the disks have what the opening exposes.
   [[nodiscard]] std::optional<time_point> next_deadline(bool may_open, const authority_client& authority,
-                                                        const placement& place, const replica_config& config) const;
+                                                        const placement& place) const;
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
 private:
@@ -67,6 +69,7 @@ private:
   replication::opening opening_;
   std::vector<replica_id> awaited_;  // for a gate: excluded readers that may still hold a lease
   std::optional<replica_id> promoting_;
+  duration freeze_max_{};    // for that learner, with its disk
   time_point promote_at_{};  // the earliest time for the next freeze
 };
 

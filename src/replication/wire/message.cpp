@@ -478,6 +478,17 @@ std::optional<std::uint64_t> decode_durable(bytes_view in) noexcept {
   return seq;
 }
 
+void encode(frame& out, std::uint64_t epoch, const probe_reply& message) {
+  begin(out, frame_kind::probe_reply, epoch).put(message.unwritten);
+}
+
+std::optional<probe_reply> decode_probe_reply(bytes_view in) noexcept {
+  reader body = body_of(in);
+  const probe_reply message{body.take<std::uint64_t>()};
+  if (!body.complete()) return std::nullopt;
+  return message;
+}
+
 void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch) {
   begin(out, kind, epoch);
 }

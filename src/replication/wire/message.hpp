@@ -45,8 +45,10 @@ enum class frame_kind : std::uint8_t {
   settings = 20,    // both ways, to peers that speak version 2: see peer_settings.hpp
   query = 21,       // from clients, to replicas that speak version 5: see model/query.hpp
   query_reply = 22,
+  probe = 23,  // between members that speak version 6: like a ping, but the answer waits for the disk
+  probe_reply = 24,
 };
-inline constexpr std::uint8_t frame_kind_max = 22;
+inline constexpr std::uint8_t frame_kind_max = 24;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
@@ -59,6 +61,8 @@ inline constexpr std::uint8_t stream_version_with_forwarding = 3;
 inline constexpr std::uint8_t stream_version_with_told_head = 4;
 /// The oldest version with queries, plans, their outcomes, remarks of effects, and acknowledgement by the head.
 inline constexpr std::uint8_t stream_version_with_plans = 5;
+/// The oldest version with frames of kind `probe`.
+inline constexpr std::uint8_t stream_version_with_probes = 6;
 /// The oldest version in which a welcome describes the log to a restarted replica, a learner or a spare.
 inline constexpr std::uint8_t stream_version_with_branches = 6;
 
@@ -170,6 +174,10 @@ struct watermark_reply {
   std::uint64_t watermark = 0;
 };
 
+struct probe_reply {
+  std::uint64_t unwritten = 0;  // bytes that wait for the disk; unless it is 0, the answer follows later
+};
+
 struct read_request {
   std::uint64_t request = 0;
   consistency level;
@@ -239,12 +247,13 @@ private:
 void encode(frame& out, std::uint64_t epoch, const watermark_ack& message);
 void encode(frame& out, std::uint64_t epoch, const watermark_query& message);
 void encode(frame& out, std::uint64_t epoch, const watermark_reply& message);
+void encode(frame& out, std::uint64_t epoch, const probe_reply& message);
 void encode(frame& out, std::uint64_t epoch, const read_request& message);
 void encode(frame& out, std::uint64_t epoch, const read_reply& message);
 void encode(frame& out, std::uint64_t epoch, const write_request& message);
 void encode(frame& out, std::uint64_t epoch, const write_reply& message);
 void encode_durable(frame& out, std::uint64_t epoch, std::uint64_t seq);
-void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch);  // view_request, ping, pong, lapsed
+void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch);  // view_request, ping, pong, lapsed, probe
 void encode_view(frame& out, std::uint64_t epoch, const view& message);
 /// Appends only the view, for use outside a frame of its own.
 void encode_view_body(std::vector<std::byte>& out, const view& message);
@@ -268,6 +277,7 @@ void encode_view_body(std::vector<std::byte>& out, const view& message);
 [[nodiscard]] std::optional<std::uint64_t> decode_durable(bytes_view in) noexcept;
 [[nodiscard]] std::optional<watermark_query> decode_watermark_query(bytes_view in) noexcept;
 [[nodiscard]] std::optional<watermark_reply> decode_watermark_reply(bytes_view in) noexcept;
+[[nodiscard]] std::optional<probe_reply> decode_probe_reply(bytes_view in) noexcept;
 [[nodiscard]] std::optional<read_request> decode_read_request(bytes_view in) noexcept;
 [[nodiscard]] std::optional<read_reply> decode_read_reply(const bytes& in);
 [[nodiscard]] std::optional<write_request> decode_write_request(const bytes& in);

@@ -1,0 +1,55 @@
+#include "replication/views/broken_links.hpp"
+
+#include "replication/deadline.hpp"
+#include "replication/views/repair.hpp"
+
+namespace artillery::replication {
+
+void broken_links::on_down(std::uint64_t stream, duration beat, const link_table& links, const replica_step& step) {
+  if (!step.place.is_replica() || !can_spare_replica(step.place, step.config)) return;
+  if (links.is_successor(stream, step.place)) below_ = link_break{step.now, step.now + beat / 2};
+  // A middle replica has two accusers. Its successor waits longer, so that their ballots do not collide.
+  if (stream == links.predecessor())
+    above_ = link_break{step.now, step.now + (step.place.position() == 1 ? beat / 2 : beat)};
+}
+
+void broken_links::expire(const link_table& links, const replica_step& step) {
+  const auto check = [&](std::optional<link_break>& which, std::optional<time_point> down_since) {
+    if (which && which->at != down_since) which.reset();
+    if (!which || which->has_asked || step.now < which->limit) return;
+    which = link_break{which->at, step.now, true};
+    links.ask_neighbours(step);
+  };
+  check(above_, links.predecessor_gone_since());
+  check(below_, links.successor().down_since());
+}
+
+std::optional<replica_id> broken_links::lost_neighbour(const health_monitor& health, const link_table& links,
+                                                       const replica_step& step) const {
+  const auto has_failed = [&](const link_break& which, std::optional<time_point> down_since, const member& other) {
+    return which.has_asked && which.at == down_since && !links.is_short(step) &&
+           health.has_witness(other.id.node, which.limit, step.place);
+  };
+  if (below_ && has_failed(*below_, links.successor().down_since(), step.place.successor()))
+    return step.place.successor().id;
+  if (above_ && has_failed(*above_, links.predecessor_gone_since(), step.place.predecessor()))
+    return step.place.predecessor().id;
+  return std::nullopt;
+}
+
+std::optional<time_point> broken_links::next_deadline() const noexcept {
+  std::optional<time_point> next;
+  for (const auto& each : {above_, below_}) {
+    if (each && !each->has_asked) next = earlier_of(next, each->limit);
+  }
+  return next;
+}
+
+void broken_links::hash(detail::state_hash& into, time_point now) const {
+  for (const auto& each : {above_, below_}) {
+    into.add(each.has_value());
+    if (each) into.add(each->limit, now).add(each->has_asked);
+  }
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,207 @@
+#include "replication/views/probe_rounds.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "replication/mutant.hpp"
+#include "replication/views/next_view.hpp"
+#include "replication/views/repair.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+/// A replica that leaves a probe unanswered for this many rounds has failed.
+constexpr std::uint32_t rounds_to_fail = 4;
+/// After this many, it is in doubt. A learner on probation must be faster.
+constexpr std::uint32_t rounds_to_doubt = 2;
+/// An answer may wait for two syncs, and the witness's for only one.
+constexpr int slower_max = 3;
+/// The strain at which a member is named as slow. It keeps that name until the strain is gone.
+constexpr std::uint32_t strain_to_name = 20;
+constexpr std::uint32_t strain_max = 100;
+
+}  // namespace
+
+void probe_rounds::begin_epoch(const replica_step& step) {
+  const view& now = step.place.view();
+  for (const peer& each : peers_) {
+    if (step.place.is_replica() && !each.is_learner && !is_replica(now, each.id) &&
+        each.times.missed() >= rounds_to_doubt)
+      probation_.begin(each.id.node, step.config, step.now);
+  }
+  for (const member& each : now.replicas) probation_.end(each.id.node, step.now);
+  std::vector<peer> next;
+  for (const std::vector<member>* list : {&now.replicas, &now.learners}) {
+    for (const member& each : *list) {
+      if (!step.place.is_replica() || !step.place.follows_views() || each.id == step.place.self()) continue;
+      const peer* const known = find(each.id);
+      peer& added = next.emplace_back(known != nullptr ? *known : peer{.id = each.id});
+      added.is_learner = list == &now.learners;
+      added.stream = 0;
+      added.times.cancel();
+    }
+  }
+  peers_ = std::move(next);
+  own_.cancel();
+  if (peers_.empty()) due_at_.reset();
+}
+
+void probe_rounds::poll(const probe_step& step) {
+  if (peers_.empty() || (due_at_ && step.now < *due_at_)) return;
+  const bool was_due = std::exchange(due_at_, std::nullopt).has_value();
+  const bool is_wanted = step.authority.is_busy(step.now) || has_doubts(step);
+  const log& records = step.data.log();
+  if (!is_wanted && records.empty()) return;
+  beat_ = step.authority.beat(step.now);
+  due_at_ = step.now + beat_;
+  if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
+}
+
+bool probe_rounds::has_doubts(const probe_step& step) const {
+  return std::any_of(peers_.begin(), peers_.end(), [&](const peer& each) {
+    const learner_feed* const feed = step.feeds.find(each.id);
+    return each.strain > 0 || (feed != nullptr && feed->is_fed() && holds_back(*feed, step));
+  });
+}
+
+void probe_rounds::run_round(const probe_step& step) {
+  round_at_ = step.now;
+  for (peer& each : peers_) probe(each, step);
+  own_.next_round();
+  if (own_.open_since()) return;
+  const durability& disk = step.durable.disk();
+  const bool doubts = std::any_of(peers_.begin(), peers_.end(),
+                                  [](const peer& each) { return each.times.missed() == rounds_to_doubt; });
+  // All disks may have become slow just after this one's last sync.
+  if (doubts && step.place.waits_for_disks()) step.durable.persist(kept_mark{}, step);
+  own_.asked(step.now);
+  own_items_ = step.place.waits_for_disks() ? disk.items() : 0;
+  on_synced(disk, step.now);
+}
+
+void probe_rounds::probe(peer& whom, const probe_step& step) {
+  const learner_feed* const feed = step.feeds.find(whom.id);
+  const bool is_receiving = feed != nullptr && (!feed->is_fed() || feed->parts_taken < feed->parts_sent);
+  const probe_path path = is_receiving ? probe_path{} : step.links.path_to(whom.id, step.place);
+  if (std::exchange(whom.stream, path.stream) != path.stream) {
+    whom.times.cancel();
+    whom.prompt_since.reset();
+  }
+  whom.times.next_round();
+  // Behind records, a probe or its answer may wait long on a slow network. So only silence counts there.
+  if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) whom.times.asked(step.now);
+  judge(whom, step.now);
+  if (whom.stream == 0 || whom.times.open_since()) return;
+  whom.times.asked(step.now);
+  whom.allowance = transfer_time(feed != nullptr ? feed->in_flight : step.data.log().weight());
+  step.send_bare(whom.stream, frame_kind::probe);
+}
+
+void probe_rounds::judge(peer& whom, time_point now) const {
+  const auto since = whom.times.open_since();
+  const bool lags = since && whom.times.missed() > 0 && !own_.open_since() &&
+                    now - *since > slower_max * own_.longest() + whom.allowance;
+  whom.strain = lags ? std::min(whom.strain + 1, strain_max) : std::max(whom.strain, 1U) - 1;
+  whom.is_slow = whom.strain >= (whom.is_slow ? 1 : strain_to_name);
+  const bool is_on_probation = probation_.length_of(whom.id.node) != duration{0};
+  if (!whom.is_learner || !is_behind(whom, is_on_probation ? rounds_to_doubt : rounds_to_fail, own_)) return;
+  whom.is_late = true;
+  whom.late_at = now;
+  whom.prompt_since.reset();
+}
+
+void probe_rounds::on_reply(std::uint64_t stream, const probe_reply& reply, time_point now) {
+  const auto from = std::find_if(peers_.begin(), peers_.end(), [&](const peer& p) { return p.stream == stream; });
+  if (from == peers_.end() || !from->times.open_since()) return;
+  if (reply.unwritten != 0) {
+    const auto bytes = static_cast<std::size_t>(std::min<std::uint64_t>(reply.unwritten, value_size_limit));
+    from->allowance = std::max(from->allowance, transfer_time(bytes));
+    return;
+  }
+  from->times.answered(now);
+  from->is_late = from->times.alive_at() < from->late_at;
+  if (!from->is_late && !from->prompt_since) from->prompt_since = now;
+}
+
+void probe_rounds::on_synced(const durability& disk, time_point now) noexcept {
+  if (disk.has(own_items_)) own_.answered(now);
+}
+
+/// Whether both this replica and the witness have answered a probe that was sent after the time of `whom` was over.
+bool probe_rounds::is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept {
+  const auto since = whom.times.open_since();
+  if (!since || whom.times.missed() < rounds) return false;
+  if (mutant(mutation::accuses_without_witness)) return true;
+  const duration limit = std::max<duration>(rounds * beat_, slower_max * std::max(own_.longest(), witness.longest()));
+  return std::min(own_.alive_at(), witness.alive_at()) >= *since + limit + whom.allowance;
+}
+
+std::optional<replica_id> probe_rounds::straggler(const durability& disk, const placement& place) const {
+  if (place.waits_for_disks() && !disk.on_disk()) return std::nullopt;  // any disk is slower than none
+  for (const peer& each : peers_) {
+    if (each.is_learner || each.times.missed() < rounds_to_fail) continue;
+    // Other accusers wait for a further round, so that ballots do not collide.
+    const bool goes_first = each.id == place.tail().id ? place.is_head() : place.is_tail();
+    for (const peer& witness : peers_) {
+      if (&witness == &each || witness.is_learner) continue;
+      if (is_behind(each, rounds_to_fail + (goes_first ? 0U : 1U), witness.times)) return each.id;
+    }
+  }
+  return std::nullopt;
+}
+
+void probe_rounds::report(const replica_id& who, const replica_step& step) {
+  if (std::exchange(reported_in_, step.place.epoch()) == step.place.epoch()) return;
+  ++step.counters.slow_replicas;
+  step.announce(event::kind::replica_slow, who);
+}
+
+bool probe_rounds::holds_back(const learner_feed& feed, const replica_step& step) const {
+  const peer* const learner = find(feed.id);
+  if (learner == nullptr || feed.version < stream_version_with_probes) return false;
+  if (!are_enough_copies(step.place.view().replicas.size(), step.config)) return false;
+  const duration length = probation_.length_of(feed.id.node);
+  if (length == duration{0}) return learner->is_late;
+  return !learner->prompt_since || learner->times.alive_at() < *learner->prompt_since + length;
+}
+
+bool probe_rounds::stays_slow(const replica_id& learner) const {
+  const peer* const found = find(learner);
+  return found != nullptr && found->is_slow && probation_.length_of(learner.node) != duration{0};
+}
+
+duration probe_rounds::sync_allowance(const replica_id& learner, time_point now) const {
+  const peer* const found = find(learner);
+  if (found == nullptr) return {};
+  const duration allowance = 2 * found->times.longest();
+  return now - found->times.open_since().value_or(now) > allowance ? duration{0} : allowance;
+}
+
+void probe_rounds::describe(replica_status& into) const {
+  const auto takes = [this](const answer_times& of) {
+    return std::max(of.longest(), round_at_ - of.open_since().value_or(round_at_));
+  };
+  for (const peer& each : peers_) {
+    if (each.stream == 0 && !each.is_slow) continue;
+    const duration delay = due_at_ ? takes(each.times) - takes(own_) : duration{0};
+    into.delays.push_back({each.id, std::max(delay, duration{0}), each.is_slow});
+  }
+}
+
+void probe_rounds::hash(detail::state_hash& into, time_point now) const {
+  into.add(due_at_, now);
+  own_.hash(into, now);
+  for (const peer& each : peers_) {
+    into.add_name(each.stream).add(each.is_late).add(each.prompt_since, now).add(each.strain).add(each.is_slow);
+    each.times.hash(into, now);
+  }
+  probation_.hash(into, now);
+}
+
+const probe_rounds::peer* probe_rounds::find(const replica_id& who) const noexcept {
+  const auto found = std::find_if(peers_.begin(), peers_.end(), [&](const peer& each) { return each.id == who; });
+  return found == peers_.end() ? nullptr : &*found;
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/state_hash.hpp"
+#include "replication/chain/ledger.hpp"
+#include "replication/chain/link_table.hpp"
+#include "replication/chain/persistence.hpp"
+#include "replication/replica_step.hpp"
+#include "replication/views/answer_times.hpp"
+#include "replication/views/authority_client.hpp"
+#include "replication/views/learner_feeds.hpp"
+#include "replication/views/probation.hpp"
+
+namespace artillery::replication {
+
+/// What a round of probes looks at.
+struct probe_step : replica_step {
+  const ledger& data;
+  persistence& durable;
+  const link_table& links;
+  const learner_feeds& feeds;
+  const authority_client& authority;
+};
+
+/// S3: finds members that are silent or slow. Once in each beat, a replica probes the members that it has links with,
+/// and its own disk. A member is judged only against answers to later probes. So a replica that stalls accuses nobody,
+/// and neither does load that slows all alike.
+class probe_rounds {
+public:
+  void begin_epoch(const replica_step& step);
+  /// Runs a round if one is due. Rounds run while the chain is busy, a record waits, or a member is in doubt.
+  void poll(const probe_step& step);
+  void on_reply(std::uint64_t stream, const probe_reply& reply, time_point now);
+  void on_synced(const durability& disk, time_point now) noexcept;
+  /// An operator wants all learners promoted that answer promptly now.
+  void forgive() noexcept { probation_.forgive(); }
+
+  /// Returns a replica that has fallen behind both this one and a witness.
+  [[nodiscard]] std::optional<replica_id> straggler(const durability& disk, const placement& place) const;
+  /// Tells the user why this replica is to be dropped, once in an epoch.
+  void report(const replica_id& who, const replica_step& step);
+  /// Whether a learner must not be promoted yet. A chain that lacks copies takes a slow one, too.
+  [[nodiscard]] bool holds_back(const learner_feed& feed, const replica_step& step) const;
+  /// Whether a learner was dropped for being slow, and still is.
+  [[nodiscard]] bool stays_slow(const replica_id& learner) const;
+  /// How long a learner's disk may need for the last records. 0 if it seems to hang.
+  [[nodiscard]] duration sync_allowance(const replica_id& learner, time_point now) const;
+
+  void describe(replica_status& into) const;
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return due_at_; }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  struct peer {
+    replica_id id;
+    bool is_learner = false;
+    std::uint64_t stream = 0;  // 0: none that takes probes
+    answer_times times{};
+    duration allowance{};                      // for the bytes ahead of the open probe
+    bool is_late = false;                      // a learner: with its open probe, or its last answer
+    std::optional<time_point> prompt_since{};  // a learner: it has answered all probes since then in time
+    time_point late_at = time_point::min();
+    std::uint32_t strain = 0;  // rises in a round in which it is behind, and falls in others
+    bool is_slow = false;      // the strain has lasted
+  };
+
+  [[nodiscard]] const peer* find(const replica_id& who) const noexcept;
+  [[nodiscard]] bool has_doubts(const probe_step& step) const;
+  void run_round(const probe_step& step);
+  void probe(peer& whom, const probe_step& step);
+  void judge(peer& whom, time_point now) const;
+  [[nodiscard]] bool is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept;
+
+  std::vector<peer> peers_;  // the other members of the view
+  answer_times own_;
+  std::uint64_t own_items_ = 0;  // that answer the own probe when they are on disk
+  duration beat_{};              // at the last round
+  time_point round_at_{};
+  std::optional<time_point> due_at_;
+  std::uint64_t reported_in_ = 0;  // an epoch
+  probation probation_;
+};
+
+}  // namespace artillery::replication
