@@ -23,14 +23,8 @@ if(TARGET artillery_tls)
   artillery_bench(keys SOURCES keys.cpp LINKS tls membership replication base)
 endif()
 
-# This benchmark runs the artillery command, as the demo does.
+# These benchmarks run the artillery command, as the demo does.
 if(TARGET artillery_demo)
-  artillery_bench(failover
-    SOURCES failover.cpp failover/pulse.cpp failover/report.cpp failover/trials.cpp
-    LINKS artillery_demo_parts replication base)
-  target_include_directories(bench_failover PRIVATE . failover)
-  target_compile_definitions(bench_failover PRIVATE "ARTILLERY_COMMAND=\"$<TARGET_FILE:artillery>\"")
-  add_dependencies(bench_failover artillery)
   add_subdirectory(peers/discovery)
   add_subdirectory(peers/membership)
   add_subdirectory(peers/replication)

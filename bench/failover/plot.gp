@@ -8,7 +8,8 @@ set ylabel "longest gap in acknowledged writes, ms"
 set yrange [0:*]
 set grid ytics
 set key off
-set xtics ("kill head" 1, "kill middle" 2, "kill tail" 3, "leave head" 4, "leave middle" 5, "leave tail" 6)
-pick(how, place) = sprintf("< awk '$1 == \"%s\" && $2 == \"%s\" { print $6 }' %s", how, place, columns)
-plot pick("killed", "head") using (1):1, pick("killed", "middle") using (2):1, pick("killed", "tail") using (3):1, \
-     pick("left", "head") using (4):1, pick("left", "middle") using (5):1, pick("left", "tail") using (6):1
+faults = "kill leave stop cut hang"
+places = "head middle tail leader"
+set xtics rotate by -45
+pick(fault, place) = sprintf("< awk '/^busy %s %s / { print $5, $2 \"-\" $3 }' %s", fault, place, columns)
+plot for [f = 1:5] for [p = 1:4] pick(word(faults, f), word(places, p)) using (5 * f + p):1:(0.6):2 linetype p

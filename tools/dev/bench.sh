@@ -6,19 +6,23 @@ bench_help() {
   local name
   if (($# == 0)); then
     echo './dev bench [name…] [-- arguments]   builds and runs all benchmarks, or those named:'
-    for name in bench/*.cpp; do set -- "$@" "$(basename "$name" .cpp)"; done
+    for name in $(bench_names); do set -- "$@" "$name"; done
   fi
   for name in "$@"; do
-    [[ -e "bench/$name.cpp" ]] || wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
+    [[ -e "bench/$name.cpp" || -e "bench/$name.py" ]] || wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
     printf '\n%s\n' "$name"
+    if [[ -e "bench/$name.py" ]]; then
+      "bench/$name.py" --help | sed 's/^/  /'
+      continue
+    fi
     sed -n '/^\/\//!q; s/^\/\/ \{0,1\}/  /p' "bench/$name.cpp"
   done
 }
 
-bench_names() { find bench -maxdepth 1 -name '*.cpp' -printf '%f ' | sed 's/\.cpp//g'; }
+bench_names() { find bench -maxdepth 1 \( -name '*.cpp' -o -name '*.py' \) -printf '%f\n' | sed 's/\..*//' | sort | xargs; }
 
 command_bench() {
-  local names=() name program
+  local names=() targets=() name program
   while (($#)) && [[ "$1" != -* ]]; do
     names+=("$1")
     shift
@@ -36,29 +40,30 @@ command_bench() {
           need "$packages_namespaces"
           need_avahi || fail "Avahi and python-zeroconf are missing; see above"
           ;;
-        replication | storage) need_storage_peers || fail "Redis and etcd are missing; see above" ;;
+        failover | replication | storage) need_storage_peers || fail "Redis and etcd are missing; see above" ;;
       esac
     done
   fi
   configure release
-  if ((${#names[@]} == 0)); then
-    for program in bench/*.cpp; do
-      [[ -e "$program" ]] || fail "there are no benchmarks in this checkout yet"
-      name="$(basename "$program" .cpp)"
-      names+=("$name")
-    done
-  fi
+  ((${#names[@]})) || read -ra names <<<"$(bench_names)"
   for name in "${names[@]}"; do
-    has_target release "bench_$name" ||
-      wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
+    if [[ -e "bench/$name.py" ]]; then
+      need "$packages_clusters"
+      targets+=(artillery)
+    else
+      has_target release "bench_$name" || wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
+      targets+=("bench_$name")
+    fi
   done
-  build release "${names[@]/#/bench_}"
+  build release "${targets[@]}"
   ARTILLERY_COMMIT="$(git describe --always --dirty --exclude='*' 2>/dev/null || true)"
   export ARTILLERY_COMMIT
   for name in "${names[@]}"; do
     say "dev: bench $name"
     local code=0
-    "build/release/bench/bench_$name" "$@" || code=$?
+    program="bench/$name.py"
+    [[ -e "$program" ]] || program="build/release/bench/bench_$name"
+    "$program" "$@" || code=$?
     ((code != 2)) || exit 2  # it has said what is wrong with the command line
     ((code == 0)) || fail "the benchmark $name failed"
   done

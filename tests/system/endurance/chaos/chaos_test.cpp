@@ -108,6 +108,15 @@ TEST_CASE("one directory is damaged at a time, and in a blackout its agent start
   CHECK(sizes == std::set<std::size_t>{1, 5});
 }
 
+TEST_CASE("disks that are slow together are equally slow") {
+  dice random{1};
+  const chaos::possibilities possible{{chaos::mishap::slow_disks}, true, {}};
+  const std::vector<chaos::blow> blows = draw_round(possible, random).blows;
+  REQUIRE(blows.size() == 3);
+  CHECK(blows.front().sync_time.count() > 0);
+  for (const chaos::blow& one : blows) CHECK(one.sync_time.count() == blows.front().sync_time.count());
+}
+
 TEST_CASE("the operator finds the commands in a status") {
   const chaos::advice found = chaos::advice_in(
       R"({"stop_remark":"artillery chain replace NAME NAME","warnings":["artillery chain replace 0123abcd 4567cdef",)"

@@ -61,7 +61,7 @@ disk::~disk() {
 
 std::vector<std::string> disk::environment() const {
   std::vector<std::string> assignments = contents_.environment();
-  assignments.emplace_back("DISK_TAKES_TIME=1");
+  assignments.push_back("DISK_DELAY_FILE=" + delay_file());
   return assignments;
 }
 
@@ -76,6 +76,11 @@ void disk::fill() const {
 
 void disk::empty() const {
   std::filesystem::remove(contents_.path() + '/' + synced_folder::filler);
+}
+
+void disk::delay_syncs(std::chrono::milliseconds delay) const {
+  std::ofstream{delay_file() + ".new"} << delay.count();
+  std::filesystem::rename(delay_file() + ".new", delay_file());
 }
 
 void disk::damage(mishap what, artillery::detail::random& random) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ public:
   /// Takes all space, until `empty`.
   void fill() const;
   void empty() const;
+  /// Sets the time that each sync takes in addition. It also applies to the syncs that are waiting.
+  void delay_syncs(std::chrono::milliseconds delay) const;
   /// Discards what the process, which has ended, had not synced.
   void lose_unsynced(artillery::detail::random& random) const { contents_.lose_unsynced(random); }
   /// Damages the directory of an agent that has ended. `mishap::older_log` puts back the log as it was at the last call
@@ -38,6 +41,7 @@ public:
   void save(const std::string& folder) const;
 
 private:
+  [[nodiscard]] std::string delay_file() const { return path() + ".delay"; }
   [[nodiscard]] std::string older_log() const { return path() + ".older"; }
 
   synced_folder contents_;

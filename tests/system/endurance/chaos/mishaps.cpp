@@ -31,6 +31,12 @@ artillery::duration draw_time(artillery::duration limit, random& random) {
   return artillery::duration{random.below(static_cast<std::uint64_t>(limit.count()))};
 }
 
+/// From a delay that the chain tolerates to more than a lease. Short times are more likely.
+std::chrono::milliseconds draw_sync_time(random& random) {
+  const std::uint64_t least = std::uint64_t{30} << random.below(6);
+  return std::chrono::milliseconds{least + random.below(least)};
+}
+
 /// A blow for each agent, in a random order.
 std::vector<blow> for_all(mishap what, const possibilities& possible, random& random) {
   std::vector<blow> blows(possible.agents);
@@ -42,6 +48,13 @@ std::vector<blow> for_all(mishap what, const possibilities& possible, random& ra
 std::vector<blow> draw_rolling_restart(const possibilities& possible, random& random) {
   std::vector<blow> blows = for_all(mishap::rolling, possible, random);
   for (blow& one : blows) one.delay = draw_time(std::chrono::seconds{1}, random);
+  return blows;
+}
+
+std::vector<blow> draw_slow_disks(const possibilities& possible, random& random) {
+  std::vector<blow> blows = for_all(mishap::slow_disks, possible, random);
+  const std::chrono::milliseconds sync_time = draw_sync_time(random);
+  for (blow& one : blows) one.sync_time = sync_time;
   return blows;
 }
 
@@ -75,6 +88,7 @@ std::vector<blow> draw_failures(mishap first, const possibilities& possible, ran
   const bool is_same = !possible.is_durable || random.chance(1, 2);
   for (blow& one : blows) {
     if (!is_same) one.what = others[random.below(others.size())];
+    if (one.what == mishap::slow_disk || one.what == mishap::slow_by_turns) one.sync_time = draw_sync_time(random);
     if (one.what == mishap::fail_point) one.fail_point = draw_fail_point(possible.fail_points, random);
   }
   return blows;
@@ -91,6 +105,11 @@ const std::map<std::string, mishap>& mishaps() {
                                                  {"cut-out", mishap::cut_out},
                                                  {"loss", mishap::loss},
                                                  {"full", mishap::full},
+                                                 {"slow-disk", mishap::slow_disk},
+                                                 {"slow-by-turns", mishap::slow_by_turns},
+                                                 {"hanging-disk", mishap::hanging_disk},
+                                                 {"slow-process", mishap::slow_process},
+                                                 {"slow-disks", mishap::slow_disks},
                                                  {"fail-point", mishap::fail_point},
                                                  {"rolling", mishap::rolling},
                                                  {"blackout", mishap::blackout},
@@ -112,6 +131,7 @@ round draw_round(const possibilities& possible, random& random) {
   const mishap what = possible.mishaps[random.below(possible.mishaps.size())];
   if (what == mishap::rolling) return {draw_rolling_restart(possible, random), {}};
   const artillery::duration length = shortest + draw_time(longest - shortest, random);
+  if (what == mishap::slow_disks) return {draw_slow_disks(possible, random), length};
   if (what == mishap::blackout) return {draw_blackout(possible, random), length};
   return {is_damage(what) ? draw_damage(what, possible, random) : draw_failures(what, possible, random), length};
 }

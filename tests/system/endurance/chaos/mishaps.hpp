@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,18 +14,23 @@
 namespace chaos {
 
 enum class mishap : std::uint8_t {
-  kill,        ///< SIGKILL; later started again
-  power,       ///< SIGKILL, and what was not synced is lost; later started again
-  stop,        ///< SIGSTOP, later SIGCONT
-  cut,         ///< no messages between it and the other replicas; clients still reach it
-  cut_in,      ///< it receives nothing from the others
-  cut_out,     ///< the others receive nothing from it
-  loss,        ///< a third of the messages that it receives is lost
-  full,        ///< no space on its disk
-  fail_point,  ///< started again with a fail point
-  // These two happen to all agents.
-  rolling,   ///< one after the other gets SIGTERM when `can-stop` allows it, and is started again
-  blackout,  ///< like `power`, at the same moment; they are started in any order, with delays
+  kill,           ///< SIGKILL; later started again
+  power,          ///< SIGKILL, and what was not synced is lost; later started again
+  stop,           ///< SIGSTOP, later SIGCONT
+  cut,            ///< no messages between it and the other replicas; clients still reach it
+  cut_in,         ///< it receives nothing from the others
+  cut_out,        ///< the others receive nothing from it
+  loss,           ///< a third of the messages that it receives is lost
+  full,           ///< no space on its disk
+  slow_disk,      ///< each sync takes `blow::sync_time`
+  slow_by_turns,  ///< likewise, but only in every other second
+  hanging_disk,   ///< no sync returns
+  slow_process,   ///< stopped for 0.9 s of each second
+  fail_point,     ///< started again with a fail point
+  // These three happen to all agents.
+  rolling,     ///< one after the other gets SIGTERM when `can-stop` allows it, and is started again
+  slow_disks,  ///< like `slow_disk`, all equally slow
+  blackout,    ///< like `power`, at the same moment; they are started in any order, with delays
   // These are like `power`, and damage the directory.
   short_log,      ///< the newest file of its log is cut short
   missing_file,   ///< the newest file of its log is removed
@@ -50,6 +56,7 @@ struct blow {
   mishap what{};
   std::string fail_point;       ///< the setting, if `what` is `fail_point`
   artillery::duration delay{};  ///< from the end of the blow before it, or of the round's `length`, to its end
+  std::chrono::milliseconds sync_time{};  ///< of a slow disk
 };
 
 /// Mishaps that begin together, and end in their order after `length`. Those of a rolling restart follow each other.

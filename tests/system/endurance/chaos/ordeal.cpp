@@ -30,12 +30,14 @@ tally ordeal::counted() const noexcept {
 }
 
 void ordeal::go_through(const round& what) {
-  const artillery::duration calm = stage_.lease() / 2;
-  stage_.pause(calm);
+  // A replica is busy after a second of writes, and its long lease then expires. Half of the rounds begin before that.
+  stage_.pause(stage_.lease() / 2);
+  if (random_.chance(1, 2)) stage_.pause(std::chrono::seconds{1} + stage_.lease());
   stage_.require_whole();
   std::vector<demo::agent*> victims;
   for (const blow& one : what.blows) {
     std::string detail = one.fail_point.empty() ? "" : " " + one.fail_point;
+    if (one.sync_time.count() != 0) detail += " " + tool::to_milliseconds(one.sync_time);
     if (one.delay.count() != 0) detail += " +" + tool::to_milliseconds(one.delay);
     std::printf("%s: %s%s; ", victim_of(one).name.c_str(), std::string{to_string(one.what)}.c_str(), detail.c_str());
     victims.push_back(&victim_of(one));
@@ -63,7 +65,7 @@ void ordeal::strike_together(const round& what) {
     for (const blow& one : what.blows) victim_of(one).process->signal(SIGSTOP);
   }
   for (const blow& one : what.blows) begin(one);
-  stage_.pause(what.length);
+  sustain(what);
   // All disks are ready before the first agent starts, so that starts without a delay are close together.
   for (const blow& one : what.blows) {
     if (one.what != mishap::power && !is_damage(one.what)) continue;
@@ -76,6 +78,19 @@ void ordeal::strike_together(const round& what) {
   for (const blow& one : what.blows) {
     stage_.pause(one.delay);
     end(one);
+  }
+}
+
+void ordeal::sustain(const round& what) {
+  constexpr artillery::duration tenth = std::chrono::milliseconds{100};
+  std::size_t tenths = 0;
+  for (artillery::duration left = what.length; left.count() > 0; left -= tenth) {
+    stage_.pause(std::min(left, tenth));
+    ++tenths;
+    for (const blow& one : what.blows) {
+      if (one.what == mishap::slow_process) tenths % 10 == 9 ? end(one) : begin(one);
+      if (one.what == mishap::slow_by_turns) (tenths / 10 + one.victim) % 2 == 1 ? end(one) : begin(one);
+    }
   }
 }
 
@@ -102,12 +117,17 @@ void ordeal::begin(const blow& one) {
     case mishap::older_log:
     case mishap::lost_directory: return kill(victim);
     case mishap::rolling: return stop_in_order(victim);
+    case mishap::slow_process:
     case mishap::stop: return victim.process->signal(SIGSTOP);
     case mishap::cut: return net_.cut(victim.name, failover::fault_kind::cut);
     case mishap::cut_in: return net_.cut(victim.name, failover::fault_kind::cut_in);
     case mishap::cut_out: return net_.cut(victim.name, failover::fault_kind::cut_out);
     case mishap::loss: return net_.lose(victim.name, lost_percent);
     case mishap::full: return disks_[one.victim]->fill();
+    case mishap::slow_disk:
+    case mishap::slow_disks:
+    case mishap::slow_by_turns: return disks_[one.victim]->delay_syncs(one.sync_time);
+    case mishap::hanging_disk: return disks_[one.victim]->delay_syncs(std::chrono::hours{1});
     case mishap::fail_point:
       kill(victim);
       restart(victim, one.fail_point);
@@ -130,12 +150,17 @@ void ordeal::end(const blow& one) {
       restart(victim, "");
       return stage_.learn_id(victim, now);
     }
+    case mishap::slow_process:
     case mishap::stop: return victim.process->signal(SIGCONT);
     case mishap::cut:
     case mishap::cut_in:
     case mishap::cut_out:
     case mishap::loss: return net_.heal(victim.name);
     case mishap::full: return disks_[one.victim]->empty();
+    case mishap::slow_disk:
+    case mishap::slow_disks:
+    case mishap::slow_by_turns:
+    case mishap::hanging_disk: return disks_[one.victim]->delay_syncs({});
     case mishap::fail_point: kill(victim); return restart(victim, "");
   }
 }

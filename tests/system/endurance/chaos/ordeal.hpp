@@ -29,6 +29,8 @@ public:
 
 private:
   void strike_together(const round& what);
+  /// Waits for the length of the round, and switches the periodic mishaps on and off.
+  void sustain(const round& what);
   void restart_in_turn(const round& what);
   void begin(const blow& one);
   void end(const blow& one);

@@ -1,7 +1,7 @@
 // Preloaded into a process, so that a test can cut its power: copies what the process syncs in a folder
 // (synced_copy.hpp).
 //   LD_PRELOAD=…/libpreloaded_disk.so DISK_FOLDER=<absolute path> DISK_COPIES=<folder elsewhere for the copies>
-// If DISK_TAKES_TIME is set, each sync takes two milliseconds, as on a disk.
+// If DISK_DELAY_FILE is set, each sync takes two milliseconds, as on a disk, plus the milliseconds in that file.
 #include <dlfcn.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
@@ -12,6 +12,7 @@
 #include <chrono>
 #include <climits>
 #include <cstdlib>
+#include <fstream>
 #include <map>
 #include <mutex>
 #include <string>
@@ -26,7 +27,7 @@ constexpr std::chrono::milliseconds sync_time{2};
 struct disk {
   std::string folder;  ///< with a slash at its end; empty: none
   std::string copies;
-  bool takes_time = false;
+  std::string delay_file;  ///< empty: syncs take no time
   std::mutex mutex;
   std::map<ino_t, off_t> copied;  ///< up to which offset the copy of a file is current
 };
@@ -40,7 +41,7 @@ disk& the_disk() {
     if (folder != nullptr && copies != nullptr) {
       one->folder = std::string{folder} + '/';
       one->copies = copies;
-      one->takes_time = std::getenv("DISK_TAKES_TIME") != nullptr;
+      if (const char* const file = std::getenv("DISK_DELAY_FILE")) one->delay_file = file;
     }
     return one;
   }();
@@ -64,12 +65,24 @@ void changed(int file, off_t offset) {
   copied = std::min(copied, offset);
 }
 
+/// Reads the file repeatedly, so that a disk that hangs can recover.
+void take_time(const std::string& delay_file) {
+  std::this_thread::sleep_for(sync_time);
+  const auto began = std::chrono::steady_clock::now();
+  while (true) {
+    std::chrono::milliseconds::rep delay = 0;
+    std::ifstream{delay_file} >> delay;
+    if (std::chrono::steady_clock::now() - began >= std::chrono::milliseconds{delay}) return;
+    std::this_thread::sleep_for(sync_time);
+  }
+}
+
 /// `really`: the system's call. In the folder it is left out, since the copy is what counts.
 int synced(int file, int (*really)(int)) {
   struct stat about{};
   if (!is_on_disk(file, about)) return really(file);
   disk& on = the_disk();
-  if (on.takes_time) std::this_thread::sleep_for(sync_time);
+  if (!on.delay_file.empty()) take_time(on.delay_file);
   const std::lock_guard lock{on.mutex};
   if (S_ISDIR(about.st_mode)) {
     chaos::copy_folder(file, on.copies);

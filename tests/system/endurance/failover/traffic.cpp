@@ -75,7 +75,7 @@ template <class Question>
 auto traffic::ask(Question question) {
   std::packaged_task<std::invoke_result_t<Question>()> task{std::move(question)};
   auto answer = task.get_future();
-  asio::post(context_, std::move(task));
+  asio::post(context_, [posted = std::move(task)]() mutable { posted(); });
   return answer.get();
 }
 

@@ -1,0 +1,1 @@
+"""Clusters of real processes, for the benchmarks that are written in Python."""

@@ -1,0 +1,70 @@
+"""Three durable agents with the default settings for a LAN."""
+import json
+import socket
+from pathlib import Path
+from typing import Any
+
+from .pulse import Pulse
+from .site import ADDRESSES, Site, run, wait_until
+
+BUILD = Path(__file__).resolve().parents[2] / "build"
+ARTILLERY = str(BUILD / "release/tools/artillery/artillery")
+REDIS_PORT = 6379
+
+
+def command(*words: bytes) -> bytes:
+    return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
+
+
+class Chain:
+    POSITIONS = ["head", "middle", "tail"]
+
+    def __init__(self, site: Site, program: str, log_level: str = "warning") -> None:
+        self._site, self._program, self._log_level = site, program, log_level
+        for name in ADDRESSES:
+            self.start(name)
+        wait_until(self.is_whole, "a chain of three")
+
+    def start(self, name: str) -> None:
+        path = self._site.folder / name
+        self._site.start(name, self._program, "agent", "--name", name, "--expect", "3", "--dir", str(path), "--socket",
+                         f"{path}.sock", "--bind", f"{ADDRESSES[name]}:7946", "--replication-port", "7947", "--redis",
+                         ADDRESSES[name], "--insecure", "--log-level", self._log_level, "-o", "jsonl")
+
+    def ask(self, name: str, *words: str) -> Any:
+        return json.loads(run(self._program, *words, "--socket", f"{self._site.folder / name}.sock", "-o", "json"))
+
+    def views(self) -> dict[int, list[str]]:
+        """Returns the replicas, head first, of each epoch that an agent has reported. The oldest comes first."""
+        return dict(sorted(view for name in ADDRESSES for view in self._views_at(name)))
+
+    def members(self) -> list[str]:
+        """Returns the replicas in the order of POSITIONS."""
+        return list(self.views().values())[-1]
+
+    def is_whole(self) -> bool:
+        newest = [max(self._views_at(name), default=None) for name in ADDRESSES]
+        return all(view and view == newest[0] and len(view[1]) == 3 for view in newest)
+
+    def writes(self, name: str) -> Pulse:
+        return Pulse((ADDRESSES[name], REDIS_PORT), command(b"SET", b"key", b"v" * 100), b"+OK", b"\n")
+
+    def reads(self, name: str) -> Pulse:
+        """Strong reads of a key that nobody writes."""
+        return Pulse((ADDRESSES[name], REDIS_PORT), command(b"GET", b"still"), b"$-1", b"\n")
+
+    def fill(self, mebibytes: int) -> None:
+        """Writes objects of 1 KiB."""
+        with socket.create_connection((ADDRESSES[self.members()[0]], REDIS_PORT), 30) as connection:
+            answers = connection.makefile()
+            for batch in range(mebibytes * 4):
+                pairs = (word for i in range(256) for word in (b"%d/%d" % (batch, i), b"v" * 1024))
+                connection.sendall(command(b"MSET", *pairs))
+                if (answer := answers.readline().strip()) != "+OK":
+                    raise RuntimeError(f"cannot fill the chain: {answer}")
+
+    def _views_at(self, name: str) -> list[tuple[int, list[str]]]:
+        names = {f"{address}:7947": each for each, address in ADDRESSES.items()}
+        events = [json.loads(line) for line in self._site.log(name).split("\n")[:-1]
+                  if '"event":"chain_formed"' in line or '"event":"chain_changed"' in line]
+        return [(event["epoch"], [names[one["address"]] for one in event["replicas"]]) for event in events]
