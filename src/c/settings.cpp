@@ -107,6 +107,9 @@ constexpr auto known_settings = std::to_array<setting>({
        all.node.leases =
            choice_in(text, "timed", "none") ? replication::lease_mode::timed : replication::lease_mode::none;
      }},
+    {"beat_min_ms",
+     [](settings& all,
+        std::string_view text) { all.node.beat_min = std::chrono::milliseconds{number_in<std::uint32_t>(text)}; }},
     {"value_size_max",
      [](settings& all, std::string_view text) { all.node.value_size_max = number_in<std::size_t>(text); }},
     {"store_bytes_max",

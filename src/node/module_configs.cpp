@@ -109,6 +109,8 @@ replication::replica_config replica_config_of(const node_config& node, std::uint
   config.self = {node.id, incarnation};
   config.value_size_max = node.value_size_max;
   config.replicas_wanted = node.expect;
+  if (node.timings == timing_preset::wan) config.beat_min = std::chrono::milliseconds{300};
+  if (node.beat_min != duration{0}) config.beat_min = node.beat_min;
   config.store_bytes_max = node.store_bytes_max;
   config.clients_max = node.clients_max;
   config.history_bytes_max = node.history_bytes_max;

@@ -162,6 +162,7 @@ std::string node_config::validate() const {
   if (leases == replication::lease_mode::endless) return "leases is endless; timed and none are allowed";
   if (start_patience < duration{0} || start_patience > std::chrono::hours{1})
     return "start_patience must be from 0 to one hour";
+  if (beat_min < duration{0} || beat_min > std::chrono::hours{1}) return "beat_min must be from 0 to one hour";
   if (keys && keys->list().empty())
     return "keys has only certificates, which protect no datagrams: pass the cluster's key as the second argument of "
            "use_certificates";

@@ -61,6 +61,7 @@ std::string replica_config::validate() const {
   fields.positive("client_silence_max", client_silence_max);
   fields.positive("failed_after", failed_after);
   fields.positive("authority_timeout", authority_timeout);
+  fields.positive("beat_min", beat_min);
   fields.positive("freeze_max", freeze_max);
   fields.positive("backlog_bytes_max", backlog_bytes_max);
   fields.positive("stopped_after", stopped_after);

@@ -272,6 +272,7 @@ void core::append(record&& next, detail::short_list<asker> waiting, const replic
   const std::uint64_t seq = next.seq;
   const bool commits = tail_.commits_on_arrival(place_);
   const bool passes = ledger_.apply(next, commits, step);
+  authority_.note_record(step.now);
   if (persistence_.disk().on_disk()) persistence_.persist(next, ledger_.commit(), step);
   if (passes) {
     ledger_.pass(next);
@@ -394,7 +395,7 @@ void core::handle_watermark_query(const connection& from, const bytes& frame, co
   const accepted_link* asking = links_.find(from.number);
   if (!query || asking == nullptr || asking->role != link_role::reader || !place_.is_tail())
     return malformed(from, step);
-  read_path::send_watermark(from.number, *query, for_reads(step));
+  reads_.send_watermark(from.number, *query, for_reads(step));
 }
 
 void core::handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& step) {
@@ -404,6 +405,16 @@ void core::handle_watermark_reply(const connection& from, const bytes& frame, co
     return malformed(from, step);
   }
   reads_.on_watermark(*reply, for_reads(step));
+}
+
+/// Serves what has waited for a lease, once there is one or the time is over.
+void core::poll_lease_wait(const replica_step& step) {
+  if (authority_.is_lease_awaited()) return;
+  read_step reading = for_reads(step);
+  reading.has_waited = true;
+  reads_.end_lease_wait(reading);
+  watches_.end_lease_wait(branches(), reading);
+  backup_.end_lease_wait(reading);
 }
 
 // --- batches and time ---
@@ -460,6 +471,7 @@ void core::expire(const step_context& given) {
 
 void core::poll_view(const replica_step& step) {
   authority_.expire(step);
+  poll_lease_wait(step);
   const read_step reading = for_reads(step);
   if (reading.is_cut_off()) {
     watches_.wake_all(ledger_.commit());
@@ -526,7 +538,7 @@ void core::start(const endpoint& listens_at, const step_context& given) {
 }
 
 void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
-  authority_.begin_epoch();
+  authority_.begin_epoch(step.now);
   close_member_links(step);
   const own_past past{log().last(), persistence_.stored_epoch(), restart_.alone_epoch()};
   const view_transition from = place_.adopt(chosen, past, step.now);
@@ -660,6 +672,7 @@ void core::handle_answer(const authority_cas_done& answer, const replica_step& s
 void core::handle_answer(const authority_renewed& answer, const replica_step& step) {
   if (place_.view().leases == lease_mode::none) reads_.on_epoch_confirmed(answer, backup_, for_reads(step));
   authority_.on_renewed(answer, step);
+  poll_lease_wait(step);
 }
 
 void core::handle_answer(const authority_quieted& answer, const replica_step& step) {
@@ -1249,6 +1262,7 @@ replica_status core::status() const {
   now.stopped = pipeline_.is_stopped();
   now.successor_up = place_.is_tail() || (place_.has_successor() && links_.successor().open());
   now.lease_until = authority_.lease().until();
+  now.lease_requested_at = authority_.lease().requested_at();
   now.authority_went_back = authority_.went_back();
   now.tail = tail_.state(place_);
   now.opens_at = opening().opens_at();

@@ -227,6 +227,7 @@ private:
 
   // batches and time
   void poll_view(const replica_step& step);
+  void poll_lease_wait(const replica_step& step);
 
   // adopting a view (R2)
   void put_in_force(const chosen_view& chosen, const replica_step& step);

@@ -22,6 +22,7 @@ constexpr std::array replica_rows{std::to_array<detail::metric_row<replica_count
     {"replication.stale_reads", &replica_counters::stale_reads, "Bounded and eventual reads answered"},
     {"replication.held_back_reads", &replica_counters::held_back_reads,
      "Reads that waited for the writes of their session token"},
+    {"replication.lease_waits", &replica_counters::lease_waits, "Reads that waited for the renewal of a lease"},
     {"replication.void_tokens", &replica_counters::void_tokens,
      "Reads refused because writes of their session token were lost"},
     {"replication.watermark_queries", &replica_counters::watermark_queries,

@@ -60,6 +60,8 @@ enum class mutation : std::uint8_t {
   token_by_seq,               ///< session tokens are compared by seq alone
   takes_other_epochs,         ///< R3: frames of other epochs are accepted
   renewal_of_later_question,  ///< R6: the grant of one request counts from a later request
+  uses_full_lease,            ///< R6: a replica requests a short lease, and uses it for the view's whole lease
+  gate_of_own_lease,          ///< R8: a tail waits only as long as its own short lease lasts
   commits_while_frozen,       ///< R9: a tail goes on committing while it promotes a learner
   learner_not_caught_up,      ///< R9: a learner is promoted whatever it holds
   thaws_unfenced,             ///< R9: a tail thaws though its proposal may still be chosen
@@ -133,6 +135,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::early_before_adoption:
     case mutation::erases_unshared_data:
     case mutation::forced_knows_all_readers:
+    case mutation::gate_of_own_lease:
     case mutation::grace_outlasts_lock:
     case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
@@ -146,6 +149,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::shorter_log_restarts:
     case mutation::takes_foreign_position:
     case mutation::trusts_what_it_read:
+    case mutation::uses_full_lease:
     case mutation::waiter_never_evicts: return false;
     default: return true;
   }

@@ -67,6 +67,7 @@ namespace replication = artillery::replication;
     asked.whom = {{{4, 5}, 6}};
     all.push_back(encoded_message(cluster_tag, asked));
     asked.term = 9;
+    asked.length = std::chrono::milliseconds{50};
     all.push_back(encoded_message(cluster_tag, asked));
     for (std::uint8_t verdict = 0; verdict <= replication::voter_verdict_max; ++verdict) {
       replication::register_reply answer;

@@ -94,6 +94,7 @@ constexpr std::array released_names{std::to_array<std::string_view>({"node.runni
                                                                      "replication.dirty_reads",
                                                                      "replication.stale_reads",
                                                                      "replication.held_back_reads",
+                                                                     "replication.lease_waits",
                                                                      "replication.void_tokens",
                                                                      "replication.watermark_queries",
                                                                      "replication.watermark_answers",

@@ -394,3 +394,13 @@ TEST_CASE("a voter limits the requests that wait for a disk write, and drops the
   CHECK(voter.voter(0).waiting() == acceptor::waiting_max);
   CHECK(voter.voter(0).counters().overflows == acceptor::waiting_max + 1);
 }
+
+TEST_CASE("renewals that wait for a disk write leave room for ballots", "[replication][register]") {
+  one_voter voter;
+  voter.hold_disks();
+  static_cast<void>(voter.say(0, voter.acceptance(4, voter.view_of(2, {0}))));
+  for (std::size_t i = 0; i < acceptor::waiting_max; ++i)
+    static_cast<void>(voter.say(0, voter.question(register_question::renew)));
+  static_cast<void>(voter.say(0, voter.acceptance(5, voter.view_of(3, {0}))));
+  CHECK(voter.voter(0).state().value.epoch == 3);
+}

@@ -3,6 +3,7 @@
 
 #include "catch.hpp"
 #include "replication/small_register.hpp"
+#include "replication/views/opening.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -467,6 +468,42 @@ TEST_CASE("a quiet check succeeds once the voters have renewed no older lease fo
   table.pass(2s);
   REQUIRE(table.answer<authority_quieted>(0));
   CHECK(table.answer<authority_quieted>(0)->yes);
+}
+
+TEST_CASE("a quiet check succeeds as soon as a short lease has ended", "[replication][register][gate]") {
+  founded_register table;
+  table.draws_epochs = true;                   // the voters report their features
+  table.ask(2, authority_renew{40, 1, 50ms});  // the features of the voters are not known yet
+  table.pass(10s);
+  table.ask(2, authority_renew{41, 1, 50ms});
+  table.deliver();
+  table.cut(2);
+  table.ask(0, authority_cas{42, 1, table.view_of(2, {0, 1})});
+  table.pass(10ms);
+  const auto swapped = table.answer<authority_cas_done>(0);
+  REQUIRE(swapped);
+  const duration gate = gate_length(table.first.lease, table.first.drift_ppm);
+  table.ask(0, authority_quiet{43, 2, swapped->now->chosen_in, gate, {}});
+  table.pass(40ms);
+  CHECK_FALSE(table.answer<authority_quieted>(0));
+  table.pass(3ms);
+  REQUIRE(table.answer<authority_quieted>(0));
+  CHECK(table.answer<authority_quieted>(0)->yes);
+}
+
+TEST_CASE("voters that return to an older release still renew short leases", "[replication][register][lease]") {
+  founded_register table;
+  table.draws_epochs = true;  // the voters report their features
+  table.ask(2, authority_renew{40, 1, 50ms});
+  table.pass(epoch_polls::features_interval);
+  table.draws_epochs = false;
+  table.ask(2, authority_renew{41, 1, 50ms});
+  table.pass(50ms);
+  CHECK(table.answer<authority_renewed>(2)->id == 41);
+  table.ask(2, authority_renew{42, 1, 50ms});
+  table.deliver();
+  CHECK(table.answer<authority_renewed>(2)->id == 42);
+  CHECK(table.voter(0).counters().malformed == 1);
 }
 
 TEST_CASE("a quiet check fails if the required time does not pass before its timeout",

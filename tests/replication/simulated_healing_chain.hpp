@@ -240,6 +240,12 @@ public:
     });
   }
 
+  /// Begins a backup at a replica. `done` is called only if it succeeds.
+  void back_up(std::size_t at_node, const artillery::sim::replica_backup::completed& done) {
+    call<artillery::sim::replica_program>(
+        host(at_node), [done](auto& p, artillery::time_point now, auto& out) { p.back_up(done, now, out); });
+  }
+
   /// The machine of this replica may have been paused.
   void doubt_lease(std::size_t at_node) {
     call<artillery::sim::replica_program>(

@@ -289,6 +289,7 @@ private:
   artillery::bytes as_heard(const artillery::bytes& datagram) const {
     std::error_code error;
     auto question = artillery::replication::decode_register_request(datagram, cluster(), error);
+    if (!draws_epochs && question && question->length != artillery::duration{0}) return {};  // malformed
     if (draws_epochs || !question || !question->asks_features) return datagram;
     question->asks_features = false;
     std::vector<std::byte> plain;

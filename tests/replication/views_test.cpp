@@ -98,19 +98,19 @@ TEST_CASE("with endless leases or none, a new tail does not wait for old leases"
 TEST_CASE("a lease starts when its renewal is requested, not when it is granted", "[replication][views]") {
   lease held;
   held.asked(1, start, 100ms);
-  held.granted(1, 100ms, start + 90ms);
+  held.granted(1, 0ms, start + 90ms);
   CHECK(held.until() == start + 100ms);
 }
 
 TEST_CASE("a lease that expired and is granted again counts as held only since the new grant", "[replication][views]") {
   lease held;
   held.asked(1, start, 100ms);
-  held.granted(1, 100ms, start + 1ms);
+  held.granted(1, 0ms, start + 1ms);
   held.asked(2, start + 50ms, 100ms);
-  held.granted(2, 100ms, start + 60ms);
+  held.granted(2, 0ms, start + 60ms);
   CHECK(held.held_since() == start + 1ms);
   held.asked(3, start + 200ms, 100ms);
-  held.granted(3, 100ms, start + 201ms);
+  held.granted(3, 0ms, start + 201ms);
   CHECK(held.held_since() == start + 201ms);
 }
 
@@ -118,9 +118,9 @@ TEST_CASE("a late lease grant counts from the time of its own request, not of a 
   lease held;
   held.asked(1, start, 100ms);
   held.asked(2, start + 40ms, 100ms);
-  held.granted(1, 100ms, start + 60ms);
+  held.granted(1, 0ms, start + 60ms);
   CHECK(held.until() == start + 100ms);
-  held.granted(2, 100ms, start + 70ms);
+  held.granted(2, 0ms, start + 70ms);
   CHECK(held.until() == start + 140ms);
 }
 
@@ -128,7 +128,7 @@ TEST_CASE("a lease grant that was requested in an earlier epoch is ignored", "[r
   lease held;
   held.asked(1, start, 100ms);
   held.drop();
-  held.granted(1, 100ms, start + 1ms);
+  held.granted(1, 0ms, start + 1ms);
   CHECK(held.until() == time_point::min());
 }
 

@@ -210,6 +210,10 @@ struct node_config {
   /// dropped, as with `events_max`. A single payload may be larger.
   std::size_t events_bytes_max = std::size_t{64} << 20U;
 
+  /// Lowest beat, at most one hour: see `replication::replica_config::beat_min`. Set it alike at all nodes. With 0
+  /// (default), it is 50 ms, or 300 ms with the preset `wan`.
+  duration beat_min{};
+
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.
   [[nodiscard]] std::vector<std::string> interfaces_of_discovery() const;

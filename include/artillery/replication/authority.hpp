@@ -81,6 +81,14 @@ public:
   virtual void quiet(std::uint64_t epoch, const ballot& chosen_in, duration length, std::vector<replica_id> whom,
                      quiet_handler done);
 
+  /// Returns whether `renew_short` lets `quiet` say yes earlier. If not (default), replicas call only `renew`.
+  [[nodiscard]] virtual bool has_short_leases() const noexcept { return false; }
+
+  /// Like `renew`, but the replica uses the lease only for `length`, which is less than `view::lease`. For `quiet`, a
+  /// voter may date this grant back by the difference, multiplied by (1 + drift) / (1 - drift). For each replica it
+  /// must keep the latest date, which may be that of an earlier, longer lease. The default calls `renew`.
+  virtual void renew_short(const replica_id& who, std::uint64_t epoch, duration length, done_handler done);
+
 protected:
   authority() = default;
   authority(const authority&) = default;

@@ -54,6 +54,8 @@ struct replica_counters {
   std::uint64_t watches_compacted = 0;    ///< watches that needed changes that were no longer kept
   std::uint64_t expired_objects = 0;      ///< objects that this replica erased as head, since their lifetime was over
   std::uint64_t refused_requests = 0;     ///< transactions and commands that ended with an error at this head
+  /// Reads, requests for the watermark, watches and backups that waited for the renewal of a lease.
+  std::uint64_t lease_waits = 0;
 };
 
 /// Snapshot of a client's connection to its chain.

@@ -321,6 +321,8 @@ public:
   /// chosen.
   void compare_and_swap(std::uint64_t expected, view next, view_handler done) override;
   void renew(const replica_id& who, std::uint64_t epoch, done_handler done) override;
+  [[nodiscard]] bool has_short_leases() const noexcept override { return true; }
+  void renew_short(const replica_id& who, std::uint64_t epoch, duration length, done_handler done) override;
   void quiet(std::uint64_t epoch, const ballot& chosen_in, duration length, std::vector<replica_id> whom,
              quiet_handler done) override;
 

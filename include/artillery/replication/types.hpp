@@ -298,6 +298,10 @@ struct replica_config {
   std::size_t command_steps_max = 10'000;
   /// Tags by which clients can select this replica: see `routing::tagged`. Only the first 256 count.
   std::map<std::string, std::string> tags = {};
+  /// Lowest *beat* (default: 50 ms). A replica that takes ten writes a second or more holds leases of one beat, and
+  /// detects failures within a few beats. Slow renewals stretch the beat, up to `view::lease`. Raise this value if
+  /// machines can be paused: the chain then goes on later without them. `view::lease` or more turns short leases off.
+  duration beat_min = std::chrono::milliseconds{50};
 
   /// Checks the configuration, as `replica::async_run` does. Returns a description of the first problem, for example
   /// "sessions_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
@@ -561,6 +565,15 @@ struct replica_status {
   /// True if the authority has forgotten `view`, as after a voter's directory was replaced by an older copy. Only a
   /// restart of this replica lets it follow the authority again.
   bool authority_went_back = false;
+  /// When the newest granted renewal of this epoch was requested; `time_point::min()` if there is none.
+  time_point lease_requested_at = time_point::min();
+
+  /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
+  /// moment, so use this time to judge whether the authority answers. It gives no right to read.
+  [[nodiscard]] time_point confirmed_until() const noexcept {
+    const bool is_short = lease_requested_at != time_point::min() && lease_until - lease_requested_at < view.lease;
+    return is_short ? lease_requested_at + view.lease : lease_until;
+  }
 };
 
 /// Returns the name of an enumerator.

@@ -178,7 +178,7 @@ std::string explain_wait_to_leave(const departure_facts& facts, const node_step&
   std::string text = "waiting until another node has a complete copy of the chain's data:";
   for (const node_id& each : facts.newcomers)
     text += (each == facts.newcomers.front() ? " " : ", ") + step.lives.name_of(each) + progress_of(here, each);
-  if (here.view.leases == replication::lease_mode::timed && here.lease_until <= step.now)
+  if (here.view.leases == replication::lease_mode::timed && here.confirmed_until() <= step.now)
     text += "; copying cannot finish before a majority of the chain's voters answers again";
   return text;
 }

@@ -29,7 +29,7 @@ void show_newest_view(const replication::view& newest, node_status& status, time
   const replication::replica_status& here = status.replica;
   if (here.view.epoch == 0 || here.view.epoch >= newest.epoch) return;
   status.replica.role = role_in(newest, here.self);
-  if (here.lease_until > now) return;  // it may be about to learn of the view
+  if (here.confirmed_until() > now) return;  // it may be about to learn of the view
   status.warnings.push_back(
       "the chain's voters do not answer this node, so its replica is out of date, and other replicas answer its reads: "
       "let firewalls pass UDP and TCP between the nodes of the chain");

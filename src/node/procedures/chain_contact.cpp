@@ -146,7 +146,7 @@ void chain_contact::pass_on_voters(node_step& step, const formation& chain) {
     return step.act(action::use_voters{voters_, is_other_chain});
   }
   // If all voters that this node knows were replaced while it was away, only other nodes know the present ones.
-  const bool is_behind = facts.replica.lease_until <= step.now && facts.votes.epoch < newest.epoch &&
+  const bool is_behind = facts.replica.confirmed_until() <= step.now && facts.votes.epoch < newest.epoch &&
                          facts.replica.view.epoch < newest.epoch;
   if (is_behind && std::exchange(client_->followed_epoch, newest.epoch) != newest.epoch)
     step.act(action::follow_voters{voters_of(newest)});

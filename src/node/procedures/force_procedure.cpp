@@ -8,7 +8,6 @@
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
 #include "replication/views/epoch_layout.hpp"
-#include "replication/views/lease.hpp"
 
 namespace artillery::detail {
 
@@ -56,12 +55,11 @@ std::error_code force_procedure::objection_to(const force_call& call, const node
 }
 
 /// Waits until the lease has ended. If it is renewed meanwhile, a majority of the voters did that, whatever other
-/// requests result in.
+/// requests result in. An earlier request proves nothing: its voters may have ended since they answered.
 void force_procedure::ask_register(node_step& step) {
   const replication::replica_status& here = step.facts.replica;
-  if (replication::lease::is_requested_after(attempt_->begun_at, here.lease_until, here.view.lease))
-    return end(errc::has_quorum, step);
-  if (!step.has_reached(std::max(here.lease_until, started_at_ + others_answer_within))) return;
+  if (here.lease_requested_at > attempt_->begun_at) return end(errc::has_quorum, step);
+  if (!step.has_reached(std::max(here.confirmed_until(), started_at_ + others_answer_within))) return;
   if (may_lack_key(attempt_->call, step)) return end(errc::unknown_key, step);
   constexpr ticket reply{ticket::owner::force};
   const endpoint voter_at = step.published(step.facts.voter_at);

@@ -232,8 +232,9 @@ std::optional<time_point> replica_driver::core_deadline() const {
 void replica_driver::check_clock(const step_context& at) {
   const time_point before = clock::now();
   const duration wall = std::chrono::system_clock::now().time_since_epoch();
-  const bool doubts = pauses_.has_missed_time(before, wall, clock::now()) && core_.serving().lease_until > before;
-  if (doubts) {
+  const bool was_paused = pauses_.has_missed_time(before, wall, clock::now());
+  const bool doubts = was_paused && core_.serving().lease_until > before;
+  if (was_paused) {  // also between two short leases: a request from before the pause may still be granted
     core_.doubt_lease(at);
     front_.publish(core_.serving());
   }

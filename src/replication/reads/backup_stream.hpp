@@ -18,8 +18,11 @@ class backup_stream {
 public:
   /// A replica of the view in force has every acknowledged write in its log. Those that it does not know to be
   /// committed are committed before the first object is copied. Without leases, the authority is asked whether the view
-  /// is in force, as for a read, and the backup ends only after its answer.
+  /// is in force, as for a read, and the backup ends only after its answer. If the lease has lapsed, no object is
+  /// copied before the next renewal.
   [[nodiscard]] std::error_code begin(const read_step& step);
+  /// Continues a backup that has waited for a lease, or fails it if there is still none.
+  void end_lease_wait(const read_step& step);
   /// The driver has room for the next part.
   void await_part() noexcept { is_awaited_ = true; }
   [[nodiscard]] bool is_under_way() const noexcept { return copy_.has_value(); }
@@ -35,6 +38,7 @@ public:
 private:
   std::optional<disk_copy> copy_;
   bool is_awaited_ = false;
+  bool needs_lease_ = false;
 };
 
 }  // namespace artillery::replication

@@ -11,14 +11,14 @@
 
 namespace artillery::replication {
 
-/// A read whose session token has seen more than this replica holds or has committed yet.
+/// A read whose session token has seen more than this replica holds or has committed yet, or that found no lease.
 struct held_back_read {
   waiting_read read;
   consistency level;
   session_token after;
 };
 
-/// Reads that wait until this replica has caught up with their tokens.
+/// Reads that wait until this replica has caught up with their tokens, or until it has a lease.
 class held_back_reads {
 public:
   void hold(held_back_read next) {

@@ -27,6 +27,12 @@ bool stale_enough(const bytes& key, const consistency& level, const read_step& s
   return lease_covers(step.authority.lease().until(), slack, now) && (!since || now - *since < slack);
 }
 
+/// Whether the tail has a lease at this moment, or needs none. Call it after taking the watermark.
+bool may_report(const read_step& step) {
+  return step.place.view().leases == lease_mode::none ||
+         lease_covers(step.authority.lease().until(), duration{0}, step.out.sample_clock());
+}
+
 /// Answers from this replica's memory. The answer reflects everything that the token has seen, since all of that is
 /// held.
 void answer_here(const waiting_read& read, const read_note& noted, const stored& found, const session_token& after,
@@ -82,7 +88,7 @@ void read_path::serve(waiting_read&& read, const consistency& level, const sessi
   if (step.place.view().leases == lease_mode::none && is_clean && (level != strong || step.serving().strong_here)) {
     return settle_read(read.who, found, as_of(noted, found), true, step);
   }
-  if (step.place.is_tail()) return serve_dirty_at_tail(read, step);
+  if (step.place.is_tail()) return serve_dirty_at_tail(read, level, after, step);
   ask_tail(std::move(read), level, step);
 } catch (const store_failure&) {
   step.fail(read.who);
@@ -95,15 +101,24 @@ void read_path::serve_held_back(const read_step& step) {
   for (held_back_read& held : held_back_.take_all()) serve(std::move(held.read), held.level, held.after, step);
 }
 
+void read_path::end_lease_wait(const read_step& step) {
+  for (held_back_read& held : unleased_.take_all()) serve(std::move(held.read), held.level, held.after, step);
+  for (const auto& [stream, asked] : std::exchange(unleased_queries_, {})) send_watermark(stream, asked, step);
+}
+
 void read_path::send_watermark(std::uint64_t stream, const watermark_query& asked, const read_step& step) {
-  ++step.counters.watermark_answers;
   watermark_reply reply{.question = asked.question, .status = reply_status::ok, .watermark = step.data.commit()};
   // Take the watermark first, then check the right to report it. Without leases, the replica that asks finds out by
   // itself whether this epoch is still in force.
-  const bool may_tell = step.place.view().leases == lease_mode::none ||
-                        lease_covers(step.authority.lease().until(), duration{0}, step.out.sample_clock());
   if (!step.opening.exposes()) reply.status = reply_status::not_serving;
-  if (!may_tell && !mutant(mutation::tail_answers_without_lease)) reply.status = reply_status::not_serving;
+  if (!may_report(step) && !mutant(mutation::tail_answers_without_lease)) {
+    if (step.opening.exposes() && step.await_lease()) {
+      unleased_queries_[stream] = asked;
+      return;
+    }
+    reply.status = reply_status::not_serving;
+  }
+  ++step.counters.watermark_answers;
   step.send(stream, reply);
 }
 
@@ -161,6 +176,8 @@ void read_path::expire_epoch_check(backup_stream& backup, const read_step& step)
 }
 
 void read_path::begin_epoch(backup_stream& backup, const read_step& step) {
+  unleased_queries_.clear();  // their links have ended
+  end_lease_wait(step);
   for (waiting_read& read : queries_.take_all()) serve(std::move(read), strong, {}, step);
   for (held_back_read& held : held_back_.take_all()) serve(std::move(held.read), held.level, held.after, step);
   refuse_unconfirmed(backup, step);
@@ -169,29 +186,42 @@ void read_path::begin_epoch(backup_stream& backup, const read_step& step) {
 void read_path::refuse_waiting(const read_step& step) {
   for (const waiting_read& read : queries_.take_all()) step.refuse(read.who, reply_status::not_serving);
   for (const held_back_read& held : held_back_.take_all()) step.refuse(held.read.who, reply_status::not_serving);
+  for (const held_back_read& held : unleased_.take_all()) step.refuse(held.read.who, reply_status::not_serving);
 }
 
 void read_path::cancel(const asker& who) {
   queries_.cancel(who);
   held_back_.cancel(who);
+  unleased_.cancel(who);
   epoch_checks_.cancel(who);
 }
 
 void read_path::forget(std::uint64_t stream) {
   queries_.forget(stream);
   held_back_.forget(stream);
+  unleased_.forget(stream);
+  unleased_queries_.erase(stream);
   epoch_checks_.forget(stream);
 }
 
 void read_path::expire(const replica_step& step) {
   for (const waiting_read& late : queries_.expire(step.now)) step.out.answer(late.who.request, errc::timed_out, {});
   for (const waiting_read& late : held_back_.expire(step.now)) step.out.answer(late.who.request, errc::timed_out, {});
+  for (const waiting_read& late : unleased_.expire(step.now)) step.out.answer(late.who.request, errc::timed_out, {});
 }
 
 void read_path::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
   queries_.hash(into, now);
   held_back_.hash(into, now);
-  if (scope.views) epoch_checks_.hash(into, now);
+  if (!scope.views) return;
+  epoch_checks_.hash(into, now);
+  unleased_.hash(into, now);
+  into.add(unleased_queries_.size());
+  for (const auto& [stream, asked] : unleased_queries_) into.add_name(stream).add(asked.question);
+}
+
+bool read_path::has_room_for(const waiting_read& read, const replica_config& config) const noexcept {
+  return waiting() < config.waiting_reads_max && read.fits_beside(waiting(), config.answer_bytes_max);
 }
 
 /// Returns false if the read was refused or has to wait.
@@ -202,8 +232,7 @@ bool read_path::is_covered(const waiting_read& read, const consistency& level, c
     case token_state::coming:
       if (step.is_cut_off()) {
         step.refuse(read.who, reply_status::not_serving);
-      } else if (waiting() >= step.config.waiting_reads_max ||
-                 !read.fits_beside(waiting(), step.config.answer_bytes_max)) {
+      } else if (!has_room_for(read, step.config)) {
         step.refuse_busy(read.who);
       } else {
         ++step.counters.held_back_reads;
@@ -239,13 +268,22 @@ void read_path::ask_tail(waiting_read read, const consistency& level, const read
 
 /// Answers a read of a dirty object at the tail. The tail's own watermark counts, if it has the right to report it
 /// (R8).
-void read_path::serve_dirty_at_tail(const waiting_read& read, const read_step& step) {
-  if (!step.opening.exposes()) return step.refuse(read.who, reply_status::not_serving);
+void read_path::serve_dirty_at_tail(const waiting_read& read, const consistency& level, const session_token& after,
+                                    const read_step& step) {
   const version counted{step.place.epoch(), step.data.commit()};
-  const stored clean = step.objects.fetch_at(read.key.text(), step.data.commit());
-  if (step.place.view().leases == lease_mode::none) return settle_read(read.who, clean, counted, true, step);
-  const bool may_tell = lease_covers(step.authority.lease().until(), duration{0}, step.out.sample_clock());
-  step.answer(read.who, may_tell ? reply_status::ok : reply_status::not_serving, clean, {counted}, true);
+  const bool exposes = step.opening.exposes();
+  const stored clean = exposes ? step.objects.fetch_at(read.key.text(), step.data.commit()) : stored{};
+  // The object may be clean, and lack only the lease.
+  if (!may_report(step)) return wait_for_lease(read, level, after, step);
+  if (!exposes) return step.refuse(read.who, reply_status::not_serving);
+  settle_read(read.who, clean, counted, true, step);
+}
+
+void read_path::wait_for_lease(const waiting_read& read, const consistency& level, const session_token& after,
+                               const read_step& step) {
+  if (!step.await_lease()) return step.refuse(read.who, reply_status::not_serving);
+  if (!has_room_for(read, step.config)) return step.refuse_busy(read.who);
+  unleased_.hold({.read = {read.who, read.key.compact(), read.deadline, read.asked}, .level = level, .after = after});
 }
 
 /// The answer to a read was found. With leases it is sent. Without them, it waits until the authority has confirmed the
@@ -283,9 +321,8 @@ void read_path::serve_query(waiting_read read, const consistency& level, const s
   if (step.place.view().leases == lease_mode::none && is_clean)
     return settle_query(read.who, std::move(found.result), step);
   if (!step.place.is_tail()) return ask_tail(std::move(read), level, step);
-  const bool may_tell = step.place.view().leases == lease_mode::none ||
-                        lease_covers(step.authority.lease().until(), duration{0}, step.out.sample_clock());
-  if (!step.opening.exposes() || !may_tell) return step.refuse(read.who, reply_status::not_serving);
+  if (!may_report(step)) return wait_for_lease(read, level, after, step);
+  if (!step.opening.exposes()) return step.refuse(read.who, reply_status::not_serving);
   settle_query(read.who, std::move(found.result), step);
 }
 

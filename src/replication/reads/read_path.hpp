@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "base/state_hash.hpp"
@@ -22,7 +23,8 @@ namespace artillery::replication {
 /// tail is asked for its watermark, and the version as of that watermark is the answer.
 ///
 /// A read may wait three times: for what its session token has seen, for the tail, and, without leases, for the
-/// authority to confirm the epoch (R12).
+/// authority to confirm the epoch (R12). A tail whose lease has lapsed has no other replica to ask, so it waits for the
+/// next renewal.
 class read_path {
 public:
   explicit read_path(std::size_t waiting_max) : queries_{waiting_max} {}
@@ -34,6 +36,8 @@ public:
   /// Serves held-back reads again if this replica has advanced since the last time.
   void serve_held_back(const read_step& step);
   [[nodiscard]] bool has_held_back() const noexcept { return !held_back_.empty(); }
+  /// Serves the reads and watermark queries that have waited for a lease, from their start.
+  void end_lease_wait(const read_step& step);
 
   // --- the tail's watermark ---
 
@@ -44,7 +48,7 @@ public:
     step.send(to_tail.number(), watermark_query{queries_.ask()});
   }
   /// At the tail: answers such a query.
-  static void send_watermark(std::uint64_t stream, const watermark_query& asked, const read_step& step);
+  void send_watermark(std::uint64_t stream, const watermark_query& asked, const read_step& step);
   void on_watermark(const watermark_reply& reply, const read_step& step);
   void tail_link_lost() { queries_.lost(); }
 
@@ -62,7 +66,7 @@ public:
 
   // --- reads that wait ---
 
-  [[nodiscard]] std::size_t waiting() const noexcept { return queries_.size() + held_back_.size(); }
+  [[nodiscard]] std::size_t waiting() const noexcept { return queries_.size() + held_back_.size() + unleased_.size(); }
   /// This node has become a replica, with the records up to `last`.
   void joined(std::uint64_t last) noexcept { joined_at_ = last; }
   /// Serves all reads again in a new view.
@@ -73,7 +77,7 @@ public:
   void forget(std::uint64_t stream);
   void expire(const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(const placement& place, const replica_config& config) const {
-    const auto next = earlier_of(queries_.next_deadline(), held_back_.next_deadline());
+    const auto next = earlier_of(queries_.next_deadline(), held_back_.next_deadline(), unleased_.next_deadline());
     const auto asked = epoch_checks_.asked_at();
     return asked && place.is_managed() ? earlier_of(next, *asked + config.authority_timeout) : next;
   }
@@ -83,7 +87,11 @@ private:
   [[nodiscard]] bool is_covered(const waiting_read& read, const consistency& level, const session_token& after,
                                 const read_step& step);
   void ask_tail(waiting_read read, const consistency& level, const read_step& step);
-  void serve_dirty_at_tail(const waiting_read& read, const read_step& step);
+  void serve_dirty_at_tail(const waiting_read& read, const consistency& level, const session_token& after,
+                           const read_step& step);
+  void wait_for_lease(const waiting_read& read, const consistency& level, const session_token& after,
+                      const read_step& step);
+  [[nodiscard]] bool has_room_for(const waiting_read& read, const replica_config& config) const noexcept;
   void settle_read(const asker& who, const stored& found, const version& counted, bool local, const read_step& step);
   void serve_query(waiting_read read, const consistency& level, const session_token& after, const read_step& step);
   void serve_query_at(const waiting_read& read, std::uint64_t watermark, const read_step& step);
@@ -94,6 +102,8 @@ private:
   held_back_reads held_back_;
   std::uint64_t looked_at_commit_ = 0;  // when `held_back_` was last checked
   std::uint64_t looked_at_last_ = 0;
+  held_back_reads unleased_;                                   // at the tail: reads that wait for a lease
+  std::map<std::uint64_t, watermark_query> unleased_queries_;  // likewise: the newest query of each stream
   epoch_checks epoch_checks_;
   std::uint64_t joined_at_ = 0;  // newest record held when this node became a replica
 };

@@ -9,6 +9,12 @@ bool read_step::is_cut_off() const noexcept {
   return since && *since <= now;
 }
 
+bool read_step::await_lease() const {
+  if (has_waited || is_cut_off() || !authority.await_lease(*this)) return false;
+  ++counters.lease_waits;
+  return true;
+}
+
 void read_step::answer(const asker& who, reply_status status, const stored& found, const extent& counted,
                        bool local) const {
   const read_result result = result_of(found, counted, local);

@@ -25,12 +25,15 @@ struct read_step : replica_step {
   const replication::opening& opening;
   link_table& links;            ///< counts the answers to each client
   authority_client& authority;  ///< has the lease, and is asked if a reader knows a later epoch
+  bool has_waited = false;      ///< for a lease; nothing does so twice in a row
 
   [[nodiscard]] serving_state serving() const noexcept {
     return serving_state_of(place, data, authority.lease().until());
   }
   /// Whether the chain may have gone on without this replica.
   [[nodiscard]] bool is_cut_off() const noexcept;
+  /// To be called if there is no lease. Returns whether to wait for the next renewal.
+  [[nodiscard]] bool await_lease() const;
 
   void answer(const asker& who, reply_status status, const stored& found, const extent& counted, bool local) const;
   void answer_query(const asker& who, query_result result) const;

@@ -36,6 +36,20 @@ void watch_service::flush(const branch_history& branches, const read_step& step)
   history_.trim(step.config.history_bytes_max);
 }
 
+void watch_service::end_lease_wait(const branch_history& branches, const read_step& step) {
+  for (open_watch& each : std::exchange(unleased_, {})) serve(std::move(each), false, branches, step);
+}
+
+void watch_service::cancel(const asker& who) {
+  watches_.cancel(who);
+  std::erase_if(unleased_, [&](const open_watch& each) { return each.read.who == who; });
+}
+
+void watch_service::forget(std::uint64_t stream) {
+  watches_.forget(stream);
+  std::erase_if(unleased_, [&](const open_watch& each) { return each.read.who.stream == stream; });
+}
+
 void watch_service::begin_epoch(bool was_replica, const ledger& data) {
   later_epochs_ = {};
   // A checkpoint does not tell which versions the records after it replace. So the history begins only now.
@@ -82,7 +96,11 @@ void watch_service::serve(open_watch watch, bool may_wait, const branch_history&
   if (result.refusal) {
     // The head has all records, and has been a replica for longest.
     if (!step.place.is_head()) return step.refuse(read.who, reply_status::not_head);
-    if (step.authority.has_lapsed(step)) return step.refuse(read.who, reply_status::not_serving);
+    if (step.authority.has_lapsed(step)) {
+      if (unleased_.size() < step.config.watches_max && step.await_lease())
+        return unleased_.push_back(std::move(watch));
+      return step.refuse(read.who, reply_status::not_serving);
+    }
     if (step.place.follows_views() && position.epoch > step.place.epoch() &&
         !later_epochs_.is_foreign(position.epoch)) {
       if (later_epochs_.note(position.epoch, step.authority.next_question()))

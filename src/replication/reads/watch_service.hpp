@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <system_error>
+#include <vector>
 
 #include "replication/chain/branch_history.hpp"
 #include "replication/chain/ledger.hpp"
@@ -23,14 +24,16 @@ public:
   void note_committed(const record& next, const replica_step& step);
   /// Sends new changes, and answers the watches that are due.
   void flush(const branch_history& branches, const read_step& step);
+  /// Serves the watches that have waited for a lease.
+  void end_lease_wait(const branch_history& branches, const read_step& step);
   void begin_epoch(bool was_replica, const ledger& data);
   /// The changes up to `seq` are not known.
   void restart_history(std::uint64_t seq);
   /// The authority has answered this request with the epoch in force.
   void none_chosen(question_id asked) { later_epochs_.none_chosen(asked); }
   void wake_all(std::uint64_t commit) { watches_.wake_all(commit); }
-  void cancel(const asker& who) { watches_.cancel(who); }
-  void forget(std::uint64_t stream) { watches_.forget(stream); }
+  void cancel(const asker& who);
+  void forget(std::uint64_t stream);
 
   [[nodiscard]] bool empty() const noexcept { return watches_.empty(); }
   [[nodiscard]] std::optional<time_point> next_deadline() const { return watches_.next_deadline(); }
@@ -44,6 +47,7 @@ private:
 
   change_history history_;
   waiting_watches watches_;
+  std::vector<open_watch> unleased_;  // only a head with a lease may fail a watch for good
   later_epochs later_epochs_;
 };
 

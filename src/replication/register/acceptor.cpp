@@ -8,6 +8,7 @@
 #include "base/state_hash.hpp"
 #include "replication/register/register_mutant.hpp"
 #include "replication/views/epoch_layout.hpp"
+#include "replication/views/opening.hpp"
 
 namespace artillery::replication {
 
@@ -47,7 +48,7 @@ void acceptor::receive(const connection& from, bytes_view datagram, time_point n
     ++counters_.other_chain;
     return;
   }
-  if (waiting_.size() >= waiting_max) {
+  if (waiting_.size() >= (question->what == register_question::renew ? waiting_max / 2 : waiting_max)) {
     ++counters_.overflows;
     return;
   }
@@ -76,7 +77,8 @@ void acceptor::take(const connection& from, register_request question, time_poin
       case register_question::identify:
         // Not a hand-over, which may never be chosen.
         answer.value = state_.basis.epoch == 0 ? state_.value : state_.basis;
-        if (question.asks_features) answer.features = feature_drawn_epoch | feature_terms | feature_timed_epoch;
+        if (question.asks_features)
+          answer.features = feature_drawn_epoch | feature_terms | feature_timed_epoch | feature_short_lease;
         break;
       case register_question::found:
         question.term == 0 ? found(question, answer) : begin_term(question, answer, now);
@@ -280,7 +282,10 @@ void acceptor::renew(const register_request& question, register_reply& answer, t
     return;
   }
   ++counters_.renewals;
-  note_yes(question.asker, question.epoch, now);
+  time_point date = now - backdating(question.length, state_.value);
+  if (mutant(register_mutation::dates_without_drift))
+    date -= gate_length(question.length, state_.value.drift_ppm) - question.length;
+  note_yes(question.asker, question.epoch, date);
 }
 
 void acceptor::report(const register_request& question, register_reply& answer, time_point now) {
@@ -290,11 +295,15 @@ void acceptor::report(const register_request& question, register_reply& answer, 
   answer.quiet = quiet_before(question.epoch, question.whom, now);
 }
 
-void acceptor::note_yes(const replica_id& who, std::uint64_t epoch, time_point now) {
-  // The replica's earlier yes to this epoch or a later one is not needed any more: this yes counts wherever that one
-  // did.
-  std::erase_if(yeses_, [&](const last_yes& earlier) { return earlier.who == who && earlier.epoch >= epoch; });
-  yeses_.push_back({who, epoch, now});
+void acceptor::note_yes(const replica_id& who, std::uint64_t epoch, time_point date) {
+  // This yes replaces the replica's earlier ones to this epoch or a later one, since it counts wherever they did. It
+  // takes the latest of their dates: a long lease may outlast a short one that follows it.
+  const auto is_replaced = [&](const last_yes& earlier) { return earlier.who == who && earlier.epoch >= epoch; };
+  for (const last_yes& each : yeses_) {
+    if (is_replaced(each) && !mutant(register_mutation::keeps_last_date)) date = std::max(date, each.at);
+  }
+  std::erase_if(yeses_, is_replaced);
+  yeses_.push_back({who, epoch, date});
   if (yeses_.size() <= yeses_max) return;
   forgotten_ = std::max(forgotten_, yeses_.front().at);
   yeses_.erase(yeses_.begin());
@@ -306,6 +315,7 @@ void acceptor::note_yes(const replica_id& who, std::uint64_t epoch, time_point n
 duration acceptor::quiet_before(std::uint64_t epoch, const std::vector<replica_id>& whom,
                                 time_point now) const noexcept {
   time_point last = mutant(register_mutation::restart_forgets_yes) ? time_point{} : started_;
+  if (mutant(register_mutation::start_counts_short)) last -= backdating(state_.value.lease / 20, state_.value);
   last = std::max(last, forgotten_);
   for (const last_yes& yes : yeses_) {
     const bool is_asked_for = whom.empty() || std::find(whom.begin(), whom.end(), yes.who) != whom.end();

@@ -49,6 +49,7 @@ struct acceptor_counters {
 class acceptor {
 public:
   /// Number of questions that may wait for the disk. Further ones are dropped, and the asker repeats them.
+  /// Renewals get only half of these places, so that those of a busy chain keep no ballot out.
   static constexpr std::size_t waiting_max = 256;
   /// Pause before a failed write is repeated. It doubles from the first value up to the second.
   static constexpr duration rewrite_pause_min = std::chrono::milliseconds{100};
@@ -92,7 +93,7 @@ private:
     register_request question;
     std::optional<register_reply> answer;  // none: the question is taken up then, as if it had just arrived
   };
-  /// The last yes to a replica, and its epoch.
+  /// The latest date of a yes to a replica, and its epoch. A yes to a short lease is dated back.
   struct last_yes {
     replica_id who;
     std::uint64_t epoch = 0;
@@ -109,7 +110,7 @@ private:
   void accept(const register_request& question, register_reply& answer);
   void renew(const register_request& question, register_reply& answer, time_point now);
   void report(const register_request& question, register_reply& answer, time_point now);
-  void note_yes(const replica_id& who, std::uint64_t epoch, time_point now);
+  void note_yes(const replica_id& who, std::uint64_t epoch, time_point date);
   [[nodiscard]] duration quiet_before(std::uint64_t epoch, const std::vector<replica_id>& whom,
                                       time_point now) const noexcept;
   [[nodiscard]] register_reply reply_to(const register_request& question) const;
@@ -122,7 +123,7 @@ private:
   std::uint32_t cluster_;
   voter_state state_;
   time_point started_;
-  std::vector<last_yes> yeses_;               // in ascending order of time
+  std::vector<last_yes> yeses_;               // in the order of their requests
   time_point forgotten_ = time_point::min();  // every yes up to this time counts as said to every replica
   operation last_ = 0;                        // the newest persist requested
   std::deque<write> writes_;                  // in progress, oldest first

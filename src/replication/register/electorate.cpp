@@ -57,7 +57,7 @@ bool electorate::are_those(const std::vector<member>& voters) const noexcept {
          std::all_of(voters.begin(), voters.end(), [this](const member& one) { return find(one.id.node).has_value(); });
 }
 
-void electorate::ask(std::size_t to, register_request question, network_effects& out) {
+void electorate::ask(std::size_t to, register_request question, network_effects& out, bool may_fall_back) {
   question.chain = chain_;
   question.voter = voters_[to].id.incarnation;
   if (question.genesis == 0) question.genesis = genesis_;
@@ -66,7 +66,7 @@ void electorate::ask(std::size_t to, register_request question, network_effects&
   out.send(connection::datagram(places_[to], paths_.port), scratch_);
   if (unanswered_[to] < unanswered_max) {
     ++unanswered_[to];
-  } else if (paths_.fallback) {
+  } else if (paths_.fallback && may_fall_back) {
     out.send(connection::datagram(fallback_address(voters_[to].id.node), *paths_.fallback), scratch_);
   }
 }

@@ -19,6 +19,7 @@ namespace artillery::replication {
 class tally {
 public:
   void add(std::size_t voter) noexcept { voters_ |= std::uint32_t{1} << voter; }
+  void remove(std::size_t voter) noexcept { voters_ &= ~(std::uint32_t{1} << voter); }
   [[nodiscard]] bool has(std::size_t voter) const noexcept { return (voters_ >> voter & 1U) != 0; }
   [[nodiscard]] std::size_t count() const noexcept { return static_cast<std::size_t>(std::popcount(voters_)); }
   void clear() noexcept { voters_ = 0; }
@@ -82,7 +83,7 @@ public:
   }
 
   /// Sends a question to voter `to`. Sets its chain, genesis, term and voter's incarnation.
-  void ask(std::size_t to, register_request question, network_effects& out);
+  void ask(std::size_t to, register_request question, network_effects& out, bool may_fall_back = true);
   /// Sends a question to all voters that are not in `except`.
   void ask_all(const register_request& question, const tally& except, network_effects& out);
   /// Decodes a voter's answer. Returns nothing if it is malformed or concerns another chain.

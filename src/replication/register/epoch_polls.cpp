@@ -30,7 +30,7 @@ std::optional<question_id> epoch_polls::make_room() {
 }
 
 void epoch_polls::renew(const replica_id& who, const authority_renew& question, time_point deadline) {
-  add(question.id, register_question::renew, who, question.epoch, deadline);
+  add(question.id, register_question::renew, who, question.epoch, deadline).length = question.length;
 }
 
 void epoch_polls::ask_quiet(const replica_id& who, const authority_quiet& question, time_point deadline) {
@@ -45,6 +45,8 @@ void epoch_polls::cancel(question_id question) {
 }
 
 void epoch_polls::begin_term() noexcept {
+  takes_length_.clear();
+  ask_features_at_ = time_point::min();
   if (mutant(register_mutation::keeps_tally_across_terms)) return;
   for (poll& one : polls_) {
     one.yes.clear();
@@ -71,18 +73,44 @@ void epoch_polls::expire(electorate& voters, time_point now, detail::random& ran
   if (!voters.is_known()) return;
   for (poll& one : polls_) {
     if (one.next_send && now < *one.next_send) continue;
+    send(one, voters, out);
     one.next_send = now + one.again.next(random);
-    register_request question;
-    question.what = one.what;
-    question.number = one.number;
-    question.asker = one.who;
-    question.epoch = one.epoch;
-    question.whom = one.whom;
-    voters.ask_all(question, one.yes, out);
+    if (one.length > duration{0} && ask_features_at_ <= now) ask_features(one.who, voters, now, out);
   }
 }
 
-void epoch_polls::count(poll& one, const register_reply& answer, std::size_t voter, std::uint64_t term) noexcept {
+void epoch_polls::send(const poll& one, electorate& voters, network_effects& out) const {
+  register_request question;
+  question.what = one.what;
+  question.number = one.number;
+  question.asker = one.who;
+  question.epoch = one.epoch;
+  question.whom = one.whom;
+  // Short renewals would flood the fallback path to a voter that is down. They take it only when they are repeated.
+  const bool may_fall_back = one.length == duration{0} || one.next_send.has_value();
+  for (std::size_t i = 0; i < voters.size(); ++i) {
+    question.length = takes_length_.has(i) ? one.length : duration{0};
+    if (!one.yes.has(i)) voters.ask(i, question, out, may_fall_back);
+  }
+}
+
+void epoch_polls::ask_features(const replica_id& who, electorate& voters, time_point now, network_effects& out) {
+  ask_features_at_ = now + features_interval;
+  register_request question;
+  question.what = register_question::identify;
+  question.number = next_number_++;
+  question.asker = who;
+  question.asks_features = true;
+  voters.ask_all(question, {}, out);
+}
+
+void epoch_polls::note_features(std::size_t voter, const register_reply& answer) noexcept {
+  if (answer.what != register_question::identify || ask_features_at_ == time_point::min()) return;
+  (answer.features & feature_short_lease) != 0 ? takes_length_.add(voter) : takes_length_.remove(voter);
+}
+
+void epoch_polls::count(poll& one, const register_reply& answer, std::size_t voter, std::uint64_t term,
+                        time_point now) noexcept {
   if (one.what == register_question::renew) {
     if (answer.verdict == voter_verdict::yes) one.yes.add(voter);
     if (answer.verdict == voter_verdict::no) one.no.add(voter);
@@ -93,8 +121,12 @@ void epoch_polls::count(poll& one, const register_reply& answer, std::size_t vot
   const bool is_by_epoch_alone = mutant(register_mutation::reports_of_any_ballot);
   const bool has_accepted =
       is_by_epoch_alone ? answer.epoch >= one.epoch : one.epoch < term || answer.at >= one.chosen_in;
+  if (answer.verdict != voter_verdict::yes || !has_accepted || one.yes.has(voter)) return;
   // After this ballot a voter never says yes to an earlier epoch again. So its earlier reports count, too.
-  if (answer.verdict == voter_verdict::yes && has_accepted && answer.quiet >= one.at_least) one.yes.add(voter);
+  if (answer.quiet >= one.at_least) return one.yes.add(voter);
+  // Ask again as soon as the date is old enough.
+  const duration rest = std::max<duration>(one.at_least - answer.quiet, std::chrono::milliseconds{1});
+  if (one.next_send && rest < *one.next_send - now) one.next_send = now + rest;
 }
 
 /// Returns nothing while the poll is undecided.
@@ -110,14 +142,15 @@ std::optional<authority_answer> epoch_polls::answer_to(const poll& one, const el
   return std::nullopt;
 }
 
-void epoch_polls::take(const register_reply& answer, const electorate& voters, effects<register_event>& out) {
+void epoch_polls::take(const register_reply& answer, const electorate& voters, time_point now,
+                       effects<register_event>& out) {
   const auto voter = voters.find(answer.voter.node);
   auto one = std::find_if(polls_.begin(), polls_.end(), [&answer](const poll& each) {
     return each.what == answer.what && each.number == answer.number;
   });
   if (mutant(register_mutation::reply_to_earlier_question) && !polls_.empty()) one = std::prev(polls_.end());
   if (!voter || one == polls_.end() || one->what != answer.what) return;
-  count(*one, answer, *voter, voters.term());
+  count(*one, answer, *voter, voters.term(), now);
   auto said = answer_to(*one, voters);
   if (!said) return;
   polls_.erase(one);
@@ -136,11 +169,12 @@ std::optional<time_point> epoch_polls::next_deadline(const electorate& voters) c
 
 std::uint64_t epoch_polls::hash(time_point now) const {
   detail::state_hash h;
+  h.add(takes_length_.bits()).add(ask_features_at_, now);
   for (const poll& one : polls_) {
     h.add(one.id).add(one.what).add(next_number_ - one.number).add(one.who.node).add(one.who.incarnation);
     h.add(one.epoch).add(one.chosen_in.round).add(one.chosen_in.proposer).add(one.chosen_in.incarnation);
     h.add(one.at_least).add(one.deadline, now).add(one.next_send, now).add(one.again.failures());
-    h.add(one.yes.bits()).add(one.no.bits()).add(one.whom.size());
+    h.add(one.length).add(one.yes.bits()).add(one.no.bits()).add(one.whom.size());
     for (const replica_id& each : one.whom) h.add(each.node).add(each.incarnation);
   }
   return h.value();

@@ -122,8 +122,9 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
     if (!is_that_voter || !is_of_this_term) return;
   }
   const bool is_poll = answer->what == register_question::renew || answer->what == register_question::report;
+  polls_.note_features(*voter, *answer);
   if (is_poll && !(round_.what == phase::look && answer->number == round_.number)) {
-    polls_.take(*answer, voters_, out);
+    polls_.take(*answer, voters_, now, out);
     return;
   }
   if (answer->number != round_.number) return;

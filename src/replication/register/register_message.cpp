@@ -113,6 +113,8 @@ void encode(std::vector<std::byte>& out, std::uint32_t cluster, const register_r
   if (carries_epoch(message.what)) body.put(message.epoch);
   if (carries_view(message.what)) put_view(body, message.value);
   if (message.what == register_question::report) put_whom(body, message.whom);
+  if (message.what == register_question::renew && message.length > duration::zero())
+    body.put(static_cast<std::int64_t>(message.length.count()));
   detail::seal_datagram(out);
 }
 
@@ -132,6 +134,10 @@ std::optional<register_request> decode_register_request(bytes_view datagram, std
   if (carries_epoch(result.what)) result.epoch = body->take<std::uint64_t>();
   if (carries_view(result.what)) result.value = take_view(*body);
   if (result.what == register_question::report) result.whom = take_whom(*body);
+  if (result.what == register_question::renew && body->left() != 0) {
+    result.length = duration{body->take<std::int64_t>()};
+    if (result.length <= duration::zero()) body->fail();  // must be omitted: one encoding for each request
+  }
   const bool names_no_ballot = carries_ballot(result.what) && result.at.round == 0;
   if (body->complete() && !names_no_ballot) return result;
   error = errc::malformed;

@@ -46,6 +46,7 @@ inline constexpr std::uint8_t voter_verdict_max = 7;
 inline constexpr std::uint8_t feature_drawn_epoch = 1;  ///< takes any first epoch for which `begins_chain` holds
 inline constexpr std::uint8_t feature_terms = 2;        ///< accepts views that change the voters, and knows terms
 inline constexpr std::uint8_t feature_timed_epoch = 4;  ///< takes any first epoch for which `is_timed_epoch` holds
+inline constexpr std::uint8_t feature_short_lease = 8;  ///< takes renewals that name a length
 
 struct register_request {
   register_question what = register_question::identify;
@@ -60,6 +61,7 @@ struct register_request {
   view value;                    ///< for `found` and `accept`
   std::vector<replica_id> whom;  ///< for `report`; empty: all replicas
   bool asks_features = false;    ///< for `identify`: the asker understands `features`
+  duration length{};             ///< for `renew`, to voters with `feature_short_lease`; 0: the view's lease
 
   friend bool operator==(const register_request&, const register_request&) = default;
 };

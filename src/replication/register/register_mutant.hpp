@@ -29,6 +29,9 @@ enum class register_mutation : std::uint8_t {
   renews_by_minority,           ///< R6: one yes less than a majority is enough
   reply_to_earlier_question,    ///< R6: a yes to an earlier question counts for the newest one
   restart_forgets_yes,          ///< R8: a voter's start does not count as a yes
+  start_counts_short,           ///< R8: a voter's start counts as a yes to a short lease only
+  keeps_last_date,              ///< R8: a voter keeps the date of the last yes, though an earlier lease lasts longer
+  dates_without_drift,          ///< R8: a voter dates a yes back without allowing for the drift of clocks
   reports_by_minority,          ///< R8: one report less than a majority is enough
   yes_forgotten_on_accept,      ///< R8: a voter that accepts another epoch forgets when it last said yes
   ballots_without_incarnation,  ///< a restarted process uses the ballots of its earlier incarnation again
@@ -60,11 +63,14 @@ inline constexpr std::size_t register_mutations =
     static_cast<std::size_t>(register_mutation::messages_without_term) + 1;
 /// Whether runs of seeds find this mutant. Three mutants need an order of messages that does not occur in thousands of
 /// seeds, and two need a register that is founded twice. tests/sim/explore_register_mutants_test.cpp finds them.
-/// Only the simulation of whole nodes finds `forced_in_memory`.
+/// Only the simulation of whole nodes finds `forced_in_memory`. tests/sim/short_lease_mutants_test.cpp finds those of
+/// short leases.
 [[nodiscard]] constexpr bool is_found_by_seeds(register_mutation which) noexcept {
   return which != register_mutation::ballots_without_incarnation && which != register_mutation::reports_of_any_ballot &&
          which != register_mutation::repeats_first_epoch && which != register_mutation::draws_first_epoch &&
-         which != register_mutation::forced_in_memory && which != register_mutation::keeps_ballot_across_terms;
+         which != register_mutation::forced_in_memory && which != register_mutation::keeps_ballot_across_terms &&
+         which != register_mutation::start_counts_short && which != register_mutation::keeps_last_date &&
+         which != register_mutation::dates_without_drift;
 }
 
 /// Whether a chain that uses the register soon shows the mistake, too: by leases that outlive gates (I6), or by two

@@ -25,10 +25,13 @@ void put(authority& decides, const replica_id& /*who*/, const authority_cas& ask
 }
 
 void put(authority& decides, const replica_id& who, const authority_renew& asked, authority_callback told) {
-  decides.renew(who, asked.epoch, [id = asked.id, told = std::move(told)](std::error_code error) {
+  const bool ignores_length = !decides.has_short_leases();
+  auto done = [id = asked.id, ignores_length, told = std::move(told)](std::error_code error) {
     const bool is_told = !error || error == errc::stale_epoch || error == errc::not_serving;
-    if (is_told) told({}, authority_renewed{.id = id, .yes = !error});
-  });
+    if (is_told) told({}, authority_renewed{.id = id, .yes = !error, .ignores_length = ignores_length});
+  };
+  if (ignores_length || asked.length == duration{0}) return decides.renew(who, asked.epoch, std::move(done));
+  decides.renew_short(who, asked.epoch, asked.length, std::move(done));
 }
 
 void put(authority& decides, const replica_id& /*who*/, const authority_quiet& asked, authority_callback told) {

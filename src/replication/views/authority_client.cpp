@@ -6,8 +6,9 @@
 
 namespace artillery::replication {
 
-void authority_client::begin_epoch() noexcept {
-  lease_.drop();
+void authority_client::begin_epoch(time_point now) {
+  drop_lease(now);
+  awaited_in_vain_ = false;
   proposal_.reset();
   if (!mutant(mutation::early_before_adoption)) asking_quiet_.reset();
 }
@@ -45,7 +46,8 @@ void authority_client::compare_with_heard(const replica_step& step) {
 }
 
 void authority_client::begin_lease(const replica_step& step) {
-  lease_.drop();
+  drop_lease(step.now);
+  beat_.limit_to(renews_lease(step.place) ? step.place.view().lease : step.config.beat_min);
   if (step.place.is_managed() && step.place.view().leases == lease_mode::endless)
     lease_.hold(step.now, duration::max());
   if (renews_lease(step.place)) ask_lease(step);
@@ -58,8 +60,26 @@ question_id authority_client::confirm_epoch(const replica_step& step) {
 }
 
 void authority_client::on_renewed(const authority_renewed& answer, const replica_step& step) {
-  if (!answer.yes) return refresh(step);
-  if (step.place.view().leases != lease_mode::none) lease_.granted(answer.id, step.place.view().lease, step.now);
+  if (!answer.yes) {
+    lease_.refused(answer.id);
+    return refresh(step);
+  }
+  if (!lease_.awaits(answer.id)) return;
+  ignores_length_ = answer.ignores_length;
+  beat_.note_delay(lease_.pending(step.now), step.now);
+  // A gap does not count if a lease of full length would have covered it. But a neighbour reports its own gap after
+  // `failed_after`. One of nearly that length here shows that the authority was at fault, not the neighbour.
+  const bool is_covered = step.now - step.place.view().lease < lease_.requested_at();
+  lease_.granted(answer.id, is_covered ? step.config.failed_after / 2 : duration{0}, step.now);
+  if (has_lapsed(step)) return;
+  awaited_until_.reset();
+  awaited_in_vain_ = false;
+}
+
+bool authority_client::await_lease(const replica_step& step) {
+  if (!renews_lease(step.place) || awaited_in_vain_) return false;
+  if (!awaited_until_) awaited_until_ = step.now + step.config.authority_timeout;
+  return true;
 }
 
 void authority_client::propose(const view& next, const replica_step& step) {
@@ -90,19 +110,24 @@ void authority_client::ask_quiet(std::uint64_t epoch, const ballot& chosen_in, c
                                  const replica_step& step) {
   asking_quiet_ = inquiry{next_question_++, step.now};
   quiet_at_ = step.now + step.config.authority_timeout;
-  step.out.ask(authority_quiet{asking_quiet_->id, epoch, chosen_in,
-                               gate_length(step.place.view().lease, step.place.view().drift_ppm), readers});
+  const duration longest = mutant(mutation::gate_of_own_lease) ? lease_length(step) : step.place.view().lease;
+  step.out.ask(
+      authority_quiet{asking_quiet_->id, epoch, chosen_in, gate_length(longest, step.place.view().drift_ppm), readers});
 }
 
 bool authority_client::on_quieted(const authority_quieted& answer, bool is_gated, const replica_step& step) {
   if (!asking_quiet_ || asking_quiet_->id != answer.id) return false;
   asking_quiet_.reset();
-  if (is_gated && !answer.yes) quiet_at_ = step.now + step.place.view().lease / 4 + duration{1};
+  if (is_gated && !answer.yes) quiet_at_ = step.now + lease_length(step) / 4 + duration{1};
   return is_gated && answer.yes;
 }
 
 void authority_client::expire(const replica_step& step) {
   if (renews_lease(step.place) && lease_.next_question() <= step.now) ask_lease(step);
+  if (awaited_until_ && *awaited_until_ <= step.now) {
+    awaited_until_.reset();
+    awaited_in_vain_ = true;
+  }
   if (proposal_ && !proposal_->unresolved && proposal_->cas.asked_at + step.config.authority_timeout <= step.now) {
     proposal_->unresolved = true;
     ask_newest(step);
@@ -113,6 +138,7 @@ void authority_client::expire(const replica_step& step) {
 time_point authority_client::next_deadline(const placement& place, const replica_config& config) const {
   time_point next = read_at_;
   if (renews_lease(place)) next = std::min(next, lease_.next_question());
+  if (awaited_until_) next = std::min(next, *awaited_until_);
   if (proposal_ && !proposal_->unresolved) next = std::min(next, proposal_->cas.asked_at + config.authority_timeout);
   return next;
 }
@@ -120,6 +146,8 @@ time_point authority_client::next_deadline(const placement& place, const replica
 void authority_client::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
   lease_.hash(into, now);
   if (!scope.views) return;
+  beat_.hash(into, now);
+  into.add(ignores_length_).add(awaited_until_, now).add(awaited_in_vain_);
   into.add_name(next_question_).add(reading_.has_value()).add(read_at_, now).add(heard_epoch_);
   into.add(asking_quiet_.has_value()).add(quiet_at_, now).add(proposal_.has_value()).add(propose_at_, now);
   if (proposal_) into.add_name(proposal_->cas.id).add(proposal_->cas.asked_at, now).add(proposal_->unresolved);
@@ -141,7 +169,24 @@ std::uint64_t authority_client::hash_of(const authority_question& asked, const e
 }
 
 void authority_client::ask_lease(const replica_step& step) {
-  lease_.asked(confirm_epoch(step), step.now, step.place.view().lease);
+  beat_.note_delay(lease_.overdue(step.now), step.now);
+  const duration full = step.place.view().lease;
+  const duration length = lease_length(step);
+  const question_id id = next_question_++;
+  step.out.ask(authority_renew{id, step.place.view().epoch, length < full ? length : duration{0}});
+  lease_.asked(id, step.now, mutant(mutation::uses_full_lease) ? full : length);
+}
+
+/// Open requests are cut short, and say nothing about the beat. An overdue one shows that this process has stalled.
+void authority_client::drop_lease(time_point now) {
+  beat_.note_delay(lease_.overdue(now), now);
+  lease_.drop();
+}
+
+/// Returns the length of the lease to request now.
+duration authority_client::lease_length(const replica_step& step) const {
+  const duration full = step.place.view().lease;
+  return is_busy(step.now) && !ignores_length_ ? std::min(beat(step.now), full) : full;
 }
 
 }  // namespace artillery::replication

@@ -10,6 +10,7 @@
 #include "replication/chain/placement.hpp"
 #include "replication/reads/epoch_checks.hpp"
 #include "replication/replica_step.hpp"
+#include "replication/views/beat.hpp"
 #include "replication/views/lease.hpp"
 #include "replication/views/opening.hpp"
 #include "replication/views/view_authority.hpp"
@@ -21,9 +22,9 @@ namespace artillery::replication {
 class authority_client {
 public:
   explicit authority_client(const replica_config& config)
-      : propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}} {}
+      : beat_{config.beat_min}, propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}} {}
 
-  void begin_epoch() noexcept;
+  void begin_epoch(time_point now);
   /// The authority is that of another chain from now on.
   void forget_view() noexcept;
   [[nodiscard]] question_id next_question() const noexcept { return next_question_; }
@@ -64,6 +65,19 @@ public:
   /// Asks whether the epoch is still in force.
   [[nodiscard]] question_id confirm_epoch(const replica_step& step);
   void on_renewed(const authority_renewed& answer, const replica_step& step);
+  /// Returns whether a read that found no lease may wait for one. The wait ends with the next lease, or
+  /// `authority_timeout` after the first such call. After a timeout, nothing waits until there is a lease or a new
+  /// view.
+  [[nodiscard]] bool await_lease(const replica_step& step);
+  [[nodiscard]] bool is_lease_awaited() const noexcept { return awaited_until_.has_value(); }
+
+  // --- the beat, which outlasts epochs ---
+
+  /// Returns the beat: from `beat_min` to the view's lease. Without timed leases, it is `beat_min`.
+  [[nodiscard]] duration beat(time_point now) const { return beat_.length(lease_.pending(now), now); }
+  /// Whether this node has taken many records lately.
+  [[nodiscard]] bool is_busy(time_point now) const { return beat_.is_busy(now); }
+  void note_record(time_point now) noexcept { beat_.note_record(now); }
 
   // --- proposals, one at a time ---
 
@@ -108,6 +122,8 @@ private:
   };
 
   void ask_lease(const replica_step& step);
+  void drop_lease(time_point now);
+  [[nodiscard]] duration lease_length(const replica_step& step) const;
 
   question_id next_question_ = 1;
   question_id first_question_ = 0;  // earlier ones went to the authority of another chain
@@ -116,6 +132,10 @@ private:
   std::uint64_t heard_epoch_ = 0;  // the latest epoch that a peer mentioned
   bool went_back_ = false;
   replication::lease lease_;
+  replication::beat beat_;
+  bool ignores_length_ = false;              // as in the authority's last answer
+  std::optional<time_point> awaited_until_;  // set while reads wait for a lease
+  bool awaited_in_vain_ = false;
   std::optional<view_proposal> proposal_;
   time_point propose_at_{};
   detail::backoff propose_pause_;

@@ -18,27 +18,46 @@ time_point end_of(time_point from, duration length) noexcept {
 
 }  // namespace
 
+duration lease::overdue(time_point now) const noexcept {
+  return next_question_ == time_point::min() || now < next_question_ ? duration{0} : now - next_question_;
+}
+
+duration lease::pending(time_point now) const noexcept {
+  time_point since = now - overdue(now);
+  for (const question& each : open_) since = std::min(since, each.due);
+  return now - since;
+}
+
 void lease::hold(time_point asked_at, duration length) noexcept {
   held_since_ = asked_at;
   until_ = end_of(asked_at, length);
 }
 
 void lease::asked(question_id id, time_point at, duration length) {
+  open_.push_back({id, at, length, at - overdue(at)});
   // Two more requests can be lost before the lease ends.
   next_question_ = at + std::max<duration>(length / 3, pause_min);
-  if (open_.size() == questions_max) open_.erase(open_.begin());
-  open_.push_back({id, at});
+  if (open_.size() <= questions_max) return;
+  open_[1].due = std::min(open_[0].due, open_[1].due);
+  open_.erase(open_.begin());
 }
 
-void lease::granted(question_id id, duration length, time_point now) {
+void lease::granted(question_id id, duration gap_max, time_point now) {
   const auto found = std::find_if(open_.begin(), open_.end(), [id](const question& q) { return q.id == id; });
   if (found == open_.end()) return;
   time_point from = found->at;
   if (mutant(mutation::lease_from_answer)) from = now;
   if (mutant(mutation::renewal_of_later_question)) from = open_.back().at;
-  if (until_ <= now) held_since_ = now;
-  until_ = std::max(until_, end_of(from, length));
+  if (until_ <= now - gap_max) held_since_ = now;
+  requested_at_ = found->at;
+  until_ = std::max(until_, end_of(from, found->length));
   open_.erase(open_.begin(), found + 1);
+}
+
+void lease::refused(question_id id) noexcept {
+  for (question& each : open_) {
+    if (each.id <= id) each.due = time_point::max();
+  }
 }
 
 bool lease::awaits(question_id id) const noexcept {
@@ -48,8 +67,8 @@ bool lease::awaits(question_id id) const noexcept {
 void lease::hash(detail::state_hash& into, time_point now) const {
   into.add(until_, now).add(held_since_, now).add(next_question_, now);
   if (into.is_coarse()) return;  // a request that will never be answered does not matter
-  into.add(open_.size());
-  for (const question& each : open_) into.add(each.id).add(each.at, now);
+  into.add(requested_at_, now).add(open_.size());
+  for (const question& each : open_) into.add(each.id).add(each.at, now).add(each.length).add(each.due, now);
 }
 
 }  // namespace artillery::replication

@@ -17,25 +17,30 @@ public:
   static constexpr std::size_t questions_max = 4;
 
   [[nodiscard]] time_point until() const noexcept { return until_; }
-  /// Since when the lease has been held without a gap. Valid only while it is held.
+  /// Since when the lease has been held without a gap that counts: see `granted`. Valid only while it is held.
   [[nodiscard]] time_point held_since() const noexcept { return held_since_; }
   /// When to request it again.
   [[nodiscard]] time_point next_question() const noexcept { return next_question_; }
 
-  /// Whether a lease of this length that ends at `until` was requested after `moment`. If so, a majority of the voters
-  /// still answered after `moment`. An earlier request may be answered later, by voters that have ended since then.
-  [[nodiscard]] static bool is_requested_after(time_point moment, time_point until, duration length) noexcept {
-    return until > moment && until - moment > length;
-  }
+  /// When the newest granted request was sent. A majority of the voters still answered after that time.
+  [[nodiscard]] time_point requested_at() const noexcept { return requested_at_; }
+  /// Time by which the next request is late.
+  [[nodiscard]] duration overdue(time_point now) const noexcept;
+  /// Time since the oldest unanswered request was due, whether it was sent or not.
+  [[nodiscard]] duration pending(time_point now) const noexcept;
 
   /// Drops the lease and forgets all open requests, because another epoch begins.
   void drop() noexcept { *this = {}; }
   /// Holds a lease that came with the view. A length of `duration::max()` is endless.
   void hold(time_point asked_at, duration length) noexcept;
 
+  /// A lease of this length was requested.
   void asked(question_id id, time_point at, duration length);
   /// The request was granted. Ignored if it was not made in this epoch, or was replaced by later ones.
-  void granted(question_id id, duration length, time_point now);
+  /// A gap of less than `gap_max` before this grant does not change `held_since`.
+  void granted(question_id id, duration gap_max, time_point now);
+  /// The request was refused. It is not `pending` any more, nor are the earlier ones.
+  void refused(question_id id) noexcept;
 
   /// Whether a grant of this request would still count.
   [[nodiscard]] bool awaits(question_id id) const noexcept;
@@ -46,10 +51,13 @@ private:
   struct question {
     question_id id = 0;
     time_point at;
+    duration length{};
+    time_point due;  // `time_point::max()` after a refusal
   };
 
   time_point until_ = time_point::min();
   time_point held_since_ = time_point::min();
+  time_point requested_at_ = time_point::min();
   time_point next_question_ = time_point::min();
   std::vector<question> open_;
 };

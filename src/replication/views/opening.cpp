@@ -16,6 +16,11 @@ duration gate_length(duration lease, std::uint32_t drift_ppm) noexcept {
   return duration{static_cast<duration::rep>(length)} + duration{1} + steps;
 }
 
+duration backdating(duration length, const view& in) noexcept {
+  if (length <= duration{0} || length >= in.lease) return {};
+  return gate_length(in.lease, in.drift_ppm) - gate_length(length, in.drift_ppm);
+}
+
 bool has_gate(const view& now) noexcept {
   if (now.leases != lease_mode::timed) return false;
   return std::any_of(now.readers.begin(), now.readers.end(), [&](const replica_id& reader) {

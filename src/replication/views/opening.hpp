@@ -14,6 +14,10 @@ namespace artillery::replication {
 /// small margin for clocks that advance in steps.
 [[nodiscard]] duration gate_length(duration lease, std::uint32_t drift_ppm) noexcept;
 
+/// Returns G(D) − G(d): by how much an authority dates back its grant of a lease of `length`, where D is the lease of
+/// the view `in`. That date is G(D) old when the lease has ended. A length of 0 stands for D.
+[[nodiscard]] duration backdating(duration length, const view& in) noexcept;
+
 /// Whether a replica that is not in the view `now` may still hold a lease.
 [[nodiscard]] bool has_gate(const view& now) noexcept;
 

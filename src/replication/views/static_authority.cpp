@@ -24,6 +24,10 @@ std::error_code check_view(const view& candidate) noexcept {
   return {};
 }
 
+void authority::renew_short(const replica_id& who, std::uint64_t epoch, duration /*length*/, done_handler done) {
+  renew(who, epoch, std::move(done));
+}
+
 void authority::quiet(std::uint64_t /*epoch*/, const ballot& /*chosen_in*/, duration /*length*/,
                       std::vector<replica_id> /*whom*/, quiet_handler done) {
   done({}, false);

@@ -57,6 +57,8 @@ struct authority_cas {
 struct authority_renew {
   question_id id = 0;
   std::uint64_t epoch = 0;
+  /// How long the replica uses the lease; 0: as long as the view allows. A voter may date its yes back accordingly.
+  duration length{};
 
   friend bool operator==(const authority_renew&, const authority_renew&) noexcept = default;
 };
@@ -107,6 +109,7 @@ struct authority_cas_done {
 struct authority_renewed {
   question_id id = 0;
   bool yes = false;
+  bool ignores_length = false;  ///< advisory: a short lease ends no gate earlier with this authority
 };
 
 /// Answer to `authority_quiet`. No means "not yet, ask again".

@@ -39,7 +39,8 @@ public:
     if (replica_.callers_.on_change) replica_.callers_.on_change(request, error);
   }
   void ask(const authority_question& question) override {
-    if (const auto* renewal = std::get_if<authority_renew>(&question)) replica_.renewals_[renewal->id] = asked_at_;
+    if (const auto* renewal = std::get_if<authority_renew>(&question))
+      replica_.renewals_[renewal->id] = {asked_at_, renewal->length};
     if (replica_.callers_.seat) replica_.callers_.seat->ask(question);
   }
   void keep(const kept_item& what) override { replica_.keep(what, asked_at_); }
@@ -314,7 +315,8 @@ void replica_program::count_lease(const authority_answer& answer) {
   if (renewed == nullptr || !renewed->yes) return;
   const auto asked = renewals_.find(renewed->id);
   if (asked == renewals_.end() || core_.in_force().leases != lease_mode::timed) return;
-  lease_end_ = std::max(lease_end_, asked->second + core_.in_force().lease);
+  const auto [at, length] = asked->second;
+  lease_end_ = std::max(lease_end_, at + (length == duration{0} ? core_.in_force().lease : length));
 }
 
 /// R12: without leases, a strong answer requires a yes to a question that was asked after the read had arrived.
@@ -330,7 +332,7 @@ void replica_program::answered(const authority_answer& answer, time_point now, n
   count_lease(answer);
   if (const auto* renewed = std::get_if<authority_renewed>(&answer)) {
     const auto asked = renewals_.find(renewed->id);
-    if (asked != renewals_.end()) told_by_ = asked->second;
+    if (asked != renewals_.end()) told_by_ = asked->second.at;
   }
   step(now, out, [&](const step_context& at) { core_.answered(answer, at); });
   told_by_.reset();
@@ -345,7 +347,7 @@ void replica_program::follow_epoch(time_point now) {
   lease_end_ = is_endless ? time_point::max() : time_point::min();
   published_->publish(core_.serving());  // from now on, no reader uses a lease of the former epoch
   // Questions asked while adopting this epoch belong to it. All others belong to earlier epochs.
-  std::erase_if(renewals_, [now](const auto& asked) { return asked.second < now; });
+  std::erase_if(renewals_, [now](const auto& asked) { return asked.second.at < now; });
 }
 
 /// Lets a removed replica return under another incarnation, as its real driver does.

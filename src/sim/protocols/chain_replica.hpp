@@ -177,8 +177,12 @@ private:
   bool is_direct_ = false;     // the core uses `objects_` as a direct store
   bool has_gathered_ = false;  // at the last flush
   time_point lease_end_ = time_point::min();
-  std::uint64_t lease_epoch_ = 0;                               // epoch of `lease_end_`, if views change
-  std::map<replication::question_id, time_point> renewals_;     // when each was asked, in this epoch
+  std::uint64_t lease_epoch_ = 0;  // epoch of `lease_end_`, if views change
+  struct asked_renewal {
+    time_point at;
+    duration length{};
+  };
+  std::map<replication::question_id, asked_renewal> renewals_;  // of this epoch
   std::map<replication::request_id, time_point> strong_reads_;  // waiting reads from the own process: when each arrived
   std::optional<time_point> told_by_;                           // while an answer is handled: when it was asked for
   std::vector<replication::event> events_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replication/views/next_view.hpp"
+#include "replication/views/opening.hpp"
 
 namespace artillery::sim {
 
@@ -72,8 +73,11 @@ authority_answer plain_authority::answer_to(const asker& /*who*/, const authorit
 
 authority_answer plain_authority::answer_to(const asker& who, const authority_renew& renewal) {
   const bool yes = newest().epoch == renewal.epoch && is_replica(newest(), who.who);
-  if (yes) last_yes_[{who.who, renewal.epoch}] = world_.now();
-  return authority_renewed{.id = renewal.id, .yes = yes};
+  if (yes) {
+    time_point& date = last_yes_.try_emplace({who.who, renewal.epoch}, time_point::min()).first->second;
+    date = std::max(date, world_.now() - backdating(renewal.length, newest()));
+  }
+  return authority_renewed{.id = renewal.id, .yes = yes, .ignores_length = !manners_.tells_quiet};
 }
 
 authority_answer plain_authority::answer_to(const asker& /*who*/, const authority_quiet& quiet) {

@@ -83,6 +83,7 @@ std::unique_ptr<program> voted_authority::voter(std::size_t i) {
     self.fresh = forced_->voter;
     return std::make_unique<voter_program>(self, disks_[i], forced_->checks, world_);
   }
+  self.is_of_first_release = (manners_.old_voters >> i & 1U) != 0;
   return std::make_unique<voter_program>(self, disks_[i], checks_, world_);
 }
 

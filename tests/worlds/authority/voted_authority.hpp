@@ -43,6 +43,7 @@ struct voted_manners {
   disk_faults disks;
   std::vector<std::int32_t> clock_drift;  ///< by voter
   std::vector<fault> faults;
+  std::uint64_t old_voters = 0;  ///< a bit for each voter that knows no short leases
 };
 
 /// The real authority: acceptors on disks that may fail, and a proposer for each process of the chain. They exchange

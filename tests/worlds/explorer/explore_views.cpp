@@ -252,7 +252,7 @@ std::shared_ptr<views_setup::actor> views_setup::make(std::size_t node) const {
   config.history_bytes_max = 0;
   config.silence_max = config.client_silence_max = far_away;
   config.stopped_after = config.failed_after = far_away;
-  config.authority_timeout = far_away;
+  config.authority_timeout = config.beat_min = far_away;
   config.readmit_min = config.readmit_max = far_away;
   config.freeze_max = freeze_max;
   config.replicas_wanted = scope_.begins_in == 2 ? scope_.replicas : nodes();

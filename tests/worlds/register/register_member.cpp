@@ -57,6 +57,7 @@ member_program::member_program(const identity& self, const replication::proposer
       driving_{driving},
       proposer_{config, detail::random{seed}.fork("proposer")},
       random_{detail::random{seed}.fork("member")},
+      lengths_{detail::random{seed}.fork("lengths")},
       checks_{checks},
       figures_{figures},
       world_{around},
@@ -223,8 +224,12 @@ void member_program::renew(time_point now, effects<register_event>& out) {
   const bool asks_in_vain = random_.chance(1, 4);
   if (view_.epoch == 0 || (!is_member() && !asks_in_vain)) return;
   if (renewals_.size() == renewals_max) renewals_.erase(renewals_.begin());
-  renewals_.push_back({++last_id_, view_.epoch, now});
-  ask(replication::authority_renew{last_id_, view_.epoch}, now, out);
+  // Safety must not depend on how a replica chooses the length.
+  const auto full = static_cast<std::uint64_t>(view_.lease.count());
+  const bool is_short = lengths_.chance(1, 2);
+  const duration length = is_short ? duration{static_cast<duration::rep>(lengths_.between(1, full))} : view_.lease;
+  renewals_.push_back({++last_id_, view_.epoch, now, length});
+  ask(replication::authority_renew{last_id_, view_.epoch, is_short ? length : duration{0}}, now, out);
 }
 
 // --- events and answers ---
@@ -269,7 +274,7 @@ void member_program::told(const replication::authority_answer& answer, time_poin
     renewals_.erase(asked);
     ++(renewed->yes ? figures_.renewals : figures_.renewals_refused);
     if (!renewed->yes || one.epoch != view_.epoch) return;
-    lease_until_ = std::max(lease_until_, one.asked_at + view_.lease);
+    lease_until_ = std::max(lease_until_, one.asked_at + one.length);
     if (const auto held = lease(now)) checks_.no_lease_outlives_gate(*held, world_.now());
   } else if (const auto* quiet = std::get_if<replication::authority_quieted>(&answer)) {
     // An answer to a question of an earlier epoch says nothing about this one.

@@ -109,6 +109,7 @@ private:
   member_driving driving_;
   replication::proposer proposer_;
   detail::random random_;
+  detail::random lengths_;  // of leases
   register_checks& checks_;
   register_figures& figures_;
   const world& world_;
@@ -125,6 +126,7 @@ private:
     replication::question_id id = 0;
     std::uint64_t epoch = 0;
     time_point asked_at;
+    duration length{};
   };
   std::vector<renewal> renewals_;
   replication::question_id quiet_id_ = 0;  // for the current gate

@@ -145,6 +145,7 @@ bytes voter_program::as_first_release(replication::register_request& question, c
   if (question.what == register_question::found && (question.value.epoch != 1 || question.term != 0)) {
     checks_.fail("old_voters_are_spared", world_.now(), "one is asked to take a view that it does not support");
   }
+  if (question.length != duration{0}) checks_.fail("old_voters_are_spared", world_.now(), "a renewal names a length");
   if (!question.asks_features) return message;
   question.asks_features = false;
   std::vector<std::byte> plain;

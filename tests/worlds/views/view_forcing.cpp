@@ -68,12 +68,12 @@ void view_forcing::lose_voters() {
 
 void view_forcing::wait_for_lease() {
   if (survivor() == nullptr) return give_up();
-  const time_point until = survivor()->serving().lease_until;
-  if (replication::lease::is_requested_after(begun_, until, survivor()->in_force().lease)) {
+  const replication::replica_status here = survivor()->status();
+  if (here.lease_requested_at > begun_) {
     ++figures_.refused_by_majority;
     return give_up();
   }
-  if (with_.local_time(at_) < until) return after(looks_again_after, &view_forcing::wait_for_lease);
+  if (with_.local_time(at_) < here.confirmed_until()) return after(looks_again_after, &view_forcing::wait_for_lease);
   ask();
 }
 

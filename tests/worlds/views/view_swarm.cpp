@@ -59,6 +59,7 @@ void draw_authority(view_swarm& s, detail::random random) {
   s.authority.unknown = any_of_these(random, std::array<std::uint32_t, 3>{0, 100, 500});
   s.authority.fences = random.chance(2, 3);
   s.authority.tells_quiet = random.chance(1, 2);
+  s.chain.replica.beat_min = s.lease / any_of_these(random, std::array{1, 2, 5, 20});
   // If an answer takes as long as the lease that it grants, strong reads wait in vain. So their deadline is short.
   const bool is_useless = s.leases == replication::lease_mode::timed && s.lease <= 2 * s.authority.delay_max;
   if (is_useless) s.chain.deadline_max = 200ms;
@@ -119,6 +120,7 @@ void draw_voters(view_swarm& s, detail::random random) {
     fault.draw = random.next() >> 8U;
     v.faults.push_back(fault);
   }
+  if (detail::random releases = random.fork("releases"); releases.chance(1, 3)) v.old_voters = releases.next();
   const bool is_useless =
       s.leases == replication::lease_mode::timed && s.lease <= 4 * (v.links.delay_mean + v.disks.delay_mean);
   if (is_voted && is_useless) s.chain.deadline_max = 200ms;

@@ -101,6 +101,7 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.remote_links = options.remote_links;
   check_remote_links(config.remote_links, config.discover);
   config.timings = options.preset;
+  config.beat_min = options.beat_min;
   config.expect = options.expect;
   config.value_size_max = options.value_size_max;
   config.large_value_size_max = options.large_value_size_max;

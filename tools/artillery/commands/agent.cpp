@@ -272,6 +272,12 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       "--no-leases", [&options] { options.uses_leases = false; },
       "Found the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
       "strong read then asks the voters");
+  add_parsed_option(
+      app, "--beat-min", options.beat_min, duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1}),
+      "1ms to 1h, such as 50ms, 1s",
+      "Shortest lease of a busy chain, the same at all agents. A replica that stalls for about five times as long is "
+      "dropped; by default 50ms, or 300ms with --preset wan")
+      ->type_name("DURATION");
   const auto parse_wait = duration_between(std::chrono::seconds{0}, std::chrono::hours{1});
   add_parsed_option(
       app, "--start-timeout", options.start_timeout, parse_wait, "0s to 1h, such as 500ms, 10s, 5m",

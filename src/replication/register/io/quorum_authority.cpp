@@ -175,8 +175,12 @@ void quorum_authority::compare_and_swap(std::uint64_t expected, view next, view_
 }
 
 void quorum_authority::renew(const replica_id& who, std::uint64_t epoch, done_handler done) {
-  net::submit(binding_, [who, epoch, done = std::move(done)](quorum_driver& of) mutable {
-    of.ask(who, authority_renew{0, epoch}, std::move(done));
+  renew_short(who, epoch, duration{0}, std::move(done));
+}
+
+void quorum_authority::renew_short(const replica_id& who, std::uint64_t epoch, duration length, done_handler done) {
+  net::submit(binding_, [who, epoch, length, done = std::move(done)](quorum_driver& of) mutable {
+    of.ask(who, authority_renew{0, epoch, length}, std::move(done));
   });
 }
 

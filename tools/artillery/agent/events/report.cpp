@@ -120,6 +120,7 @@ json replica_report(const artillery::replication::replica_status& replica) {
             {"tail", tail_report(replica.tail)}};
   const bool endless = replica.lease_until == artillery::time_point::max();
   made["lease_ms"] = endless ? json(nullptr) : milliseconds_until(replica.lease_until);
+  if (made["lease_ms"] == 0 && artillery::clock::now() < replica.confirmed_until()) made["lease_renewing"] = true;
   if (replica.tail == tail_state::waiting_for_leases) made["opens_in_ms"] = milliseconds_until(replica.opens_at);
   made["learners"] = json::array();
   for (const auto& one : replica.learners)
