@@ -25,21 +25,31 @@ struct detached_calls::calls {
   std::size_t threads = 0;
   bool is_shut_down = false;
 
+  /// Returns the number of a new call. The mutex is locked.
+  std::uint64_t add(const strand& on, std::function<void()> done) {
+    finished.emplace(++last, [on, done = std::move(done)]() mutable { asio::post(on, std::move(done)); });
+    return last;
+  }
+
+  void perform(call next, std::unique_lock<std::mutex>& guard) {
+    guard.unlock();
+    try {
+      next.work();
+    } catch (...) {  // NOLINT(bugprone-empty-catch): the caller sees that there is no result
+    }
+    next.work = {};
+    guard.lock();
+    // Under the mutex, so that the execution context cannot be destroyed meanwhile.
+    if (auto found = finished.extract(next.number)) found.mapped()();
+  }
+
   /// Runs calls until none waits.
   void serve() {
     std::unique_lock guard{mutex};
     while (!waiting.empty()) {
       call next = std::move(waiting.front());
       waiting.pop_front();
-      guard.unlock();
-      try {
-        next.work();
-      } catch (...) {  // NOLINT(bugprone-empty-catch): the caller sees that there is no result
-      }
-      next.work = {};
-      guard.lock();
-      // Under the mutex, so that the execution context cannot be destroyed meanwhile.
-      if (auto found = finished.extract(next.number)) found.mapped()();
+      perform(std::move(next), guard);
     }
     --threads;
   }
@@ -65,9 +75,24 @@ std::error_code detached_calls::run(const strand& on, std::function<void()> work
       if (all->threads == 0) return error.code();
     }
   }
-  const std::uint64_t number = ++all->last;
-  all->finished.emplace(number, [on, done = std::move(done)]() mutable { asio::post(on, std::move(done)); });
-  all->waiting.push_back({number, std::move(work)});
+  all->waiting.push_back({all->add(on, std::move(done)), std::move(work)});
+  return {};
+}
+
+std::error_code detached_calls::run_alone(const strand& on, std::function<void()> work, std::function<void()> done) {
+  auto& context = asio::query(on, asio::execution::context);
+  const std::shared_ptr<calls> all = asio::use_service<detached_calls>(context).calls_;
+  const std::lock_guard guard{all->mutex};
+  if (all->is_shut_down) return std::make_error_code(std::errc::operation_canceled);
+  try {
+    std::thread{[all, only = calls::call{all->add(on, std::move(done)), std::move(work)}]() mutable {
+      std::unique_lock own{all->mutex};
+      all->perform(std::move(only), own);
+    }}.detach();
+  } catch (const std::system_error& error) {
+    all->finished.erase(all->last);
+    return error.code();
+  }
   return {};
 }
 

@@ -28,6 +28,10 @@ public:
   /// `work` must own everything that it uses, and must hold no executor, since it may end after the execution context.
   /// Returns an error if no thread can be started. Then neither function is called.
   [[nodiscard]] static std::error_code run(const strand& on, std::function<void()> work, std::function<void()> done);
+  /// The same on a thread that runs only this call, so that it neither waits for other calls nor delays them. The
+  /// caller must limit the number of its calls.
+  [[nodiscard]] static std::error_code run_alone(const strand& on, std::function<void()> work,
+                                                 std::function<void()> done);
 
 private:
   struct calls;

@@ -12,6 +12,7 @@ artillery_library(replication
     model/session_keeper.cpp model/short_deadlines.cpp model/waiting_watches.cpp
     reads/backup_stream.cpp reads/read_path.cpp reads/read_step.cpp reads/tokens.cpp reads/watch_service.cpp
     reads/watermark_queries.cpp
+    register/view_learner.cpp
     register/acceptor.cpp register/ballot_schedule.cpp register/electorate.cpp register/epoch_polls.cpp
     register/force_procedure.cpp register/forced_view.cpp register/founding_procedure.cpp register/next_voters.cpp
     register/proposer.cpp register/question_queue.cpp register/quorum_core.cpp register/quorum_texts.cpp

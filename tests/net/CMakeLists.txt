@@ -6,6 +6,7 @@ artillery_test(net_tests
     completion_test.cpp
     datagram_test.cpp
     detached_calls_test.cpp
+    disk_calls_test.cpp
     driver_test.cpp
     frame_decoder_test.cpp
     handshake_gate_test.cpp

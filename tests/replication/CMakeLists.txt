@@ -1,5 +1,5 @@
 artillery_test(register_tests
-  SOURCES epoch_layout_test.cpp quorum_core_test.cpp
+  SOURCES epoch_layout_test.cpp quorum_core_test.cpp slow_voters_test.cpp
     forced_view_test.cpp register_acceptor_test.cpp register_core_test.cpp register_genesis_test.cpp register_message_test.cpp
     register_proposer_test.cpp register_seeds_test.cpp register_terms_test.cpp register_voter_directory_test.cpp
   LINKS artillery_sim_register)

@@ -140,24 +140,24 @@ TEST_CASE("a voter sends no reply before the state that the reply depends on is 
     voter.release_disks();
     CHECK(voter.replies().size() == 2);
   }
-  SECTION("a lease renewal that arrives during the write waits, too") {
+  SECTION("a lease renewal does not depend on the promise, and is answered at once") {
     auto renewal = voter.question(register_question::renew);
     renewal.epoch = 1;
-    CHECK(voter.say(0, renewal).empty());
-    voter.release_disks();
-    REQUIRE(voter.replies().size() == 2);
+    REQUIRE(voter.say(0, renewal).size() == 1);
     CHECK(voter.replies().back().what == register_question::renew);
     CHECK(voter.replies().back().verdict == voter_verdict::yes);
   }
 }
 
-TEST_CASE("a lease renewal that waits for a disk write is answered from the state after the write",
+TEST_CASE("while a voter writes a view, it renews the lease of a replica that stays, but not of one that is dropped",
           "[replication][register]") {
   one_voter voter;
   voter.hold_disks();
   CHECK(voter.say(0, voter.acceptance(4, voter.view_of(2, {0}))).empty());
+  CHECK(voter.renew(1, small_register::replica(0)).verdict == voter_verdict::yes);
   auto renewal = voter.question(register_question::renew);
   renewal.epoch = 1;
+  renewal.asker = small_register::replica(1);
   CHECK(voter.say(0, renewal).empty());
   voter.release_disks();
   REQUIRE(voter.replies().size() == 2);

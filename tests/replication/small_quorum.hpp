@@ -39,6 +39,7 @@ public:
     std::vector<quorum_core_event> events;
     std::deque<std::pair<endpoint, bytes>> outbox;
     std::deque<operation> writes;
+    bool disk_hangs = false;
   };
 
   /// Starts `count` processes with empty directories. The first three know each other as the voters.
@@ -96,12 +97,15 @@ public:
       }
     }
   }
+  void finish_writes(std::size_t i) {
+    for (const operation op : std::exchange(at(i).writes, {})) core(i).completed(op, {}, now, at(i));
+  }
   /// Completes the writes of each process in turn, and delivers what it has sent. Returns whether there was anything.
   bool deliver_round() {
     bool is_busy = false;
     for (std::size_t i = 0; i < processes_.size(); ++i) {
-      is_busy = is_busy || !at(i).writes.empty() || !at(i).outbox.empty();
-      for (const operation op : std::exchange(at(i).writes, {})) core(i).completed(op, {}, now, at(i));
+      is_busy = is_busy || (!at(i).writes.empty() && !at(i).disk_hangs) || !at(i).outbox.empty();
+      if (!at(i).disk_hangs) finish_writes(i);
       for (const auto& [to, datagram] : std::exchange(at(i).outbox, {})) {
         process& receiver = at(to.address()[3] - 1U);
         if (receiver.core) receiver.core->receive(connection::datagram(place(i)), datagram, now, receiver);

@@ -50,19 +50,20 @@ struct quorum_config {
   endpoint bind = endpoint::v4(127, 0, 0, 1, 0);
   /// Executor on which the voter writes and syncs its file, for example that of a thread pool. Each new ballot blocks
   /// the executor until the disk has finished, usually for some milliseconds. If no executor is set (default), the
-  /// authority uses its own executor.
+  /// voter writes on a thread of its own. The end of `async_run` waits for that thread, for up to 5 s.
   asio::any_io_executor disk;
 
   // --- timing ---
   /// Pause before an unanswered request is sent again. The pause grows from `resend` to `resend_max`. The pause should
-  /// be longer than a round trip plus the time in which a voter syncs its file.
+  /// be longer than a round trip.
   duration resend = std::chrono::milliseconds{30};
   duration resend_max = std::chrono::milliseconds{500};
   /// Approximate pause after a conflict with an attempt of another node. The pause grows with each conflict, up to
   /// `contention_max`.
   duration contention = std::chrono::milliseconds{10};
   duration contention_max = std::chrono::milliseconds{500};
-  /// Time after which an unanswered request to the voters fails.
+  /// Time after which an unanswered request to the voters fails. While a majority answers but waits for its disks, a
+  /// request may take up to 20 times as long.
   duration patience = std::chrono::seconds{3};
 
   /// Maximum number of events queued for the application. If the queue is full, new events are dropped and counted in

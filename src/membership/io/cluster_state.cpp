@@ -383,19 +383,21 @@ void cluster::state::keep_snapshot() {
   const std::weak_ptr<state> self = std::static_pointer_cast<state>(shared_from_this());
   snapshot_ = std::make_shared<snapshot_keeper>(
       executor(), options.snapshot, options.cluster,
-      snapshot_keeper::hooks{.contacts =
-                                 [self] {
-                                   const auto here = self.lock();
-                                   return here == nullptr ? std::vector<endpoint>{} : here->contacts();
-                                 },
-                             .failed =
-                                 [self](std::error_code error) {
-                                   const auto here = self.lock();
-                                   if (here == nullptr) return;
-                                   here->log(log_level::warning, "the snapshot " + here->options.snapshot +
-                                                                     " was not written: " + error.message() +
-                                                                     "; it is tried again");
-                                 }});
+      snapshot_keeper::hooks{
+          .contacts =
+              [self] {
+                const auto here = self.lock();
+                return here == nullptr ? std::vector<endpoint>{} : here->contacts();
+              },
+          .failed =
+              [self](std::error_code error) {
+                const auto here = self.lock();
+                if (here == nullptr) return;
+                here->log(
+                    log_level::warning,
+                    "the snapshot " + here->options.snapshot + " was not written: " +
+                        (error == std::errc::timed_out ? "the disk hangs" : error.message() + "; it is tried again"));
+              }});
 }
 
 std::vector<endpoint> cluster::state::contacts() const {

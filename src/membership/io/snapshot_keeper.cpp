@@ -2,13 +2,10 @@
 
 #include <asio/bind_executor.hpp>
 #include <chrono>
-#include <cstdint>
 #include <filesystem>
-#include <mutex>
 #include <utility>
 
 #include "membership/io/member_snapshot.hpp"
-#include "net/detached_calls.hpp"
 
 namespace artillery::membership {
 
@@ -21,29 +18,13 @@ constexpr std::chrono::seconds write_retry_pause{30};
 
 }  // namespace
 
-/// The data that this object shares with the threads that write.
-struct snapshot_keeper::file {
-  std::string path;
-  std::string cluster;
-  std::uint64_t last_number = 0;  ///< used only on the strand
-
-  std::mutex mutex;
-  std::uint64_t written = 0;  ///< guarded by `mutex`
-
-  /// Writes the file. Has no effect after a write with a higher number.
-  std::error_code write(std::uint64_t number, const std::vector<endpoint>& contacts) {
-    const std::lock_guard guard{mutex};
-    if (number < written) return {};
-    written = number;
-    return write_snapshot(path, cluster, contacts);
-  }
-};
-
 snapshot_keeper::snapshot_keeper(const net::strand& on, std::string path, std::string cluster, hooks calls)
-    : strand_{on}, calls_{std::move(calls)}, file_{std::make_shared<file>()}, timer_{on} {
-  file_->path = std::move(path);
-  file_->cluster = std::move(cluster);
-}
+    : strand_{on},
+      calls_{std::move(calls)},
+      path_{std::move(path)},
+      cluster_{std::move(cluster)},
+      disk_{on},
+      timer_{on} {}
 
 void snapshot_keeper::changed() {
   is_due_ = true;
@@ -55,53 +36,51 @@ void snapshot_keeper::write_in(std::chrono::seconds wait) {
   timer_.expires_after(wait);
   timer_.async_wait(asio::bind_executor(strand_, [weak = weak_from_this()](std::error_code error) {
     const auto self = weak.lock();
-    if (!error && self != nullptr && !self->is_finished_) self->write();
+    if (!error && self != nullptr && !self->is_finished_) self->write(self->calls_.contacts());
   }));
 }
 
-void snapshot_keeper::write() {
+void snapshot_keeper::write(std::vector<endpoint> contacts) {
   is_due_ = false;
-  const auto result = std::make_shared<std::error_code>(std::make_error_code(std::errc::not_enough_memory));
-  const std::error_code refused = net::detached_calls::run(
-      strand_,
-      [result, file = file_, number = ++file_->last_number, contacts = calls_.contacts()] {
-        *result = file->write(number, contacts);
-      },
-      [weak = weak_from_this(), result] {
-        if (const auto self = weak.lock()) self->written(*result);
-      });
-  if (refused) written(refused);
+  change_file(
+      [path = path_, cluster = cluster_, all = std::move(contacts)] { return write_snapshot(path, cluster, all); });
+}
+
+void snapshot_keeper::change_file(std::function<std::error_code()> work) {
+  disk_.run(std::move(work), [weak = weak_from_this()](std::error_code error) {
+    if (const auto self = weak.lock()) self->written(error);
+  });
 }
 
 void snapshot_keeper::written(std::error_code error) {
   is_writing_ = false;
-  if (is_finished_) return;
   if (error && !has_failed_) calls_.failed(error);
   has_failed_ = static_cast<bool>(error);
   is_due_ |= has_failed_;
-  if (is_due_) write_in(has_failed_ ? write_retry_pause : write_pause);
+  if (is_due_ && !is_finished_) write_in(has_failed_ ? write_retry_pause : write_pause);
 }
 
 void snapshot_keeper::finish(const std::vector<endpoint>& contacts) {
   if (std::exchange(is_finished_, true)) return;
   timer_.cancel();
-  if (const auto error = file_->write(++file_->last_number, contacts); error && !has_failed_) calls_.failed(error);
+  write(contacts);
 }
 
 void snapshot_keeper::stop() {
   if (is_due_ || is_writing_) finish(calls_.contacts());
   is_finished_ = true;
   timer_.cancel();
+  written(disk_.wait());
 }
 
 void snapshot_keeper::stop_and_remove() {
   if (std::exchange(is_finished_, true)) return;
-  timer_.cancel();
-  const std::lock_guard guard{file_->mutex};
-  file_->written = ++file_->last_number;
-  std::error_code error;
-  std::filesystem::remove(file_->path, error);
-  if (error) calls_.failed(error);
+  change_file([path = path_] {
+    std::error_code error;
+    std::filesystem::remove(path, error);
+    return error;
+  });
+  stop();
 }
 
 }  // namespace artillery::membership

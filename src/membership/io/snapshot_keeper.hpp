@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "artillery/endpoint.hpp"
+#include "net/disk_calls.hpp"
 #include "net/strand.hpp"
 
 namespace artillery::membership {
@@ -28,23 +29,24 @@ public:
 
   /// Notes that the addresses have changed. The file is written about a second later.
   void changed();
-  /// Writes these addresses, and ends this object. Blocks until the disk has finished.
+  /// Begins to write these addresses, and ends this object. `stop` and the destructor wait for the disk.
   void finish(const std::vector<endpoint>& contacts);
-  /// Ends this object. Writes what has changed since the last write, and blocks until the disk has finished.
+  /// Ends this object. Writes what has changed since the last write, and blocks until the disk has finished or hangs.
   void stop();
-  /// Ends this object, and removes the file.
+  /// Ends this object, and removes the file. Blocks like `stop`.
   void stop_and_remove();
 
 private:
-  struct file;
-
   void write_in(std::chrono::seconds wait);
-  void write();
+  void write(std::vector<endpoint> contacts);
+  void change_file(std::function<std::error_code()> work);
   void written(std::error_code error);
 
   net::strand strand_;
   hooks calls_;
-  std::shared_ptr<file> file_;
+  std::string path_;
+  std::string cluster_;
+  net::disk_calls disk_;
   asio::steady_timer timer_;
   bool is_due_ = false;      ///< the file lacks a change
   bool is_writing_ = false;  ///< the timer runs, or a write is in progress

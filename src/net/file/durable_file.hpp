@@ -25,6 +25,12 @@ namespace artillery::net {
 /// The same for a secret. It also keeps the rights of its owner, and those of its group to read it if root owns it.
 [[nodiscard]] std::error_code replace_private_file(const std::string& path, std::string_view contents);
 
+/// Like `replace_file`, but also on a full disk. It keeps the file `name.reserve`. If there is no space for a new file,
+/// the reserve is overwritten, and the two exchange their names, so no block is freed or allocated. That needs contents
+/// of at most one block, and a file system that overwrites in place and can exchange names.
+[[nodiscard]] std::error_code replace_file_with_reserve(int directory, const std::string& name,
+                                                        std::span<const bytes> slices);
+
 /// Reads a whole file in the open directory `directory`. Fails with `no_such_file_or_directory` if there is none, and
 /// with `file_too_large` if it has more than `size_max` bytes.
 [[nodiscard]] std::error_code read_file(int directory, const std::string& name, std::size_t size_max,

@@ -1,6 +1,7 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 
 #include <array>
@@ -101,7 +102,45 @@ std::error_code replace(const std::string& path, std::string_view contents, inhe
   return replace(directory.handle(), path.substr(path.find_last_of('/') + 1), slices, what);
 }
 
+/// Best effort: the next call tries again. Zeros replace former contents, so that nobody takes these for a backup.
+void fill_reserve(int directory, const std::string& reserve, const std::string& name) {
+  constexpr std::array<std::byte, 4096> zeros{};
+  const open_file file{::openat(directory, reserve.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, file_mode)};
+  struct stat about{};
+  if (::fstat(file.handle(), &about) != 0 || about.st_nlink != 1) return;
+  if (about.st_size == std::ssize(zeros) && about.st_blocks != 0) return;
+  keep_readers(file.handle(), directory, name, inherits::owner);
+  static_cast<void>(write_all(file.handle(), zeros));
+}
+
+/// Returns whether the new contents are durable.
+bool replace_by_reserve(int directory, const std::string& reserve, const std::string& name,
+                        std::span<const bytes> slices) {
+  const open_file file{::openat(directory, reserve.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC)};
+  struct stat about{};
+  if (::fstat(file.handle(), &about) != 0 || about.st_nlink != 1) return false;  // another link may be a backup
+  // Until an earlier exchange is on the disk, a power failure can give the reserve its former name back.
+  if (sync(directory)) return false;
+  off_t size = 0;
+  for (const bytes& slice : slices) {
+    if (write_all(file.handle(), slice.view())) return false;
+    size += static_cast<off_t>(slice.size());
+  }
+  if (::ftruncate(file.handle(), size) != 0 || sync(file.handle())) return false;
+  constexpr unsigned exchange = 2;  // RENAME_EXCHANGE, which not every C library has
+  return ::syscall(SYS_renameat2, directory, reserve.c_str(), directory, name.c_str(), exchange) == 0 &&
+         !sync(directory);
+}
+
 }  // namespace
+
+std::error_code replace_file_with_reserve(int directory, const std::string& name, std::span<const bytes> slices) {
+  const std::string reserve = name + ".reserve";
+  const std::error_code error = replace_file(directory, name, slices);
+  if (error && !(is_disk_full(error) && replace_by_reserve(directory, reserve, name, slices))) return error;
+  fill_reserve(directory, reserve, name);
+  return {};
+}
 
 std::error_code replace_file(int directory, const std::string& name, std::span<const bytes> slices) {
   return replace(directory, name, slices, inherits::owner);

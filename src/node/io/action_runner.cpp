@@ -15,6 +15,13 @@ void action_runner::run(node_action what) {
   std::visit([this](auto& one) { perform(one); }, what);
 }
 
+void action_runner::await_files() {
+  if (joined_file_.wait() == std::errc::timed_out)
+    modules_.log(log_level::warning, "the disk hangs: the file 'register/joined' is not written yet");
+  if (key_file_.wait() == std::errc::timed_out)
+    modules_.log(log_level::warning, "the disk hangs: the key file does not name the key in use yet");
+}
+
 auto action_runner::reply_with_error(std::optional<ticket> to) {
   return on_strand_([this, to](std::error_code error) {
     if (to) on_reply_({*to, error});
@@ -71,14 +78,29 @@ void action_runner::perform(action::answer_query& what) {
 }
 
 void action_runner::perform(action::use_key& what) {
-  cluster_keys& keys = *modules_.config.keys;
-  try {
-    keys.use(what.choice);
-  } catch (const key_error&) {  // it was removed just now; the next update shows it as missing
+  if (std::exchange(is_changing_key_, true)) {
+    next_key_ = what;
     return;
   }
-  modules_.log(log_level::info, "uses the key " + key_id_text(what.choice.id) + " now, as other nodes do");
-  if (const std::string problem = keys.file_problem(); !problem.empty()) modules_.log(log_level::warning, problem);
+  const auto change = [keys = modules_.config.keys, choice = what.choice]() -> std::error_code {
+    const key_choice present = keys->choice();
+    if (present.number > choice.number || (present.number == choice.number && present.id == choice.id))
+      return errc::invalid_argument;  // outdated meanwhile
+    try {
+      keys->use(choice);
+    } catch (const key_error&) {  // it was removed just now; the next update shows it as missing
+      return errc::invalid_argument;
+    }
+    return {};
+  };
+  key_file_.run(change, on_strand_([this, id = what.choice.id](std::error_code error) {
+                  is_changing_key_ = false;
+                  if (auto next = std::exchange(next_key_, std::nullopt)) perform(*next);
+                  if (error) return;
+                  modules_.log(log_level::info, "uses the key " + key_id_text(id) + " now, as other nodes do");
+                  const std::string problem = modules_.config.keys->file_problem();
+                  if (!problem.empty()) modules_.log(log_level::warning, problem);
+                }));
 }
 
 void action_runner::perform(action::leave_cluster& what) {
@@ -171,10 +193,14 @@ void action_runner::perform(action::force_from_copy& what) {
 }
 
 void action_runner::perform(action::store_genesis& what) {
-  if (const auto error = modules_.directory->store({what.genesis, modules_.config.cluster}))
+  const auto written = [this](std::error_code error) {
+    if (!error) return;
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +
                                          ": the file 'register/joined' cannot be written: " +
                                          explain_disk_error(error) + ". It is tried again after the next start");
+  };
+  joined_file_.run(modules_.directory->writer_of({what.genesis, modules_.config.cluster}),
+                   on_strand_.even_if_stopped(written));
 }
 
 // --- the client, and the user's reads and writes ---

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/disk_calls.hpp"
 #include "node/io/node_life.hpp"
 #include "node/io/node_modules.hpp"
 #include "node/io/strand_handlers.hpp"
@@ -19,9 +20,16 @@ public:
   /// `on_reply` is called later, on the strand.
   action_runner(node_modules& modules, node_life& life, const strand_handlers& on_strand,
                 std::function<void(node_reply)> on_reply)
-      : modules_{modules}, life_{life}, on_strand_{on_strand}, on_reply_{std::move(on_reply)} {}
+      : modules_{modules},
+        life_{life},
+        on_strand_{on_strand},
+        on_reply_{std::move(on_reply)},
+        joined_file_{on_strand.strand()},
+        key_file_{on_strand.strand()} {}
 
   void run(node_action what);
+  /// Blocks until the files of earlier actions are written, or their disk hangs.
+  void await_files();
 
 private:
   void perform(action::set_tags& what);
@@ -65,6 +73,10 @@ private:
   node_life& life_;
   const strand_handlers& on_strand_;
   std::function<void(node_reply)> on_reply_;
+  net::disk_calls joined_file_;
+  net::disk_calls key_file_;
+  bool is_changing_key_ = false;
+  std::optional<action::use_key> next_key_;             ///< asked for during that change
   std::vector<std::pair<endpoint, endpoint>> detours_;  ///< for the next client
 };
 

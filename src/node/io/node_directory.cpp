@@ -172,8 +172,10 @@ bool node_directory::has_other_id() const {
 
 /// If the id were lost and the vote beside it kept, a node with another id would have that vote.
 std::error_code node_directory::keep_id() {
-  if (!is_temporary_ && !lock_.is_open()) {
-    if (const std::error_code error = lock_.open(path_)) return error;
+  if (!is_temporary_ && lock_ == nullptr) {
+    auto opened = std::make_shared<net::locked_directory>();
+    if (const std::error_code error = opened->open(path_)) return error;
+    lock_ = std::move(opened);
   }
   if (is_id_kept_) return {};
   if (has_other_id()) return errc::directory_in_use;
@@ -211,9 +213,9 @@ bool node_directory::lacks_log() const {
   return is_id_kept_;
 }
 
-std::error_code node_directory::store(const joined_chain& chain) const {
+std::function<std::error_code()> node_directory::writer_of(const joined_chain& chain) const {
   const std::string text = to_string(chain_tag{{}, chain.genesis}) + std::string{before_cluster} + chain.cluster + "\n";
-  return net::replace_file(register_path() + "/joined", text);
+  return [lock = lock_, file = register_path() + "/joined", text] { return net::replace_file(file, text); };
 }
 
 }  // namespace artillery::detail

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <system_error>
 
@@ -27,7 +29,7 @@ public:
   /// or another process uses the directory, for example; call it again until it succeeds, before the id is used.
   /// `errc::directory_in_use` is final: another process has stored its id meanwhile.
   [[nodiscard]] std::error_code keep_id();
-  /// Unlocks the directory, so that another process can use it.
+  /// Unlocks the directory, so that another process can use it. A `writer_of` keeps it locked.
   void release() noexcept { lock_ = {}; }
 
   [[nodiscard]] joined_chain joined() const;
@@ -35,7 +37,8 @@ public:
   [[nodiscard]] bool has_damaged_log() const;
   /// Returns true if a node has run here before, and there is no log. Call this before `keep_id`.
   [[nodiscard]] bool lacks_log() const;
-  [[nodiscard]] std::error_code store(const joined_chain& chain) const;
+  /// Returns a function that writes the file `joined`. It may run on any thread, and after the end of this object.
+  [[nodiscard]] std::function<std::error_code()> writer_of(const joined_chain& chain) const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
@@ -58,7 +61,7 @@ private:
   node_id id_;
   std::string problem_;
   std::string warning_;
-  net::locked_directory lock_;
+  std::shared_ptr<net::locked_directory> lock_;
   bool is_id_kept_ = true;
   bool is_temporary_ = false;
 };

@@ -51,6 +51,10 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
               modules_.config.events_bytes_max, payload_size_in} {}
 
 node_impl::~node_impl() {
+  {
+    const std::lock_guard lock{key_listener_->mutex};
+    key_listener_->notify = nullptr;
+  }
   const std::error_code aborted = asio::error::operation_aborted;
   if (run_done_) run_done_(stopped_by_);
   asio::dispatch(executor(), [calls = modules_.calls, aborted] { calls->close(aborted); });
@@ -109,13 +113,7 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
     if (first_discovery) events_.push(node_event{std::move(*first_discovery)});
     pull_discovery();
   }
-  if (config.keys) {
-    config.keys->on_change([weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (self != nullptr) net::submit(self, [](node_impl& node) { node.on_change(); });
-      return self != nullptr;
-    });
-  }
+  if (config.keys) watch_keys();
   pull_membership();
   update();
 }
@@ -138,6 +136,7 @@ void node_impl::stop(std::error_code why) {
 
 /// From here on, another node can use the directory and the ports.
 void node_impl::end_run() {
+  runner_.await_files();
   if (modules_.directory) modules_.directory->release();
   run_done_(stopped_by_);
 }
@@ -153,6 +152,16 @@ void node_impl::relay_votes() {
     self->modules_.cluster->async_send(to, std::string{node_core::vote_topic}, message,
                                        membership::send_options{.timeout = node_core::vote_timeout},
                                        [](std::error_code) {});
+  });
+}
+
+/// The thread that changes a key must never own the node: it may outlive the node's executor.
+void node_impl::watch_keys() {
+  key_listener_->notify = [changed = on_strand_([this] { on_change(); })]() mutable { asio::post(changed); };
+  modules_.config.keys->on_change([listener = key_listener_] {
+    const std::lock_guard lock{listener->mutex};
+    if (listener->notify) listener->notify();
+    return listener->notify != nullptr;
   });
 }
 

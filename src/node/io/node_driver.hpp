@@ -2,6 +2,7 @@
 
 #include <asio/error.hpp>
 #include <asio/steady_timer.hpp>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -60,12 +61,17 @@ private:
     endpoint replication;
     node_report report{.remark = "not running", .leave_remark = {}};
   };
+  struct key_listener {
+    std::mutex mutex;
+    std::function<void()> notify;  ///< empty when the node is destroyed
+  };
 
   void start();
   void come_up(std::optional<discovery::event> first_discovery);
   void stop(std::error_code why);
   void end_run();
   void relay_votes();
+  void watch_keys();
   void pull_alarms();
   void pull_discovery();
   void pull_membership();
@@ -97,6 +103,7 @@ private:
   waiting_list<force_signature> force_calls_;
   waiting_list<can_stop_signature> stop_checks_;
   std::atomic<bool> disregards_keys_{false};
+  const std::shared_ptr<key_listener> key_listener_ = std::make_shared<key_listener>();
 
   mutable std::mutex mutex_;
   snapshot snapshot_;  ///< guarded by mutex_

@@ -23,6 +23,16 @@ namespace artillery::detail {
 
 namespace {
 
+/// A voter or a log that exists can start on a full disk. Only a new one needs space.
+bool holds_data(const std::string& path) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator file{path, error}, end; file != end; file.increment(error)) {
+    const std::string name = file->path().filename().string();
+    if (name == "voter" || name.starts_with("log-")) return true;
+  }
+  return false;
+}
+
 /// Keeps sockets open until everything needed was opened.
 class trial {
 public:
@@ -54,7 +64,7 @@ public:
     std::error_code error = directories_.emplace_back().open(path);
     std::error_code unknown;
     const std::filesystem::space_info room = std::filesystem::space(path, unknown);  // all is 0 if unknown
-    if (!error && !unknown && room.capacity != 0 && room.available == 0)
+    if (!error && !unknown && room.capacity != 0 && room.available == 0 && !holds_data(path))
       error = std::make_error_code(std::errc::no_space_on_device);
     if (can_pass(error)) obstacle_ = {error, "the directory " + path};
   }

@@ -48,7 +48,8 @@ void acceptor::receive(const connection& from, bytes_view datagram, time_point n
     ++counters_.other_chain;
     return;
   }
-  if (waiting_.size() >= (question->what == register_question::renew ? waiting_max / 2 : waiting_max)) {
+  const std::size_t room = question->what == register_question::renew ? waiting_max / 2 : waiting_max;
+  if (waiting_.size() >= room && !needs_no_write(*question)) {
     ++counters_.overflows;
     return;
   }
@@ -66,11 +67,12 @@ void acceptor::take(const connection& from, register_request question, time_poin
     return;
   }
   if (is_for_us && is_answered_late(question.what)) {
-    if (!is_settled()) {
+    if (!is_settled() && !needs_no_write(question)) {
       waiting_.push_back({last_, from, std::move(question), std::nullopt});
       return;
     }
     question.what == register_question::renew ? renew(question, answer, now) : report(question, answer, now);
+    return send(from, answer, out);
   }
   if (is_for_us) {
     switch (question.what) {
@@ -146,6 +148,14 @@ bool acceptor::leaps(const register_request& question) noexcept {
   if (mutant(register_mutation::promises_any_round)) return false;
   reach_ = from + leap_max;
   return true;
+}
+
+/// Whether this is a renewal or a report that the state on disk answers, even while a write is in progress.
+bool acceptor::needs_no_write(const register_request& question) const noexcept {
+  if (!durable_ || !is_answered_late(question.what) || fence(question) != voter_verdict::yes) return false;
+  if (have_same_vote(*durable_, state_) || mutant(register_mutation::reports_unwritten_vote)) return true;
+  return question.what == register_question::renew &&
+         renews_during_write(*durable_, state_, question.asker, question.epoch);
 }
 
 /// Returns yes if the question is meant for this voter.
@@ -268,14 +278,14 @@ void acceptor::accept(const register_request& question, register_reply& answer) 
 }
 
 void acceptor::renew(const register_request& question, register_reply& answer, time_point now) {
-  answer.epoch = state_.value.epoch;
+  answer.epoch = durable_->value.epoch;
   // The voters of the next term decide whether the epoch of a hand-over is in force.
-  const bool has_ended = state_.has_hand_over() && !mutant(register_mutation::renews_hand_over);
-  const bool is_in_force = (question.epoch == state_.value.epoch && !has_ended) ||
-                           (question.epoch < state_.value.epoch && mutant(register_mutation::renews_older_epoch));
-  const bool is_member = is_listed(state_.value.replicas, question.asker) ||
+  const bool has_ended = durable_->has_hand_over() && !mutant(register_mutation::renews_hand_over);
+  const bool is_in_force = (question.epoch == durable_->value.epoch && !has_ended) ||
+                           (question.epoch < durable_->value.epoch && mutant(register_mutation::renews_older_epoch));
+  const bool is_member = is_listed(durable_->value.replicas, question.asker) ||
                          mutant(register_mutation::renews_strangers) ||
-                         (question.epoch < state_.value.epoch && mutant(register_mutation::renews_older_epoch));
+                         (question.epoch < durable_->value.epoch && mutant(register_mutation::renews_older_epoch));
   if (!is_in_force || !is_member) {
     ++counters_.renewals_refused;
     answer.verdict = voter_verdict::no;

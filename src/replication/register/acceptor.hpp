@@ -103,6 +103,7 @@ private:
   static constexpr std::size_t yeses_max = 2 * view_replicas_max;
 
   void take(const connection& from, register_request question, time_point now, network_effects& out);
+  [[nodiscard]] bool needs_no_write(const register_request& question) const noexcept;
   [[nodiscard]] voter_verdict fence(const register_request& question) const noexcept;
   void found(const register_request& question, register_reply& answer);
   void begin_term(const register_request& question, register_reply& answer, time_point now);

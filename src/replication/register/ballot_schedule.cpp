@@ -22,6 +22,10 @@ std::optional<ballot> ballot_schedule::next(std::size_t majority) {
   return last_;
 }
 
+bool ballot_schedule::can_outbid(std::size_t voter) const noexcept {
+  return promised_[voter] <= last_.round || promised_[voter] - last_.round <= acceptor::leap_max;
+}
+
 void ballot_schedule::begin_term() noexcept {
   last_.round = 0;
   paused_until_.reset();

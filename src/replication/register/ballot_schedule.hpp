@@ -24,6 +24,8 @@ public:
   /// Returns a ballot above those of this process and above those that voters have promised. A promise too far ahead
   /// for any ballot is ignored if there is a majority without that voter. Returns nothing if there is no such ballot.
   [[nodiscard]] std::optional<ballot> next(std::size_t majority);
+  /// Whether `next` is sure to exceed what this voter has promised.
+  [[nodiscard]] bool can_outbid(std::size_t voter) const noexcept;
   void note_promise(std::size_t voter, const ballot& at) noexcept { promised_[voter] = at.round; }
   void forget_promises(std::size_t voters) { promised_.assign(voters, 0); }
   /// Starts again with the lowest ballot, and without a pause.

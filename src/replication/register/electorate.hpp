@@ -22,6 +22,10 @@ public:
   void remove(std::size_t voter) noexcept { voters_ &= ~(std::uint32_t{1} << voter); }
   [[nodiscard]] bool has(std::size_t voter) const noexcept { return (voters_ >> voter & 1U) != 0; }
   [[nodiscard]] std::size_t count() const noexcept { return static_cast<std::size_t>(std::popcount(voters_)); }
+  [[nodiscard]] friend tally operator|(tally one, tally other) noexcept {
+    one.voters_ |= other.voters_;
+    return one;
+  }
   void clear() noexcept { voters_ = 0; }
   [[nodiscard]] std::uint32_t bits() const noexcept { return voters_; }
 

@@ -62,6 +62,7 @@ void proposer::ask(const replica_id& who, const authority_question& question, ti
                    effects<register_event>& out) {
   self_ = who;
   const time_point deadline = now + config_.patience;
+  const time_point latest = now + disk_patience_factor * std::min<duration>(config_.patience, std::chrono::hours{1});
   const bool is_poll =
       std::holds_alternative<authority_renew>(question) || std::holds_alternative<authority_quiet>(question);
   if (is_poll) {
@@ -76,9 +77,14 @@ void proposer::ask(const replica_id& who, const authority_question& question, ti
     return out.deliver(given_up{std::visit([](const auto& one) { return one.id; }, question), false});
   } else if (const auto* read = std::get_if<authority_read>(&question)) {
     const bool joins = mutant(register_mutation::read_joins_ballot_under_way) && round_.what >= phase::prepare;
-    questions_.add({.id = read->id, .deadline = deadline, .is_under_way = joins});
+    questions_.add({.id = read->id, .deadline = deadline, .deadline_max = latest, .is_under_way = joins});
   } else if (const auto* cas = std::get_if<authority_cas>(&question)) {
-    questions_.add({.id = cas->id, .is_cas = true, .expected = cas->expected, .next = cas->next, .deadline = deadline});
+    questions_.add({.id = cas->id,
+                    .is_cas = true,
+                    .expected = cas->expected,
+                    .next = cas->next,
+                    .deadline = deadline,
+                    .deadline_max = latest});
   }
   expire(now, out);
 }
@@ -96,7 +102,8 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
     return;
   }
   if (learns_of_term(*answer, now, out)) return;
-  if (survey_ && survey_->take(*answer)) return go_on_surveying(now, out);
+  const bool is_writing = answer->verdict == voter_verdict::writing;
+  if (!is_writing && survey_ && survey_->take(*answer)) return go_on_surveying(now, out);
   const auto voter = voters_.find(answer->voter.node);
   // Two nodes have the same id, or a node listens at the address of another voter. So questions would not reach the
   // intended voter.
@@ -105,6 +112,10 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
   }
   if (!voter) return;
   voters_.heard(*voter, from);
+  if (is_writing) {
+    if (round_.what != phase::idle && answer->number == round_.number) on_writing(*voter, now);
+    return;
+  }
   const member& expected = voters_.voters()[*voter];
   // The question was meant for the voter that listened at this address before.
   if (answer->verdict == voter_verdict::other_voter && answer->voter.incarnation == expected.id.incarnation) return;
@@ -127,6 +138,8 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
     polls_.take(*answer, voters_, now, out);
     return;
   }
+  if (round_.what == phase::look && answer->what == register_question::prepare)
+    return on_fetched(*voter, *answer, now, out);
   if (answer->number != round_.number) return;
   switch (round_.what) {
     case phase::idle: return;
@@ -136,6 +149,7 @@ void proposer::receive(const connection& from, bytes_view datagram, time_point n
     case phase::prepare: on_promise(*voter, *answer, now, out); break;
     case phase::accept: on_accepted(*voter, *answer, now, out); break;
   }
+  if (is_outbid()) step_back(now);
   go_on(now, out);
 }
 
@@ -146,9 +160,10 @@ void proposer::expire(time_point now, effects<register_event>& out) {
   drop_unneeded_round();
   for (register_event& each : late) out.deliver(std::move(each));
   ballots_.expire(now);
-  // A majority has answered, but some of these voters hold an older epoch.
-  const bool is_undecided = round_.what == phase::look && round_.yes.count() + round_.no.count() >= voters_.majority();
-  if (is_undecided && now >= round_.next_send) fall_back_to_ballot(now, out);
+  const bool is_due = now >= round_.next_send;
+  if (is_look_undecided() && (is_due || questions_.has_swap())) fall_back_to_ballot(now, out);
+  // The voter that refused is too far ahead for `is_outbid`.
+  if (is_due && round_.what >= phase::prepare && round_.no.count() > 0 && has_majority_answered()) step_back(now);
   if (round_.what != phase::idle && now >= round_.next_send) resend(now, out);
   go_on(now, out);
   polls_.expire(voters_, now, random_, out);
@@ -168,7 +183,7 @@ std::optional<time_point> proposer::next_deadline() const noexcept {
 std::uint64_t proposer::hash(time_point now) const {
   detail::state_hash h;
   const auto add_ballot = [&h](const ballot& b) { h.add(b.round).add(b.proposer).add(b.incarnation); };
-  h.add(voters_.genesis()).add(voters_.term()).add(has_open_proposal_).add(known_.view.epoch).add(needs_ballot_);
+  h.add(voters_.genesis()).add(voters_.term()).add(open_epoch_).add(known_.view.epoch).add(needs_ballot_);
   ballots_.hash(h, now);
   founding_.hash(h);
   monitor_.hash(h);
@@ -181,6 +196,8 @@ std::uint64_t proposer::hash(time_point now) const {
   if (round_.value.epoch != 0) h.add(genesis_of(round_.value));
   h.add(round_.highest.view.epoch);
   round_.census.hash(h);
+  round_.newer.hash(h);
+  h.add(round_.writing.bits()).add(round_.is_repeated).add(has_yielded_);
   if (round_.what != phase::idle) h.add(round_.next_send, now).add(round_.again.failures());
   h.add(polls_.hash(now)).add(survey_.has_value());
   voters_.hash(h);
@@ -203,6 +220,7 @@ void proposer::begin(phase what, time_point now, network_effects& out) {
   round_.number = next_number_++;
   round_.yes.clear();
   round_.no.clear();
+  round_.writing.clear();
   round_.again = detail::backoff{config_.resend};
   round_.next_send = now;
   round_.until = now + config_.patience;
@@ -211,8 +229,6 @@ void proposer::begin(phase what, time_point now, network_effects& out) {
 
 /// Repeats the round's question to the voters that have not answered.
 void proposer::resend(time_point now, network_effects& out) {
-  // A voter has promised a higher ballot, and the others have not made a majority. So this ballot will hardly get one.
-  if (round_.what != phase::look && round_.no.count() > 0) return step_back(now);
   if (round_.what == phase::found && now >= round_.until) {
     round_ = {};
     return;
@@ -255,6 +271,18 @@ void proposer::resend(time_point now, network_effects& out) {
   voters_.ask_all(question, asks_again ? tally{} : round_.yes, out);
 }
 
+bool proposer::has_majority_answered() const noexcept {
+  return (round_.yes | round_.no).count() >= voters_.majority();
+}
+
+/// Waits longer if the round lacks only answers that slow disks delay. A new ballot would need these disks, too.
+void proposer::on_writing(std::size_t voter, time_point now) {
+  round_.writing.add(voter);
+  if ((round_.yes | round_.no | round_.writing).count() < voters_.majority()) return;
+  questions_.extend(now + config_.patience);
+  if (round_.what == phase::found) round_.until = now + config_.patience;
+}
+
 void proposer::abort_round() {
   round_ = {};
   questions_.deselect();
@@ -277,6 +305,7 @@ std::size_t proposer::quorum() const noexcept {
 /// Phase 1a: asks all voters to promise a new ballot.
 void proposer::prepare(time_point now, network_effects& out) {
   questions_.select();
+  has_yielded_ = false;
   round_ = {};
   monitor_.forget_view();
   const std::optional<ballot> next = ballots_.next(voters_.majority());
@@ -289,7 +318,7 @@ void proposer::prepare(time_point now, network_effects& out) {
 /// Phase 1b: counts a promise, and keeps the view that was accepted in the highest ballot.
 void proposer::on_promise(std::size_t voter, const register_reply& answer, time_point now,
                           effects<register_event>& out) {
-  if (answer.verdict == voter_verdict::no) return refused(voter, answer, now);
+  if (answer.verdict == voter_verdict::no) return refused(voter, answer);
   if (answer.verdict != voter_verdict::yes || round_.yes.has(voter)) return;
   round_.yes.add(voter);
   ballots_.note_promise(voter, round_.at);
@@ -328,8 +357,9 @@ void proposer::choose_value(time_point now, effects<register_event>& out) {
   }
   // If all promises reported the same ballot, its view was chosen in it, and there was no higher ballot before this one
   // was prepared. But a voter that has not answered may hold an earlier proposal of this process, and a later ballot
-  // could find and choose it. Only a view that a majority accepts in a higher ballot prevents that.
-  const bool fences = !has_open_proposal_ || mutant(register_mutation::short_read_fences);
+  // could find and choose it. Only a view that a majority accepts in a higher ballot prevents that, or a chosen view of
+  // that epoch.
+  const bool fences = open_epoch_ <= found.view.epoch || mutant(register_mutation::short_read_fences);
   if (is_chosen && fences) {
     ++counters_.short_reads;
     return chosen(found, now, out);
@@ -342,7 +372,7 @@ void proposer::propose(const view& value, time_point now, effects<register_event
   if (mutant(register_mutation::hand_over_before_chosen) && voters_.is_hand_over(value))
     return begin_term(value, now, out);
   round_.value = value;
-  if (value.epoch > round_.highest.view.epoch) has_open_proposal_ = true;
+  if (value.epoch > round_.highest.view.epoch) open_epoch_ = std::max(open_epoch_, value.epoch);
   begin(phase::accept, now, out);
 }
 
@@ -350,7 +380,7 @@ void proposer::propose(const view& value, time_point now, effects<register_event
 /// it ends.
 void proposer::on_accepted(std::size_t voter, const register_reply& answer, time_point now,
                            effects<register_event>& out) {
-  if (answer.verdict == voter_verdict::no) refused(voter, answer, now);
+  if (answer.verdict == voter_verdict::no) refused(voter, answer);
   if (answer.verdict == voter_verdict::yes) round_.yes.add(voter);
   const bool counts_next = mutant(register_mutation::hand_over_by_next_voters) && round_.yes.has(voter) &&
                            voters_.is_hand_over(round_.value);
@@ -368,7 +398,7 @@ void proposer::chosen(const chosen_view& value, time_point now, effects<register
 void proposer::answer_questions(const chosen_view& value, effects<register_event>& out) {
   // This ballot is this process's own, and above all its earlier ones. So their proposals are void, or led to this
   // view.
-  if (round_.what == phase::accept) has_open_proposal_ = false;
+  if (round_.what == phase::accept || open_epoch_ <= value.view.epoch) open_epoch_ = 0;
   round_ = {};
   known_ = value;
   needs_ballot_ = false;
@@ -377,31 +407,40 @@ void proposer::answer_questions(const chosen_view& value, effects<register_event
   if (founding_.confirm()) out.deliver(founding{founding::outcome::founded, *founding_.founded(), voters_.genesis()});
 }
 
-void proposer::refused(std::size_t voter, const register_reply& answer, time_point now) {
+void proposer::refused(std::size_t voter, const register_reply& answer) {
   round_.no.add(voter);
   ballots_.note_promise(voter, answer.at);
-  if (voters_.is_lost(round_.no)) step_back(now);
+}
+
+/// Whether to give this ballot up. Once a majority has answered, one refusal is enough: the other voters may be dead.
+/// Before that, another ballot would only interrupt the higher one, which waits for the same disks.
+bool proposer::is_outbid() const noexcept {
+  if (round_.what < phase::prepare || round_.no.count() == 0) return false;
+  for (std::size_t i = 0; i < voters_.size() && has_majority_answered(); ++i) {
+    if (round_.no.has(i) && ballots_.can_outbid(i)) return true;
+  }
+  return voters_.is_lost(round_.no);
 }
 
 void proposer::step_back(time_point now) {
   ++counters_.contentions;
   ballots_.on_refused(round_.what == phase::prepare, now, random_);
+  has_yielded_ = ballots_.paused_until().has_value();
   abort_round();
 }
 
-// ---- Reads without a ballot: a majority still holds the view that this process knows ----
+// ---- Reads without a ballot: a majority holds the same view ----
 
-/// Not while the outcome of a view that was proposed here is open. A read must settle that outcome, and only a ballot
-/// can.
+/// After a contention, a compare-and-swap begins with a read, too: the other proposer may have taken its epoch.
 bool proposer::may_look() const noexcept {
-  const bool has_ended = !has_open_proposal_ || mutant(register_mutation::looks_past_own_proposal);
-  return questions_.is_read_next() && has_ended && !needs_ballot_ && !founding_.needs_ballot() &&
-         known_.view.epoch != 0;
+  if (questions_.is_empty() || founding_.needs_ballot() || known_.view.epoch == 0) return false;
+  return has_yielded_ || (questions_.is_read_next() && !needs_ballot_);
 }
 
 void proposer::begin_look(time_point now, network_effects& out) {
   questions_.select();
   ++counters_.looks;
+  has_yielded_ = false;
   round_ = {};
   monitor_.forget_view();
   begin(phase::look, now, out);
@@ -411,11 +450,60 @@ void proposer::begin_look(time_point now, network_effects& out) {
 /// one, and reports that. So if a majority reports the known epoch, that epoch is the newest.
 void proposer::looked(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out) {
   if (answer.what != register_question::report || answer.verdict != voter_verdict::yes) return;
-  if (answer.epoch > known_.view.epoch) return fall_back_to_ballot(now, out);
   (answer.epoch == known_.view.epoch ? round_.yes : round_.no).add(voter);
+  if (answer.epoch > known_.view.epoch && answer.at.round != 0) {
+    round_.newer.note_report(voter, answer.at);
+    fetch_view(voter, answer.at, out);
+  }
+  judge_look(now, out);
+}
+
+/// Asks a voter for its accepted view. It has promised this ballot already, so it writes nothing.
+void proposer::fetch_view(std::size_t voter, const ballot& promised, network_effects& out) {
+  ballots_.note_promise(voter, promised);
+  register_request question;
+  question.what = register_question::prepare;
+  question.number = next_number_++;
+  question.asker = self_;
+  question.at = promised;
+  voters_.ask(voter, question, out);
+}
+
+/// Each ballot of a term has one view, so an answer to any earlier question counts, too.
+void proposer::on_fetched(std::size_t voter, const register_reply& answer, time_point now,
+                          effects<register_event>& out) {
+  if (!round_.newer.has_reports()) return;
+  if (answer.verdict == voter_verdict::no) fetch_view(voter, answer.at, out);
+  if (answer.verdict != voter_verdict::yes) return;
+  monitor_.note_view(answer.value);
+  round_.newer.note_view(answer.value, answer.at);
+  judge_look(now, out);
+}
+
+/// If the first majority disagrees, the other voters may be dead. Only a read that has found nothing new waits for
+/// them, until it is due again: a voter that stays behind must not cause a ballot for each read.
+void proposer::judge_look(time_point now, effects<register_event>& out) {
   const std::size_t enough = voters_.majority() - (mutant(register_mutation::looks_by_minority) ? 1U : 0U);
-  if (round_.yes.count() >= enough) return chosen(chosen_view{known_}, now, out);
-  if (round_.yes.count() + round_.no.count() == voters_.size()) fall_back_to_ballot(now, out);
+  if (round_.yes.count() >= enough) return end_look(chosen_view{known_}, now, out);
+  if (const auto newer = round_.newer.chosen(voters_.majority())) return end_look(*newer, now, out);
+  if (!is_look_undecided()) return;
+  // The new view may still have been on its way to a voter.
+  if (round_.newer.has_reports() && !std::exchange(round_.is_repeated, true)) return begin(phase::look, now, out);
+  const bool have_all_answered = (round_.yes | round_.no).count() == voters_.size();
+  if (round_.is_repeated || have_all_answered || questions_.has_swap()) fall_back_to_ballot(now, out);
+}
+
+/// A chosen view settles the proposals up to its epoch. Later ones need a ballot.
+void proposer::end_look(const chosen_view& newest, time_point now, effects<register_event>& out) {
+  const waiting_question* const front = questions_.selected();
+  const bool may_swap = front != nullptr && front->is_cas && front->expected >= newest.view.epoch;
+  const bool fences = open_epoch_ <= newest.view.epoch || mutant(register_mutation::looks_past_own_proposal);
+  if (may_swap || !fences) return fall_back_to_ballot(now, out);
+  chosen(newest, now, out);
+}
+
+bool proposer::is_look_undecided() const noexcept {
+  return round_.what == phase::look && has_majority_answered() && !round_.newer.is_agreed(voters_.majority());
 }
 
 /// Switches to ballots until a question is answered. If a read without a ballot came before each of them, this process
@@ -579,7 +667,7 @@ void proposer::begin_term(const view& first, time_point now, effects<register_ev
   known_ = {first, {}};
   use(voters_.next(known_.view));
   if (!mutant(register_mutation::keeps_tally_across_terms)) abort_round();
-  has_open_proposal_ = false;
+  open_epoch_ = 0;
   needs_ballot_ = false;
   ballots_.begin_term();
   polls_.begin_term();

@@ -20,6 +20,7 @@
 #include "replication/register/founding_procedure.hpp"
 #include "replication/register/question_queue.hpp"
 #include "replication/register/register_event.hpp"
+#include "replication/register/view_learner.hpp"
 #include "replication/register/voter_census.hpp"
 #include "replication/register/voter_monitor.hpp"
 #include "replication/register/voter_survey.hpp"
@@ -38,11 +39,12 @@ struct proposer_config {
   bool voters_move = false;
   std::uint64_t genesis = 0;  ///< of the first view; 0: the voters are asked for it
   voter_paths paths;          ///< how questions reach the voters
-  /// Pause before an unanswered question is repeated. A round trip and a voter's fsync must fit into it.
+  /// Pause before an unanswered question is repeated. A round trip should fit into it.
   detail::backoff_limits resend{std::chrono::milliseconds{30}, std::chrono::milliseconds{500}};
   /// Pause after another proposer's higher ballot has interrupted this one.
   detail::backoff_limits contention{std::chrono::milliseconds{10}, std::chrono::milliseconds{500}};
   /// Time after which a question is given up. Reads and renewals then end without an answer (`given_up`).
+  /// It begins anew while the round waits only for disks, up to `proposer::disk_patience_factor` times its length.
   duration patience = std::chrono::seconds{3};
 };
 
@@ -61,7 +63,7 @@ struct proposer_counters {
 ///
 /// Reads and compare-and-swaps use ballots, one after another in the order in which they were asked. So a read has a
 /// ballot above everything that this process proposed before. A read needs no ballot, and causes no write at the
-/// voters, while a majority still holds the view that this process knows. `epoch_polls` handles renewals and reports.
+/// voters, while a majority holds the same view. `epoch_polls` handles renewals and reports.
 ///
 /// A view that lists other voters is a hand-over: it ends the term of the present voters. Once it is chosen, this
 /// process tells the next voters, and repeats there what still waits for an answer.
@@ -69,6 +71,8 @@ class proposer {
 public:
   /// Maximum number of waiting reads and compare-and-swaps. Further ones are dropped, as if they were lost.
   static constexpr std::size_t questions_max = 64;
+  /// A question waits for slow disks for at most this many times `patience`.
+  static constexpr int disk_patience_factor = 20;
 
   /// `check(config)` must have passed. `random` must differ from that of every other process, former ones included: it
   /// gives this process its incarnation in ballots.
@@ -130,18 +134,23 @@ private:
     bool asks_first_voter = false;  // for `found`: the others are asked after the first voter has taken the view
     tally yes;
     tally no;
+    tally writing;  // their answers wait for their disks
     time_point next_send;
     detail::backoff again;
-    chosen_view highest;     // for `prepare`: accepted in the highest ballot that promises reported
-    std::size_t agreed = 0;  // for `prepare`: number of promises that reported that ballot
-    voter_census census;     // for `identify`
-    time_point until;        // for `identify` and `found`: when the round times out
+    chosen_view highest;       // for `prepare`: accepted in the highest ballot that promises reported
+    std::size_t agreed = 0;    // for `prepare`: number of promises that reported that ballot
+    view_learner newer;        // for `look`: voters with a later epoch than the known one
+    bool is_repeated = false;  // for `look`: the voters disagreed the first time
+    voter_census census;       // for `identify`
+    time_point until;          // for `identify` and `found`: when the round times out
   };
 
   // Rounds
   void go_on(time_point now, effects<register_event>& out);
   void begin(phase what, time_point now, network_effects& out);
   void resend(time_point now, network_effects& out);
+  [[nodiscard]] bool has_majority_answered() const noexcept;
+  void on_writing(std::size_t voter, time_point now);
   void abort_round();
   void drop_unneeded_round();
 
@@ -154,13 +163,19 @@ private:
   void on_accepted(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
   void chosen(const chosen_view& value, time_point now, effects<register_event>& out);
   void answer_questions(const chosen_view& value, effects<register_event>& out);
-  void refused(std::size_t voter, const register_reply& answer, time_point now);
+  void refused(std::size_t voter, const register_reply& answer);
+  [[nodiscard]] bool is_outbid() const noexcept;
   void step_back(time_point now);
 
   // Reads without a ballot
   [[nodiscard]] bool may_look() const noexcept;
   void begin_look(time_point now, network_effects& out);
   void looked(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  void fetch_view(std::size_t voter, const ballot& promised, network_effects& out);
+  void on_fetched(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
+  void judge_look(time_point now, effects<register_event>& out);
+  void end_look(const chosen_view& newest, time_point now, effects<register_event>& out);
+  [[nodiscard]] bool is_look_undecided() const noexcept;
   void fall_back_to_ballot(time_point now, network_effects& out);
 
   // The first view
@@ -187,9 +202,10 @@ private:
   std::uint64_t next_number_;
   question_queue questions_;
   round round_;
-  chosen_view known_;               // the newest view that this process knows; epoch 0: none
-  bool has_open_proposal_ = false;  // a view was proposed here, and its outcome is not known
-  bool needs_ballot_ = false;       // a read without a ballot did not answer the current questions
+  chosen_view known_;             // the newest view that this process knows; epoch 0: none
+  std::uint64_t open_epoch_ = 0;  // of the newest view proposed here whose outcome is not known; 0: none
+  bool has_yielded_ = false;      // to another proposer, whose view may answer the current questions
+  bool needs_ballot_ = false;     // a read without a ballot did not answer the current questions
   founding_procedure founding_;
   epoch_polls polls_;
   std::optional<voter_survey> survey_;

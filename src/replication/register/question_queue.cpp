@@ -25,6 +25,10 @@ void question_queue::cancel(question_id question) {
   std::erase_if(questions_, [question](const waiting_question& one) { return one.id == question; });
 }
 
+bool question_queue::has_swap() const noexcept {
+  return std::ranges::any_of(questions_, &waiting_question::is_cas);
+}
+
 void question_queue::select() {
   for (waiting_question& one : questions_) {
     if (one.is_cas && &one != &questions_.front()) break;
@@ -51,6 +55,10 @@ std::vector<authority_answer> question_queue::answer(const chosen_view& value, c
   return answers;
 }
 
+void question_queue::extend(time_point until) noexcept {
+  for (waiting_question& one : questions_) one.deadline = std::max(one.deadline, std::min(until, one.deadline_max));
+}
+
 std::vector<register_event> question_queue::expire(time_point now) {
   std::vector<register_event> events;
   for (const waiting_question& one : questions_) {
@@ -75,6 +83,7 @@ void question_queue::hash(detail::state_hash& into, time_point now) const {
         .add(one.is_cas)
         .add(one.expected)
         .add(one.deadline, now)
+        .add(one.deadline_max, now)
         .add(one.is_under_way)
         .add(one.is_proposed);
     if (one.is_cas) into.add(genesis_of(one.next));

@@ -20,6 +20,7 @@ struct waiting_question {
   std::uint64_t expected = 0;
   view next{};
   time_point deadline;
+  time_point deadline_max;    // for `extend`
   bool is_under_way = false;  // the current ballot answers it
   bool is_proposed = false;   // a voter may have accepted `next`
 };
@@ -32,6 +33,7 @@ public:
   [[nodiscard]] std::size_t size() const noexcept { return questions_.size(); }
   [[nodiscard]] bool is_empty() const noexcept { return questions_.empty(); }
   [[nodiscard]] bool is_read_next() const noexcept { return !is_empty() && !questions_.front().is_cas; }
+  [[nodiscard]] bool has_swap() const noexcept;
 
   /// Selects the questions that the next ballot answers: the oldest one and, if it is a read, all reads directly behind
   /// it. (Reads behind a compare-and-swap have to wait, since its view has yet to be proposed.)
@@ -43,6 +45,8 @@ public:
   /// Removes the selected questions, and returns their answers. `first`: the first view of the term.
   [[nodiscard]] std::vector<authority_answer> answer(const chosen_view& value, const view& first);
 
+  /// Postpones the deadlines of all questions.
+  void extend(time_point until) noexcept;
   /// Removes the questions whose deadline has passed. Returns one event for each, compare-and-swaps first.
   [[nodiscard]] std::vector<register_event> expire(time_point now);
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;

@@ -36,12 +36,36 @@ void register_core::begin_again(const proposer_config& config, detail::random ra
 
 void register_core::receive(const connection& from, bytes_view datagram, time_point now, effects<register_event>& out) {
   if (!is_register_request(datagram)) return proposer_.receive(from, datagram, now, out);
-  if (acceptor_) return acceptor_->receive(from, datagram, now, out);
+  if (acceptor_) return ask_voter(from, datagram, now, out);
   ++misdirected_;
 }
 
+/// Without the reply `writing`, a proposer could not tell a slow disk from a dead voter or a firewall.
+void register_core::ask_voter(const connection& from, bytes_view datagram, time_point now, network_effects& out) {
+  const auto unanswered = [this] { return acceptor_->waiting() + acceptor_->counters().overflows; };
+  const auto before = unanswered();
+  acceptor_->receive(from, datagram, now, out);
+  if (unanswered() == before || acceptor_->is_failing()) return;
+  if (!waiting_since_) waiting_since_ = now;
+  if (now - *waiting_since_ < slow_write) return;
+  std::error_code error;
+  const auto question = decode_register_request(datagram, cluster_, error);
+  if (!question) return;
+  register_reply notice;
+  notice.what = question->what;
+  notice.verdict = voter_verdict::writing;
+  notice.number = question->number;
+  notice.chain = question->chain;
+  notice.voter = acceptor_->state().self;
+  std::vector<std::byte> encoded;
+  encode(encoded, cluster_, notice);
+  out.send(from, encoded);
+}
+
 void register_core::completed(operation op, std::error_code error, time_point now, effects<register_event>& out) {
-  if (acceptor_) acceptor_->completed(op, error, now, out);
+  if (!acceptor_) return;
+  acceptor_->completed(op, error, now, out);
+  if (acceptor_->waiting() == 0) waiting_since_.reset();
 }
 
 void register_core::expire(time_point now, effects<register_event>& out) {
@@ -57,7 +81,7 @@ std::optional<time_point> register_core::next_deadline() const noexcept {
 
 std::uint64_t register_core::hash(time_point now) const {
   detail::state_hash h;
-  h.add(proposer_.hash(now)).add(acceptor_.has_value());
+  h.add(proposer_.hash(now)).add(acceptor_.has_value()).add(waiting_since_, now);
   if (acceptor_) h.add(acceptor_->hash(now));
   return h.value();
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <system_error>
@@ -18,6 +19,10 @@ namespace artillery::replication {
 /// voter. Both use one datagram socket. The first bytes of a datagram show which of them it is for. Copyable.
 class register_core {
 public:
+  /// When questions have waited for the voter's disk for this long, it replies `writing` to each further one that
+  /// waits.
+  static constexpr duration slow_write = std::chrono::milliseconds{250};
+
   /// `config.voters` may be empty. Then no voter is asked before `use_voters`. See `proposer` for the rest.
   register_core(const proposer_config& config, detail::random random);
 
@@ -65,9 +70,12 @@ public:
   [[nodiscard]] std::uint64_t hash(time_point now) const;
 
 private:
+  void ask_voter(const connection& from, bytes_view datagram, time_point now, network_effects& out);
+
   std::uint32_t cluster_;
   replication::proposer proposer_;
   std::optional<replication::acceptor> acceptor_;
+  std::optional<time_point> waiting_since_;  // since when questions wait for the disk without a break
   std::uint64_t misdirected_ = 0;
 };
 

@@ -38,9 +38,10 @@ enum class voter_verdict : std::uint8_t {
   other_voter = 4,    ///< not the voter that is asked: its directory was lost, or is another voter's
   unfit = 5,          ///< a view that this register cannot hold
   earlier_term = 6,   ///< this voter is still in an earlier term than the asker
-  later_term = 7      ///< this voter is in a later term, whose first view it reports
+  later_term = 7,     ///< this voter is in a later term, whose first view it reports
+  writing = 8         ///< advisory: the answer waits for a slow disk
 };
-inline constexpr std::uint8_t voter_verdict_max = 7;
+inline constexpr std::uint8_t voter_verdict_max = 8;
 
 /// Features that a voter supports beyond the first release: bits of `register_reply::features`.
 inline constexpr std::uint8_t feature_drawn_epoch = 1;  ///< takes any first epoch for which `begins_chain` holds

@@ -17,6 +17,7 @@ enum class register_mutation : std::uint8_t {
   forgets_promise_on_restart,  ///< R13: a restarted voter has forgotten every promise above the ballot that it accepted
   votes_without_its_disk,      ///< R13: a voter that lost its disk is treated as the former one
   votes_after_failed_write,    ///< R13: a voter continues as if a failed write had succeeded
+  reports_unwritten_vote,      ///< R13: a report names an accepted ballot that is not on disk yet
   accepts_below_promise,       ///< a voter accepts ballots below its promise
   ignores_accepted_values,     ///< a proposer proposes its own view, whatever the promises report
   ignores_ballots_of_values,   ///< a proposer uses the view that was reported last, not that of the highest ballot
@@ -40,6 +41,7 @@ enum class register_mutation : std::uint8_t {
   promises_any_round,         ///< a ballot may be any number of rounds above the promise, up to the last possible round
   majority_founds,            ///< a first view counts as in force when a majority of its voters has taken it
   looks_by_minority,          ///< a read without a ballot needs one voter less than a majority
+  learns_from_minority,       ///< a read without a ballot returns a newer view that no majority has accepted
   looks_past_own_proposal,    ///< R9: a read without a ballot is assumed to void earlier proposals
   repeats_first_epoch,        ///< a chain that is founded again repeats the versions of the former one
   draws_first_epoch,          ///< a founding ignores the time of day, so a later chain may have lower versions

@@ -52,6 +52,19 @@ bool voter_state::has_hand_over() const noexcept {
   return !are_same_voters(value.voters, voters());
 }
 
+bool renews_during_write(const voter_state& durable, const voter_state& next, const replica_id& who,
+                         std::uint64_t epoch) noexcept {
+  const auto lists = [&who](const view& in) {
+    return std::ranges::find(in.replicas, who, &member::id) != in.replicas.end();
+  };
+  return durable.genesis == next.genesis && durable.term == next.term && durable.value.epoch == epoch &&
+         !durable.has_hand_over() && lists(durable.value) && lists(next.value);
+}
+
+bool have_same_vote(const voter_state& a, const voter_state& b) noexcept {
+  return a.genesis == b.genesis && a.term == b.term && a.accepted == b.accepted;
+}
+
 std::vector<std::byte> encode_voter(const voter_state& state) {
   std::vector<std::byte> file;
   file.reserve(voter_file_size_usual);

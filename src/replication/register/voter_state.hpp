@@ -48,6 +48,14 @@ struct voter_state {
 /// Whether two views agree in what the genesis fixes: chain, length and kind of leases, and drift of clocks.
 [[nodiscard]] bool is_same_register(const view& a, const view& b) noexcept;
 
+/// Whether a voter that is writing `next` may confirm a lease without waiting for its disk. `durable` must confirm it:
+/// the effect is then the same as if the change had arrived later. A replica that `next` drops gets no such lease,
+/// since that would prolong the gate.
+[[nodiscard]] bool renews_during_write(const voter_state& durable, const voter_state& next, const replica_id& who,
+                                       std::uint64_t epoch) noexcept;
+/// Whether two states differ at most in their promise, on which neither renewals nor reports depend.
+[[nodiscard]] bool have_same_vote(const voter_state& a, const voter_state& b) noexcept;
+
 // --- the voter's file: docs/internals/register.md has the bytes ---
 
 /// Newest format that this release reads and writes. Voters whose chain never changed its voters write format 1, which

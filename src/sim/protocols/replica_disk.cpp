@@ -49,7 +49,7 @@ replica_disk::replica_disk(std::uint64_t incarnation, std::uint64_t seed, durati
 
 void replica_disk::write(const kept_item& what, time_point now) {
   const auto takes = static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(sync_takes_max_.count()) + 1));
-  last_end_ = std::max(last_end_, now + duration{takes});
+  last_end_ = std::max({last_end_, now + duration{takes}, std::min(now + sync_delay_, delayed_until_)});
   if (std::holds_alternative<kept_copy>(what)) copy_at_ = items_.size() + 1 + random_.below(copy_after_max);
   items_.push_back({what, last_end_});
 }

@@ -40,6 +40,11 @@ public:
   [[nodiscard]] std::optional<time_point> next_end() const;
   /// While this is set, nothing becomes durable.
   void hold_back(bool holds) noexcept { holds_back_ = holds; }
+  /// Delays each item that is written from now on by `delay`, but not beyond `until`.
+  void delay_syncs(duration delay, time_point until) noexcept {
+    sync_delay_ = delay;
+    delayed_until_ = until;
+  }
   /// Returns whether the process should copy its data to the disk now, so that earlier items can be dropped.
   [[nodiscard]] bool wants_copy() const noexcept { return items_.size() >= copy_at_; }
   /// Returns how many items of this process are durable by now.
@@ -98,6 +103,8 @@ private:
   std::size_t certain_ = 0;     // number of durable items
   std::size_t of_process_ = 0;  // number of items written by earlier processes
   time_point last_end_{};
+  duration sync_delay_{};
+  time_point delayed_until_{};
   detail::random random_;
   own_engine engine_;
   std::size_t copy_at_;  // number of items at which the next copy begins

@@ -36,7 +36,7 @@ std::vector<std::uint8_t> kept_keys::install(std::string_view contents) {
   const key_list added = parse_keys(contents, "the text");
   std::vector<std::uint8_t> ids;
   {
-    const std::lock_guard lock{mutex_};
+    const std::lock_guard lock{changing_};
     const auto present = ring_->present();
     std::size_t count = present->size();
     for (const cluster_key& key : added.keys) {
@@ -63,11 +63,13 @@ std::vector<std::uint8_t> kept_keys::install(std::string_view contents) {
 
 void kept_keys::use(const key_choice& chosen) {
   {
-    const std::lock_guard lock{mutex_};
+    const std::lock_guard change{changing_};
+    std::unique_lock lock{mutex_};
     if (ring_->use(chosen.id))
       throw key_error{"there is no key " + key_id_text(chosen.id) +
                       " here. Install it first: artillery key install FILE"};
     choice_ = chosen.number;
+    lock.unlock();
     save();
   }
   report_change();
@@ -75,7 +77,7 @@ void kept_keys::use(const key_choice& chosen) {
 
 void kept_keys::retire(std::uint8_t id) {
   {
-    const std::lock_guard lock{mutex_};
+    const std::lock_guard lock{changing_};
     if (ring_->retire(id))
       throw key_error{"the key " + key_id_text(id) + " is in use. Use another one first: artillery key use KEY"};
     save();
@@ -88,9 +90,8 @@ std::string kept_keys::file_problem() const {
   return file_problem_;
 }
 
-/// The mutex is locked.
+/// `changing_` is locked.
 void kept_keys::save() {
-  file_problem_.clear();
   if (path_.empty()) return;
   const key_list now{*ring_->present(), choice_};
   std::string cause;
@@ -101,6 +102,8 @@ void kept_keys::save() {
   } catch (const key_error& refused) {
     cause = refused.what();
   }
+  const std::lock_guard lock{mutex_};
+  file_problem_.clear();
   if (cause.empty()) {
     in_file_ = now;
     return;

@@ -37,9 +37,10 @@ private:
 
   const std::shared_ptr<key_ring> ring_;
   const std::string path_;
-  mutable std::mutex mutex_;  ///< for the members below, and for changes
+  std::mutex changing_;       ///< held for a whole change, while the file is written
+  key_list in_file_;          ///< this object's keys when it read or wrote the file last; none: no file
+  mutable std::mutex mutex_;  ///< for the members below; never held while the disk works
   std::uint32_t choice_;
-  key_list in_file_;  ///< this object's keys when it read or wrote the file last; none: no file
   std::string file_problem_;
   std::vector<handler> handlers_;
 };

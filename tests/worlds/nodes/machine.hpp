@@ -33,6 +33,12 @@ struct simulated_directory {
   }
 };
 
+/// The fault of a disk: each sync takes this long, but none ends after `until`.
+struct slow_disk {
+  duration sync{};
+  time_point until{};
+};
+
 class node_process;
 
 /// A machine on which one node after another runs.
@@ -44,6 +50,7 @@ struct machine {
   std::size_t index = 0;
   node_config config;  ///< without an id; `directory` only says whether there is one
   simulated_directory directory;
+  slow_disk disk;
   std::uint8_t address = 0;
   std::shared_ptr<node_process> process;  ///< null: no node runs
 

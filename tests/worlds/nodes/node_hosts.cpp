@@ -131,6 +131,10 @@ void node_hosts::end(std::size_t machine, bool loses_power) {
   }
 }
 
+void node_hosts::set_paused(std::size_t machine, bool is_paused) {
+  for (const host each : hosts_of_[machine]) is_paused ? world_.pause(each) : world_.resume(each);
+}
+
 void node_hosts::partition(const std::vector<std::size_t>& one_side) {
   std::vector<host> hosts;
   for (const std::size_t each : one_side) hosts.insert(hosts.end(), hosts_of_[each].begin(), hosts_of_[each].end());

@@ -37,6 +37,8 @@ public:
 
   /// Ends all modules of a machine. If it loses power, its peers are not notified.
   void end(std::size_t machine, bool loses_power);
+  /// Stops or continues all modules of a machine, like SIGSTOP and SIGCONT.
+  void set_paused(std::size_t machine, bool is_paused);
   /// Cuts these machines off from the others, until the world is healed.
   void partition(const std::vector<std::size_t>& one_side);
 

@@ -30,6 +30,14 @@ time_point node_load::served_since(std::size_t machine) const {
   return std::min(wrote_at_[machine], read_at_[machine]);
 }
 
+void node_load::keep_busy(time_point until) {
+  constexpr duration pause = std::chrono::milliseconds{40};
+  if (world_.now() >= until) return;
+  world_.schedule(world_.now() + pause, [this, until] { keep_busy(until); });
+  machine& at = machines_[static_cast<std::size_t>(random_.below(machines_.size()))];
+  if (at.process != nullptr) write(at, "once/" + std::to_string(writes_));
+}
+
 void node_load::tick() {
   const duration pause = std::chrono::milliseconds{random_.below(pause_milliseconds_max)};
   world_.schedule(world_.now() + pause, [this] { tick(); });

@@ -21,6 +21,9 @@ class node_load {
 public:
   node_load(world& where, std::vector<machine>& machines, node_checks& checks, detail::random random);
 
+  /// Adds enough writes for a busy chain, until this time.
+  void keep_busy(time_point until);
+
   /// When the last write began that this machine's node has acknowledged, and the same for a strong read.
   [[nodiscard]] time_point served_since(std::size_t machine) const;
   [[nodiscard]] std::uint64_t answered() const noexcept { return answered_; }

@@ -10,6 +10,7 @@
 #include "worlds/nodes/node_lock_user.hpp"
 #include "worlds/nodes/node_process.hpp"
 #include "worlds/nodes/node_year.hpp"
+#include "worlds/nodes/slow_machines.hpp"
 
 namespace artillery::sim {
 
@@ -21,10 +22,22 @@ using namespace std::chrono_literals;
 constexpr duration return_patience = 60s;
 constexpr duration advice_patience = 25s;
 constexpr int advice_rounds_max = 8;
-constexpr std::array counted_steps{
-    "starts",           "leaves",         "power_failures", "partitions",           "addresses_changed",
-    "directories_lost", "votes_lost",     "logs_cut_short", "directories_put_back", "restores",
-    "forces",           "chain_restarts", "voters_replaced"};
+constexpr std::array counted_steps{"starts",
+                                   "leaves",
+                                   "power_failures",
+                                   "partitions",
+                                   "addresses_changed",
+                                   "directories_lost",
+                                   "votes_lost",
+                                   "logs_cut_short",
+                                   "directories_put_back",
+                                   "restores",
+                                   "forces",
+                                   "chain_restarts",
+                                   "voters_replaced",
+                                   "slow_disks",
+                                   "slow_processes",
+                                   "slow_healthy_chains"};
 
 class nodes_run {
 public:
@@ -47,6 +60,7 @@ public:
     cluster_.heal();
     start_all();
     if (cluster_.checks().violations().empty()) check_service();
+    if (cluster_.checks().violations().empty() && !swarm_.has_damage) stage_slowness();
     cluster_.checks().finish();
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
     return {world_.trace_hash(), cluster_.checks().violations(), counters(), choices};
@@ -67,6 +81,14 @@ private:
         year.next_event(detail::random{world_.seed_for("event " + std::to_string(i))});
     }
     return events;
+  }
+
+  /// Comes last, since its checks need a chain that serves.
+  void stage_slowness() {
+    slow_machines faults{world_, cluster_, load_, detail::random{world_.seed_for("slowness")}};
+    faults.stage(options_, swarm_.links.loss != 0);
+    start_all();
+    if (cluster_.checks().violations().empty()) check_service();
   }
 
   /// Runs the world until all nodes, or any, have answered a write and a strong read.

@@ -31,7 +31,14 @@ private:
   void begin_write(std::optional<operation> op, replication::voter_state vote) {
     constexpr std::uint64_t microseconds_max = 3000;
     const duration takes = std::chrono::microseconds{1 + owner_.random_.below(microseconds_max)};
-    owner_.writes_.push_back({op, std::move(vote), now_ + takes});
+    // As in `voter_writer`, the states that wait share one write, which syncs the file and its directory.
+    const slow_disk& disk = owner_.machine_.disk;
+    auto& writes = owner_.writes_;
+    const time_point begins = writes.empty()                ? now_
+                              : writes.back().begins > now_ ? writes.back().begins
+                                                            : writes.back().ends;
+    writes.push_back(
+        {op, std::move(vote), begins, std::max(now_ + takes, std::min(begins + 2 * disk.sync, disk.until))});
   }
 
   quorum_program& owner_;
@@ -39,11 +46,11 @@ private:
   network_effects& out_;
 };
 
-quorum_program::quorum_program(const replication::proposer_config& config, const endpoint& at,
-                               simulated_directory& directory, detail::random random, event_handler on_event)
+quorum_program::quorum_program(const replication::proposer_config& config, const endpoint& at, machine& on,
+                               detail::random random, event_handler on_event)
     : core_{config, random.fork("core")},
       at_{at},
-      directory_{directory},
+      machine_{on},
       random_{random.fork("disk")},
       on_event_{std::move(on_event)} {
   unused_.chain = config.chain;
@@ -57,7 +64,7 @@ void quorum_program::run(const input& what, time_point now, network_effects& out
 
 void quorum_program::start(time_point now, network_effects& out) {
   sink effects{*this, now, out};
-  core_.vote(directory_.vote.value_or(unused_), at_, now, effects);
+  core_.vote(machine_.directory.vote.value_or(unused_), at_, now, effects);
 }
 
 void quorum_program::receive(const connection& from, const bytes& message, time_point now, network_effects& out) {
@@ -70,7 +77,7 @@ void quorum_program::expire(time_point now, network_effects& out) {
   while (!writes_.empty() && writes_.front().ends <= now) {
     const write done = std::move(writes_.front());
     writes_.pop_front();
-    directory_.vote = done.vote;
+    machine_.directory.vote = done.vote;
     done.op ? core_.completed(*done.op, {}, now, effects) : core_.exchanged({}, {}, now, effects);
   }
   if (const auto due = core_.next_deadline(); due && *due <= now) core_.expire(now, effects);

@@ -18,8 +18,8 @@ public:
   /// Must not call the program.
   using event_handler = std::function<void(replication::quorum_core_event)>;
 
-  quorum_program(const replication::proposer_config& config, const endpoint& at, simulated_directory& directory,
-                 detail::random random, event_handler on_event);
+  quorum_program(const replication::proposer_config& config, const endpoint& at, machine& on, detail::random random,
+                 event_handler on_event);
 
   void run(const input& what, time_point now, network_effects& out);
   void start(time_point now, network_effects& out) override;
@@ -34,12 +34,13 @@ private:
   replication::quorum_core core_;
   replication::voter_state unused_;  ///< for an empty directory
   endpoint at_;
-  simulated_directory& directory_;
+  machine& machine_;
   detail::random random_;
   event_handler on_event_;
   struct write {
     std::optional<operation> op;  ///< none: the exchange of the vote in a force
     replication::voter_state vote;
+    time_point begins;
     time_point ends;
   };
   std::deque<write> writes_;

@@ -39,7 +39,7 @@ void simulated_modules::start_register() {
   config.node = config_.id;
   config.voters_move = true;
   const endpoint at = machine_.at(machine::port::voter);
-  register_ = std::make_shared<quorum_program>(config, at, machine_.directory, random_.fork("register"),
+  register_ = std::make_shared<quorum_program>(config, at, machine_, random_.fork("register"),
                                                [this](auto event) { on_register(std::move(event)); });
   hosts_.run(at, register_, nullptr);
 }
@@ -106,9 +106,20 @@ void simulated_modules::end(bool loses_power) {
 }
 
 void simulated_modules::schedule(time_point when, std::function<void()> what) {
-  world_.schedule(when, [is_running = is_running_, what = std::move(what)] {
-    if (*is_running) what();
+  world_.schedule(when, [this, is_running = is_running_, what = std::move(what)] {
+    if (*is_running) is_paused_ ? held_.push_back(what) : what();
   });
+}
+
+void simulated_modules::pause() {
+  is_paused_ = true;
+  hosts_.set_paused(machine_.index, true);
+}
+
+void simulated_modules::resume() {
+  is_paused_ = false;
+  for (auto& each : std::exchange(held_, {})) post(std::move(each));
+  hosts_.set_paused(machine_.index, false);
 }
 
 std::uint64_t simulated_modules::time_of_day() const noexcept {
@@ -250,7 +261,7 @@ void simulated_modules::drop_client() {
 void simulated_modules::with_client(client_input input, answer_handler done) {
   const std::uint64_t call = ++last_call_;
   if (done) client_calls_.emplace(call, std::move(done));
-  if (client_ == nullptr) return answer(client_calls_, call, {.error = errc::not_serving});
+  if (client_ == nullptr || is_paused_) return answer(client_calls_, call, {.error = errc::not_serving});
   hosts_.call(machine_.at(machine::port::client),
               [&](time_point now, network_effects& out) { input(*client_, call, now, out); });
 }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <system_error>
+#include <vector>
 
 #include "node/node_actions.hpp"
 #include "node/node_facts.hpp"
@@ -46,6 +47,9 @@ public:
   ~simulated_modules() override = default;
 
   void end(bool loses_power);
+  /// Stops the process, like SIGSTOP. Its inputs wait for `resume`. Calls of its client fail meanwhile.
+  void pause();
+  void resume();
   /// Runs `what` at this time, unless the node has ended.
   void schedule(time_point when, std::function<void()> what);
   void post(std::function<void()> what) { schedule(world_.now(), std::move(what)); }
@@ -95,6 +99,8 @@ private:
   detail::random random_;
   handlers notify_;
   std::shared_ptr<bool> is_running_ = std::make_shared<bool>(true);
+  bool is_paused_ = false;
+  std::vector<std::function<void()>> held_;  ///< became due during the pause
   std::shared_ptr<node_hosts::detours> detours_ = std::make_shared<node_hosts::detours>();
 
   std::shared_ptr<membership_host> membership_;

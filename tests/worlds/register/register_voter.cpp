@@ -162,8 +162,11 @@ void voter_program::answered(const connection& to, bytes_view datagram) {
   const replication::register_request& question = asked->second;
   const time_point now = world_.now();
   switch (reply->what) {
-    case register_question::identify:
-    case register_question::report: return;
+    case register_question::identify: return;
+    case register_question::report:
+      if (reply->term == disk_.durable.term && reply->at > disk_.durable.accepted)
+        checks_.fail("answers_are_durable", now, "a report of voter " + std::to_string(self_.index));
+      return;
     case register_question::found:
       if (question.term != 0) return checks_.began_term(self_.index, question.value, disk_.durable, now);
       return checks_.founded(self_.index, question.value, disk_.durable, now);

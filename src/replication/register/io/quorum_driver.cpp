@@ -260,9 +260,9 @@ voter_problem quorum_driver::take_directory() {
       directory.open(options.directory, {options.chain, options.node, core().voters(), fresh_});
   if (problem) return problem;
   const voter_state found = directory.found();
-  writer_->use(std::move(directory), [weak = std::weak_ptr{weak_from_this()}](std::error_code error) {
+  writer_->use(std::move(directory), executor(), [weak = std::weak_ptr{weak_from_this()}](std::error_code error) {
     const auto self = std::static_pointer_cast<quorum_driver>(weak.lock());
-    if (self != nullptr) net::submit(self, [error](quorum_driver& of) { of.disk_changed(error); });
+    if (self != nullptr) self->disk_changed(error);
   });
   call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.vote(found, options.bind, now, out); });
   return {};
@@ -280,7 +280,9 @@ void quorum_driver::disk_changed(std::error_code error) {
 
 void quorum_driver::on_stop(std::error_code why) {
   begin_timer_.cancel();
-  writer_->release();
+  if (!writer_->release())
+    log(log_level::warning,
+        "the disk hangs: " + options.directory + " stays locked until a write of the vote has ended");
   board_->stopped();
   events.close(why);
   starting.close(why);
@@ -391,8 +393,12 @@ void quorum_driver::handle(voter_change_ended what) {
 }
 
 void quorum_driver::handle(const vote_exchange& what) {
-  std::string kept;
-  const std::error_code error = writer_->exchange(what.former, what.next, kept);
+  writer_->exchange(what.former, what.next, [weak = weak_from_this()](std::error_code error, const std::string& kept) {
+    if (const auto self = std::static_pointer_cast<quorum_driver>(weak.lock())) self->exchanged(error, kept);
+  });
+}
+
+void quorum_driver::exchanged(std::error_code error, std::string kept) {
   if (error) {
     log(log_level::error, "the vote for the new register cannot be written to " + options.directory + ": " +
                               error.message() + "; nothing was forced");

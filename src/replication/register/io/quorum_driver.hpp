@@ -84,6 +84,7 @@ private:
   [[nodiscard]] voter_problem listen();
   [[nodiscard]] endpoint where_to_bind() const;
   void send_without_udp(const node_id& to, bytes message);
+  void exchanged(std::error_code error, std::string kept);
   void disk_changed(std::error_code error);
   void handle(const authority_answer& answer);
   void handle(const question_failed& what);

@@ -108,7 +108,7 @@ voter_problem voter_directory::begin(const meaning& meant) {
 
 std::error_code voter_directory::write(std::span<const bytes> file) const {
   ARTILLERY_FAIL_POINT("voter.write", return {errno, std::system_category()});
-  return directory_.replace(voter_file_name, file);
+  return net::replace_file_with_reserve(directory_.handle(), voter_file_name, file);
 }
 
 std::error_code voter_directory::exchange(const voter_state& former, const voter_state& next, std::string& kept) const {

@@ -41,8 +41,8 @@ public:
   /// The state in the file when it was opened. The file may have been in a cache only: write it again before anything
   /// relies on it.
   [[nodiscard]] const voter_state& found() const noexcept { return found_; }
-  /// Replaces the file (`encode_voter`) durably. After an error the file has either its former contents or these, and
-  /// may be written again.
+  /// Replaces the file (`encode_voter`) durably, also on a full disk. After an error the file has either its former
+  /// contents or these, and may be written again.
   [[nodiscard]] std::error_code write(std::span<const bytes> file) const;
   /// Replaces the file durably by `next`, the state for a register that replaces a lost one. If `former` was founded,
   /// it is kept in another file beside it, and `kept` is set to that file's path. After an error the file has either

@@ -1,46 +1,54 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
-#include <asio/strand.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "net/disk_calls.hpp"
 #include "net/driver.hpp"
 #include "replication/register/io/voter_directory.hpp"
 
 namespace artillery::replication {
 
-/// Writes a voter's file for its driver, one write after another. Writes run on the given executor, or at once if there
-/// is none.
-class voter_writer final : public net::persister {
+/// Writes a voter's file for its driver, on the given executor, or else on a thread of its own. Of the states that wait
+/// for a write, only the newest is written, since it includes the others. Use it on the driver's strand, where its
+/// handlers run, too.
+class voter_writer final : public net::persister, public std::enable_shared_from_this<voter_writer> {
 public:
-  explicit voter_writer(const asio::any_io_executor& disk) {
-    if (disk) disk_.emplace(disk);
-  }
+  explicit voter_writer(asio::any_io_executor disk) : disk_{std::move(disk)} {}
 
   /// Sets the directory. `on_change` is called when a write fails with another error than the write before, and without
-  /// an error when writes succeed again. It may be called on any thread.
-  void use(voter_directory directory, done on_change);
-  /// Releases the directory once the writes in progress have ended.
-  void release() noexcept { place_.reset(); }
-  [[nodiscard]] bool has_directory() const noexcept { return place_ != nullptr; }
+  /// an error when writes succeed again.
+  void use(voter_directory directory, const net::strand& on, done on_change);
+  /// Releases the directory once the write in progress has ended. No handler is called any more. Waits for the writer's
+  /// own thread, and returns false if that hangs.
+  [[nodiscard]] bool release();
+  [[nodiscard]] bool has_directory() const noexcept { return directory_ != nullptr; }
 
-  /// Calls `voter_directory::exchange` at once. No write may be in progress.
-  [[nodiscard]] std::error_code exchange(const voter_state& former, const voter_state& next, std::string& kept) const;
+  /// Calls `voter_directory::exchange`. No write may be in progress.
+  void exchange(const voter_state& former, const voter_state& next,
+                std::function<void(std::error_code, const std::string& kept)> finished);
 
   void persist(operation op, std::span<const bytes> slices, done finished) override;
 
 private:
-  struct place {
-    voter_directory directory;
-    done on_change;
-    std::error_code last;  // result of the last write; only writes use it
-  };
+  void write_newest();
+  void run(std::function<std::error_code()> work, done finished);
 
-  std::optional<asio::strand<asio::any_io_executor>> disk_;
-  std::shared_ptr<place> place_;
+  asio::any_io_executor disk_;
+  std::optional<net::strand> strand_;
+  std::optional<net::disk_calls> calls_;
+  std::shared_ptr<const voter_directory> directory_;  // a write keeps it locked
+  done on_change_;
+  std::error_code last_;  // result of the last write
+  bool is_writing_ = false;
+  std::vector<bytes> newest_;
+  std::vector<done> waiting_;  // for the write of `newest_`
 };
 
 }  // namespace artillery::replication

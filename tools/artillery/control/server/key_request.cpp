@@ -1,7 +1,12 @@
 #include <algorithm>
+#include <asio/post.hpp>
+#include <asio/thread_pool.hpp>
+#include <exception>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -143,10 +148,35 @@ void handle_key(artillery::node& node, const std::shared_ptr<artillery::cluster_
   done(std::move(reply), std::nullopt);
 }
 
+/// Handles changes on another thread, since they wait for the key file's disk.
+void dispatch_key(artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
+                  const std::shared_ptr<std::optional<asio::thread_pool>>& thread, const control::message& request,
+                  const reply_handler& done) {
+  if (!keys || !request.head.contains("change")) return handle_key(node, keys, request, done);
+  try {
+    if (!*thread) thread->emplace(1);
+  } catch (const std::system_error& /*no_thread*/) {
+    return handle_key(node, keys, request, done);
+  }
+  asio::post(**thread, [&node, keys, request, then = done]() mutable {
+    json reply;
+    try {
+      handle_key(node, keys, request, [&reply](json head, const auto& /*no body*/) { reply = std::move(head); });
+    } catch (const bad_field& wrong) {
+      reply = control::error_reply(control::bad_request, wrong.what());
+    } catch (const std::exception& refused) {
+      reply = control::error_reply("invalid_argument", refused.what());
+    }
+    asio::post(node.get_executor(),
+               [finish = std::move(then), head = std::move(reply)] { finish(head, std::nullopt); });
+  });
+}
+
 }  // namespace
 
 void add_key_handlers(dispatcher& to, artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys) {
-  to.add("key", std::bind_front(handle_key, std::ref(node), keys));
+  to.add("key",
+         std::bind_front(dispatch_key, std::ref(node), keys, std::make_shared<std::optional<asio::thread_pool>>()));
 }
 
 }  // namespace tool::agent
