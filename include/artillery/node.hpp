@@ -429,6 +429,17 @@ public:
     return initiate<detail::can_stop_signature, start_can_stop>(std::forward<Token>(token), timeout);
   }
 
+  /// Asks all nodes of the chain for their sync time, lag and bytes on disk. For the next 5 s, `node_status::replicas`
+  /// and the metrics contain these figures, and the warnings name slow machines. Calls within 0.5 s share one survey.
+  /// Completes: when all nodes have answered, or after 250 ms and two round trips (at most 750 ms).
+  /// Signature: void(std::error_code).
+  /// Errors: errc::not_running; if the node ends meanwhile, its error or asio::error::operation_aborted.
+  /// Cancellation: none.
+  template <class Token>
+  auto async_survey(Token&& token) {
+    return initiate<detail::done_signature, start_survey>(std::forward<Token>(token));
+  }
+
   // --- backups ---
 
   /// Passes a backup of the chain's data to `to`. Reads and writes continue. artillery/node/backup.hpp restores it.
@@ -523,6 +534,7 @@ private:
   static void start_force_chain(detail::node_impl& impl, const force_options& how,
                                 completion<detail::force_signature> done);
   static void start_can_stop(detail::node_impl& impl, duration timeout, completion<detail::can_stop_signature> done);
+  static void start_survey(detail::node_impl& impl, completion<detail::done_signature> done);
   static void start_backup(detail::node_impl& impl, replication::backup_sink to,
                            completion<replication::backup_signature> done);
   static void start_backup_file(detail::node_impl& impl, std::string path,

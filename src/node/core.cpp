@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "node/diagnosis/slow_machines.hpp"
 #include "node/keys_tag.hpp"
 #include "node/peer_hints.hpp"
 
@@ -87,6 +88,7 @@ void node_core::on_event(const replication::event& what, time_point now, node_ou
   if (what.what == kind::replaced) out.logs.emplace_back(log_level::error, explain_displacement(settings_.id));
   if (what.what == kind::node_id_contested) twins_.on_twin(settings_.id, {}, now);
   if (what.what == kind::removed) leave_.on_replica_removed(now);
+  survey_.on_event(what, now);
 }
 
 void node_core::on_reply(node_reply reply) {
@@ -99,6 +101,7 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::force: return force_.on_reply(std::move(reply));
     case ticket::owner::replace: return replace_.on_reply(reply);
     case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
+    case ticket::owner::survey: return survey_.on_reply(std::move(reply));
   }
 }
 
@@ -126,6 +129,11 @@ void node_core::replace(const replace_call& call, time_point now) {
 
 void node_core::check_stop(call_id call, duration timeout) {
   stop_check_.begin(call, timeout);
+  needs_update_ = true;
+}
+
+void node_core::survey(call_id call) {
+  survey_.begin(call);
   needs_update_ = true;
 }
 
@@ -176,6 +184,7 @@ void node_core::answer_queries(node_step& step) {
     if (asked.topic == node_config::ping_topic) {
       const bool asks_for_copy = asked.payload.text() == chain_answers::question;
       answer = asks_for_copy ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0) : bytes{};
+      if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};
     }
     // Programs ask without a payload who holds a copy. The other nodes need not answer.
     const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;
@@ -187,11 +196,14 @@ void node_core::answer_queries(node_step& step) {
 
 void node_core::diagnose(node_step& step) {
   twins_.update(step);
+  survey_.update(step);
+  const std::vector<std::string> slow = explain_slow_machines(survey_.figures(), step.facts.replica, step.lives);
+  if (!slow.empty() || !step.facts.replica.disk_remark.empty()) routes_.excuse_relayed_votes(step.now);
   diagnosis_.update({formation_.bootstrap(), formation_.former_cluster(), formation_.conflict(), recovery_.conflict(),
-                     twins_.conflict(), contact_.is_serving(), recovery_.is_returning(step.now)},
+                     twins_.conflict(), contact_.is_serving(), recovery_.is_returning(step.now), slow},
                     step);
-  report_ = {diagnosis_.state(), diagnosis_.remark(), leave_.remark(), formation_.bootstrap().malformed(),
-             contact_.is_serving()};
+  report_ = {diagnosis_.state(),    diagnosis_.remark(), leave_.remark(), formation_.bootstrap().malformed(),
+             contact_.is_serving(), survey_.figures()};
 }
 
 }  // namespace artillery::detail

@@ -8,6 +8,7 @@
 
 #include "base/random.hpp"
 #include "node/diagnosis/diagnosis.hpp"
+#include "node/diagnosis/replica_survey.hpp"
 #include "node/diagnosis/status_report.hpp"
 #include "node/diagnosis/twin_watch.hpp"
 #include "node/procedures/chain_contact.hpp"
@@ -52,6 +53,7 @@ public:
   void force(const force_call& call);
   void replace(const replace_call& call, time_point now);
   void check_stop(call_id call, duration timeout);
+  void survey(call_id call);
 
   [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
@@ -78,6 +80,7 @@ private:
   force_procedure force_;
   replace_procedure replace_;
   stop_check stop_check_;
+  replica_survey survey_;
   twin_watch twins_;
   diagnosis diagnosis_;
 

@@ -4,6 +4,7 @@ artillery_library(replication
     chain/branch_history.cpp chain/forwarded_writes.cpp chain/ledger.cpp chain/link_table.cpp chain/links.cpp
     chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
     chain/held_writes.cpp chain/probe_replies.cpp chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
+    chain/slow_notices.cpp chain/sync_meter.cpp
     client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp

@@ -1275,6 +1275,7 @@ replica_status core::status() const {
   now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
   ledger_.describe(now);
   probes_.describe(now);
+  now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;
   watches_.describe(now);
   feeds_.describe(now, ledger_);
   for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);

@@ -1,6 +1,7 @@
 #include "replication/metrics.hpp"
 
 #include <array>
+#include <chrono>
 
 #include "base/metrics.hpp"
 
@@ -38,6 +39,8 @@ constexpr std::array replica_rows{std::to_array<detail::metric_row<replica_count
     {"replication.hints", &replica_counters::hints, "Hints about the health of neighbours"},
     {"replication.views", &replica_counters::views, "Views that this replica adopted"},
     {"replication.proposals", &replica_counters::proposals, "Views that this replica proposed"},
+    {"replication.slow_replicas", &replica_counters::slow_replicas,
+     "Times that this replica proposed a view without one that fell behind"},
     {"replication.gates_waited", &replica_counters::gates_waited,
      "Times that this replica waited as a new tail until earlier leases had ended"},
     {"replication.gates_ended_early", &replica_counters::gates_ended_early, "Such waits that the voters ended early"},
@@ -99,6 +102,10 @@ void visit_state(const replica_status& now, std::size_t objects, const metric_si
   using detail::gauge;
   visit(gauge("replication.objects", objects, "Objects in the store"));
   visit(gauge("replication.memory_bytes", now.memory_bytes, "Bytes of keys and values in the memory store"));
+  visit(gauge("replication.disk_bytes", now.disk.log_bytes, "Bytes of the log on disk"));
+  visit(gauge("replication.sync_micros", static_cast<std::uint64_t>(now.disk.sync_time / std::chrono::microseconds{1}),
+              "Microseconds that a sync of the disk takes"));
+  visit(gauge("replication.disk_slow", now.disk.is_slow ? 1 : 0, "1 if the disk is slow, else 0"));
   visit(gauge("replication.epoch", now.epoch, "Epoch of the view that this replica is in; 0 if it is in none"));
   visit(gauge("replication.last", now.last, "Newest record of the log"));
   visit(gauge("replication.commit", now.commit, "Newest committed record that this replica knows"));

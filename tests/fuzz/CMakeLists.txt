@@ -23,6 +23,7 @@ set(sources
   text.cpp
   # Two decoders of the module node, whose library takes long to compile.
   "${PROJECT_SOURCE_DIR}/src/node/chain_tags.cpp"
+  "${PROJECT_SOURCE_DIR}/src/node/diagnosis/replica_answer.cpp"
   "${PROJECT_SOURCE_DIR}/src/node/io/node_directory.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 

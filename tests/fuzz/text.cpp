@@ -4,6 +4,7 @@
 #include "fuzz/targets.hpp"
 #include "net/host/host_lookup.hpp"
 #include "node/chain_tags.hpp"
+#include "node/diagnosis/replica_answer.hpp"
 
 namespace fuzz {
 namespace {
@@ -35,13 +36,15 @@ std::vector<input> texts() {
 void run_chain_tags(bytes_view data) {
   run_parser(data, artillery::detail::parse_replica_tag);
   run_parser(data, artillery::detail::parse_chain_tag);
+  run_parser(data, artillery::detail::parse_replica_answer);
 }
 
 std::vector<input> tags() {
   std::vector<input> all;
   for (const std::string_view each :
        {"192.0.2.1:7000 0123456789abcdef 3 7001", "192.0.2.1:7000 0123456789abcdef 03 07001 00112233",
-        "0123456789abcdef,fedcba9876543210", "genesis 0123456789abcdef"})
+        "0123456789abcdef,fedcba9876543210", "genesis 0123456789abcdef",
+        "9 7 4096 250000 1 0 0 0123456789abcdef0123456789abcdef 900000 1"})
     all.push_back(copy_of(artillery::as_bytes(each)));
   return all;
 }

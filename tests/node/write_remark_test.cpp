@@ -85,6 +85,17 @@ TEST_CASE("the status names the cause and the remedy when writes are not answere
     all.node.replica.stopped = true;
     CHECK_THAT(all.remark(), Catch::Contains("its disk is full, slow or hanging") && Catch::Contains("TCP"));
   }
+  SECTION("the disk of another replica is slow") {
+    all.node.replica.stopped = true;
+    all.node.replicas = {{.id = {0, 2}, .disk = {.sync_time = 3s}}};
+    CHECK_THAT(all.remark(), Catch::StartsWith("at b (") && Catch::Contains("3000 ms") && !Catch::Contains("TCP"));
+  }
+  SECTION("a sync here is still in progress") {
+    all.node.replica.stopped = true;
+    all.node.replica.self = all.own;
+    all.node.replica.disk = {.sync_time = 1s, .is_stalled = true};
+    CHECK_THAT(all.remark(), Catch::StartsWith("at a (") && Catch::Contains("the disk hangs or is slow"));
+  }
   SECTION("the disk here is full") {
     all.node.replica.stopped = true;
     all.node.replica.disk_remark = "no space left on device";

@@ -418,7 +418,10 @@ std::string replication_room::text_of(const event& what) const {
     case event::kind::node_id_contested: return "another process has the id of its node: " + words_.name_of(what.other);
     case event::kind::settings_differ:
     case event::kind::value_refused:
+    case event::kind::replica_slow:
+    case event::kind::replica_lagging:
     case event::kind::learner_unreachable: return explain(what);
+    case event::kind::disk_slow: return "its disk is slow";
     case event::kind::disk_full: return "its disk is full";
     case event::kind::disk_free: return "its disk has space again";
     case event::kind::data_set_aside: return "its data was damaged, and is set aside";

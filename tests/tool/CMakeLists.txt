@@ -51,7 +51,7 @@ set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES S
 # The agent's option --http.
 find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(artillery_has_httplib AND ARTILLERY_PYTHON)
-  foreach(subject IN ITEMS requests health majority viewers counts prometheus)
+  foreach(subject IN ITEMS requests health majority viewers counts figures prometheus)
     add_test(NAME "tool: HTTP, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/http_test.py" ${subject} $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/prometheus/usr/bin/promtool")

@@ -19,6 +19,18 @@ tests:
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
 
+  - name: a replica that is slow by turns is named once, and one that was slow for a moment is not
+    interval: 1m
+    input_series:
+      - {series: 'artillery_replica_slow{cluster="shop", node="a", replica="b"}', values: 1 0 1 0 1 0 1 0}
+      - {series: 'artillery_replica_slow{cluster="shop", node="c", replica="b"}', values: 1 0 1 0 1 0 1 0}
+      - {series: 'artillery_replica_slow{cluster="shop", node="a", replica="c"}', values: 1 0x7}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ArtillerySlowReplica", alertstate="firing", severity="warning", cluster="shop", replica="b"}', value: 1}
+
   - name: one of three agents stays away
     interval: 1m
     input_series:

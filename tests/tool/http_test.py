@@ -164,6 +164,18 @@ def counts(cluster):
         check(before - earlier == 1, f"{words} counts as one read, not as {before - earlier}")
 
 
+def figures(cluster):
+    for name in "ab":
+        cluster.start(name, "--expect", "2", "--dir", f"{cluster.scratch}/{name}")
+    client = cluster.start("client", "--expect", "0")
+    client.wait_for("/readyz", 200)
+    client.run("put", "k", "v")
+    wait_until(lambda: len(re.findall(r'replica_disk_bytes{.*replica="[ab]".*} [1-9]', client.get("/metrics").body)) == 2,
+               "an agent without a replica has the metrics of both replicas")
+    wait_until(lambda: len(re.findall(r"machine +[ab] .* lag 0 records.* sync .* on disk", client.run("status").decode())) == 2,
+               "its status shows both")
+
+
 def prometheus(cluster):
     promtool = sys.argv[3]
     if not os.access(promtool, os.X_OK):
@@ -209,4 +221,4 @@ def prometheus(cluster):
 
 with Cluster(artillery) as agents:
     {"requests": requests, "health": health, "majority": majority, "viewers": viewers, "counts": counts,
-     "prometheus": prometheus}[subject](agents)
+     "figures": figures, "prometheus": prometheus}[subject](agents)

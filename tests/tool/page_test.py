@@ -39,9 +39,10 @@ def learners():
         state.chain.learners = [{id: "1111", address: ""}, {id: "2222", address: ""}];
         state.replica.learners = [{id: "1111", reachable: true, has_checkpoint: false, copied_percent: 40},
                                   {id: "2222", reachable: true, has_checkpoint: true, lag: 1200}];
+        state.figures = [{id: "2222", sync_us: 250000, disk_bytes: 2048}];
         showChain(state);
     })""")
-    shows("#chain .learner .fact", "Copied40 %", "Lag1,200 records")
+    shows("#chain .learner .fact", "Copied40 %", "Lag1,200 records", "Sync250 ms", "On disk2.0 KiB")
     browser.value('document.getElementById("pause").click()')
 
 

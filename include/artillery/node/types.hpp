@@ -415,6 +415,22 @@ enum class chain_state : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(chain_state state) noexcept;
 
+/// Speed and size of one node of the chain: see `node::async_survey`.
+struct replica_figures {
+  node_id id;
+  std::string name{};                                ///< empty if the node is not a known member
+  replication::role role = replication::role::none;  ///< `none`: the node only votes at present
+  /// False if the node did not answer in time, or runs an older release. The next three members are then unknown.
+  bool has_answered = false;
+  std::uint64_t lag = 0;  ///< number of the chain's records that the node has not stored yet
+  replication::disk_figures disk{};
+  bool is_disk_blocked = false;  ///< its disk is full, hangs or has failed
+  duration delay{};              ///< the largest `replication::peer_delay` that another node reports for it
+  bool is_lagging = false;       ///< another node reports it as slow
+
+  [[nodiscard]] bool is_slow() const noexcept { return is_lagging || disk.is_slow; }
+};
+
 /// Snapshot of a node's state, for display and monitoring.
 struct node_status {
   node_id id;
@@ -447,6 +463,9 @@ struct node_status {
   /// Names the nodes whose votes on the chain are lost when they stop, since they have no directory, and says what to
   /// do. A node can be stopped nevertheless if `stop_remark` is empty. Empty if all nodes store their votes.
   std::string vote_remark = {};
+  /// The replicas from head to tail, then the learners, then the other voters. Call `node::async_survey` first: the
+  /// list is empty if there was no survey in the last 5 s.
+  std::vector<replica_figures> replicas = {};
 };
 
 }  // namespace artillery

@@ -56,6 +56,17 @@ struct replica_counters {
   std::uint64_t refused_requests = 0;     ///< transactions and commands that ended with an error at this head
   /// Reads, requests for the watermark, watches and backups that waited for the renewal of a lease.
   std::uint64_t lease_waits = 0;
+  std::uint64_t slow_replicas = 0;        ///< times that this replica proposed a view without one that fell behind
+};
+
+/// Size and speed of a replica's disk. All members are 0 for a replica without a `directory`.
+struct disk_figures {
+  /// Size of the log, with its copy of the objects. A storage engine's files and data that was set aside do not count.
+  std::uint64_t log_bytes = 0;
+  /// Average time of the latest syncs; while `is_slow`, that of the latest slow one. A sync in progress counts, too.
+  duration sync_time{};
+  bool is_slow = false;     ///< syncs have taken 200 ms or more for several seconds
+  bool is_stalled = false;  ///< the sync in progress has taken a second or more
 };
 
 /// Snapshot of a client's connection to its chain.

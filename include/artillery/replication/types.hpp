@@ -399,7 +399,12 @@ struct event {
     /// The disk of this replica has failed: what was written last may be lost there. The replica has ended, and
     /// `replica::async_run` returns the disk's error. The rest of the chain continues. When the disk works again,
     /// restart the process.
-    disk_failed
+    disk_failed,
+    replica_slow,  ///< this replica proposes a view without the replica `other`, which has fallen behind
+    /// The replica or learner `other` keeps answering late: see `replica_status::delays`. Reported again only after a
+    /// minute without that problem.
+    replica_lagging,
+    disk_slow  ///< the disk of this replica is slow: see `replica_status::disk`. Reported again likewise.
   };
 
   kind what = kind::serving;
@@ -505,6 +510,13 @@ struct readmission {
   friend bool operator==(const readmission&, const readmission&) noexcept = default;
 };
 
+/// How late another replica or learner answers probes. An answer waits for that member's disk.
+struct peer_delay {
+  replica_id id;
+  duration delay{};      ///< how much later than the fastest member it has answered lately
+  bool is_slow = false;  ///< it has been late for long enough to be named; a slow learner is not promoted
+};
+
 /// Snapshot of a replica's state, for display and monitoring.
 struct replica_status {
   std::uint64_t chain = 0;
@@ -565,6 +577,11 @@ struct replica_status {
   /// True if the authority has forgotten `view`, as after a voter's directory was replaced by an older copy. Only a
   /// restart of this replica lets it follow the authority again.
   bool authority_went_back = false;
+  /// Newest record that is on this replica's disk; without a `directory`, the same as `last`.
+  std::uint64_t stored = 0;
+  disk_figures disk = {};
+  /// The other members with which this replica has links.
+  std::vector<peer_delay> delays = {};
   /// When the newest granted renewal of this epoch was requested; `time_point::min()` if there is none.
   time_point lease_requested_at = time_point::min();
 

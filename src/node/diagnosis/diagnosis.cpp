@@ -39,7 +39,7 @@ void diagnosis::update(const findings& found, node_step& step) {
   remark_ = remark_of(found, step);
   if (found.bootstrap.waits_for_own_chain() && !found.former_cluster.empty())
     remark_ = explain_former_cluster(found.former_cluster) + remark_;
-  report_waiting(step);
+  report_waiting(found, step);
   if (step.facts.lacked_log && !std::exchange(has_logged_missing_log_, true))
     step.log(log_level::warning, std::string{missing_log_notice});
 }
@@ -114,7 +114,7 @@ void diagnosis::report_separate_data(node_step& step) {
 
 /// Logs what the node waits for, once it has waited for a while. Conflicts and a lost majority are logged at once. Also
 /// logs the end of these problems, as a warning: a log without infos would otherwise end with the problem.
-void diagnosis::report_waiting(node_step& step) {
+void diagnosis::report_waiting(const findings& found, node_step& step) {
   const bool is_logged = conflict_ || !lost_majority_.empty();
   const std::string waits_for = is_logged ? std::string{} : remark_;
   if (is_logged) has_logged_problem_ = true;
@@ -124,8 +124,10 @@ void diagnosis::report_waiting(node_step& step) {
   if (waits_for.empty() || !logs_waits_at_ || !step.has_reached(*logs_waits_at_)) return;
   logs_waits_at_.reset();
   has_logged_problem_ = true;
-  step.log(log_level::warning, "the chain cannot be used yet: " + waits_for +
-                                   ". If this lasts, check that these nodes run and that firewalls pass their ports");
+  const std::string advice = found.slow_machines.empty()
+                                 ? ". If this lasts, check that these nodes run and that firewalls pass their ports"
+                                 : "; " + found.slow_machines.front();
+  step.log(log_level::warning, "the chain cannot be used yet: " + waits_for + advice);
 }
 
 }  // namespace artillery::detail

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/node_step.hpp"
 #include "node/procedures/chain_bootstrap.hpp"
@@ -18,6 +19,7 @@ struct findings {
   const std::optional<chain_conflict>& shared_id;
   bool is_serving;
   bool is_returning;  ///< see `loss_recovery::is_returning`
+  const std::vector<std::string>& slow_machines;
 };
 
 /// Determines the state of a node's chain, and what the node waits for. Reports each problem once when it begins, and
@@ -35,7 +37,7 @@ private:
   void report_other_expectations(const chain_bootstrap& bootstrap, node_step& step);
   void report_lost_majority(const chain_bootstrap& bootstrap, node_step& step);
   void report_separate_data(node_step& step);
-  void report_waiting(node_step& step);
+  void report_waiting(const findings& found, node_step& step);
   [[nodiscard]] std::string remark_of(const findings& found, const node_step& step) const;
 
   chain_state state_ = chain_state::waiting;

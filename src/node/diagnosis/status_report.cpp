@@ -9,6 +9,7 @@
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/slow_machines.hpp"
 #include "node/diagnosis/write_remark.hpp"
 #include "node/node_names.hpp"
 #include "node/node_step.hpp"
@@ -25,11 +26,12 @@ std::string explain_foreign(const std::set<std::string>& hosts) {
 }
 
 /// Corrects a status if the replica here does not know the newest view, since the voters do not answer it.
-void show_newest_view(const replication::view& newest, node_status& status, time_point now) {
+void show_newest_view(const replication::view& newest, node_status& status, bool is_cause_known, time_point now) {
   const replication::replica_status& here = status.replica;
   if (here.view.epoch == 0 || here.view.epoch >= newest.epoch) return;
   status.replica.role = role_in(newest, here.self);
   if (here.confirmed_until() > now) return;  // it may be about to learn of the view
+  if (is_cause_known) return;
   status.warnings.push_back(
       "the chain's voters do not answer this node, so its replica is out of date, and other replicas answer its reads: "
       "let firewalls pass UDP and TCP between the nodes of the chain");
@@ -166,6 +168,8 @@ void add_warnings(node_status& status, const node_settings& settings, const node
   add_hint(status, missing_key.empty() ? explain_refusals(chain, lives) : missing_key);
   warn_of_full_memory(status, settings.store_bytes_max);
   warn(status.replica.disk_remark);
+  const std::vector<std::string> slow = explain_slow_machines(status.replicas, status.replica, lives);
+  for (const std::string& each : slow) warn(each);
   if (facts.votes.voted_genesis != 0 && !facts.votes.votes)
     add_hint(status, "this node cannot vote, since it cannot write to its directory: free space there, or see the log");
   for (const std::string& each : facts.unused_logs) warn(explain_unused_log(each));
@@ -176,7 +180,8 @@ void add_warnings(node_status& status, const node_settings& settings, const node
   add_unreachable_learners(status, lives);
   add_readmissions(status, lives, facts.now);
   if (chain.epoch == 0) return;
-  if (!status.replica.disk_failed) show_newest_view(chain, status, facts.now);
+  if (!status.replica.disk_failed)
+    show_newest_view(chain, status, !slow.empty() || !status.replica.disk_remark.empty(), facts.now);
   add_lost_voters(chain, lives, status);
   add_lost_votes(chain, lives, status);
 }
@@ -199,6 +204,7 @@ node_status status_of(const node_settings& settings, const node_report& report, 
   status.chain_remark = report.remark;
   status.leave_remark = report.leave_remark;
   status.replica = facts.replica;
+  status.replicas = report.replicas;
   const replication::view chain = served_view(report, facts).value_or(replication::view{});
   // Other clusters on the same links matter only if this node misses nodes of its own.
   chain_lives lives{

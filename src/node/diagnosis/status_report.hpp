@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/node_facts.hpp"
 
@@ -15,6 +16,7 @@ struct node_report {
   std::string leave_remark;
   std::size_t malformed_tags = 0;
   bool is_serving = false;
+  std::vector<replica_figures> replicas{};
 };
 
 /// Returns the view that `node::chain` returns.

@@ -6,6 +6,7 @@
 
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/slow_machines.hpp"
 
 namespace artillery::detail {
 
@@ -57,7 +58,8 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
                                              [&](const replication::member& each) { return is_refused(each, lives); });
   if (is_refused_by_one && ((node.replica.stopped && is_current) || is_cut_off))
     return explain_refusals(facts.chain, lives);
-  if (node.replica.stopped && is_current) return with_remark(why_stopped(missing, lives), node);
+  const std::string slow = missing.empty() ? explain_slow_writes(node, facts.chain, lives) : std::string{};
+  if (node.replica.stopped && is_current) return with_remark(!slow.empty() ? slow : why_stopped(missing, lives), node);
   if (node.replica.short_of_replicas) return "the chain has fewer replicas than replicas_min: start another node";
   if (facts.chain.replicas.empty()) return {};
   const replication::member& head = facts.chain.replicas.front();
@@ -69,9 +71,8 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
   const auto since = facts.client->unanswered_since;
   if (!since || facts.now - *since < usual_wait) return {};
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.now - *since).count();
-  return with_remark("no write of this node was answered for " + std::to_string(seconds) +
-                         " s: see the status at the head, " + lives.name_of(head.id.node),
-                     node);
+  const std::string advice = slow.empty() ? "see the status at the head, " + lives.name_of(head.id.node) : slow;
+  return with_remark("no write of this node was answered for " + std::to_string(seconds) + " s: " + advice, node);
 }
 
 }  // namespace artillery::detail

@@ -255,6 +255,10 @@ void node::start_can_stop(detail::node_impl& impl, duration timeout, completion<
   impl.can_stop(timeout, std::move(done));
 }
 
+void node::start_survey(detail::node_impl& impl, completion<detail::done_signature> done) {
+  impl.survey(std::move(done));
+}
+
 // --- keys ---
 
 void node::use_key(std::uint8_t id, key_change how) {

@@ -11,6 +11,7 @@
 #include "base/metrics.hpp"
 #include "membership/messaging/event_size.hpp"
 #include "net/driver.hpp"
+#include "node/diagnosis/replica_metrics.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
 #include "replication/io/embedding.hpp"
@@ -329,6 +330,16 @@ void node_impl::can_stop(duration timeout, completion<can_stop_signature> when_o
   });
 }
 
+void node_impl::survey(done when_over) {
+  net::submit(shared_from_this(), [when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(errc::not_running);
+    const call_id call = self.next_call_++;
+    self.plain_calls_.add(call, std::move(when_over));
+    self.core_->survey(call);
+    self.update_soon();
+  });
+}
+
 // --- status ---
 
 void node_impl::set_remark(std::string remark) {
@@ -383,6 +394,7 @@ void node_impl::visit_metrics(const metric_sink& visit) const {
   visit(gauge("node.chain_formed", is_formed ? 1 : 0, "1 if a chain is in force, else 0"));
   visit(gauge("node.malformed_tags", known.report.malformed_tags, "Members whose tags for the chain cannot be read"));
   modules_.visit_metrics(visit);
+  visit_replica_figures(known.report.replicas, visit);
 }
 
 }  // namespace artillery::detail

@@ -42,6 +42,7 @@ public:
   void replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over);
   void force_chain(const force_options& how, completion<force_signature> when_over);
   void can_stop(duration timeout, completion<can_stop_signature> when_over);
+  void survey(done when_over);
 
   /// See `artillery::disregard_other_keys`. It applies to the next call that takes it.
   void disregard_other_keys() noexcept { disregards_keys_ = true; }

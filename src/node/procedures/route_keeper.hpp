@@ -17,6 +17,10 @@ public:
   [[nodiscard]] std::optional<endpoint> update(node_step& step);
   /// A vote of this node has come through membership, and not by UDP. Returns true if an update is needed.
   [[nodiscard]] bool on_relayed_vote(const node_id& voter, time_point now);
+  /// A machine is slow. Late votes are relayed, too, so those up to now say nothing about UDP.
+  void excuse_relayed_votes(time_point now) noexcept {
+    for (auto& each : blocked_) each.second.since = now;
+  }
 
 private:
   struct blocked_voter {

@@ -89,7 +89,10 @@ void disk_session::begin_log(std::uint64_t incarnation) {
 void disk_session::persist(const kept_item& what) {
   if (disk_ == nullptr) return;
   disk_->keep(what);
-  if (!watch_.is_busy()) watch_.begins(clock::now());
+  if (watch_.is_busy()) return;
+  const time_point now = clock::now();
+  watch_.begins(now);
+  meter_.begin(now);
 }
 
 bool disk_session::gathers_writes(std::uint64_t last, std::size_t open, time_point now) {
@@ -100,10 +103,13 @@ bool disk_session::gathers_writes(std::uint64_t last, std::size_t open, time_poi
 }
 
 std::uint64_t disk_session::synced(std::uint64_t items) {
-  if (const auto hung = watch_.finishes(disk_->bytes_waiting() != 0, clock::now())) {
+  const time_point now = clock::now();
+  if (const auto hung = watch_.finishes(disk_->bytes_waiting() != 0, now)) {
     set_remark({});
     log_(log_level::warning, "the disk works again: it has finished a write after " + seconds_of(*hung));
   }
+  meter_.finish(watch_.is_busy(), now);
+  publish_figures();
   return items - std::min(items, kept_before_);
 }
 
@@ -114,6 +120,8 @@ bool disk_session::needs_copy() const noexcept {
 
 bool disk_session::expire(time_point now) {
   gathering_.expire(now);
+  meter_.expire(disk_ == nullptr ? 0 : disk_->bytes_waiting(), now);
+  publish_figures();
   if (!watch_.begins_to_hang(now)) return false;
   if (!remark_.empty()) {  // it is full
     static_cast<void>(watch_.finishes(true, now));
@@ -125,12 +133,18 @@ bool disk_session::expire(time_point now) {
   return true;
 }
 
+void disk_session::publish_figures() {
+  const std::lock_guard guard{mutex_};
+  figures_ = meter_.figures();
+}
+
 void disk_session::set_remark(std::string text) {
   const std::lock_guard guard{mutex_};
   remark_ = std::move(text);
 }
 
 void disk_session::note_trouble(event::kind what, const std::string& explanation) {
+  meter_.cancel();
   {
     const std::lock_guard guard{mutex_};
     if (what == event::kind::disk_failed) has_failed_ = true;
@@ -164,6 +178,8 @@ void disk_session::add_to(replica_status& status) const {
   const std::lock_guard guard{mutex_};
   status.disk_remark = remark_;
   status.disk_failed = has_failed_;
+  status.disk = figures_;
+  if (disk_ != nullptr) status.disk.log_bytes = disk_->bytes_since_copy();
   for (std::string& each : alarms_.texts()) status.alarms.push_back(std::move(each));
   if (const std::uint32_t percent = percent_read_.load(std::memory_order_relaxed); percent < percent_max)
     status.disk_remark = "reading the data from disk: " + std::to_string(percent) + " %";

@@ -16,6 +16,7 @@
 #include "artillery/logging.hpp"
 #include "net/strand.hpp"
 #include "replication/chain/disk_watch.hpp"
+#include "replication/chain/sync_meter.hpp"
 #include "replication/chain/write_gathering.hpp"
 #include "replication/deadline.hpp"
 #include "replication/storage/io/chain_disk.hpp"
@@ -64,7 +65,8 @@ public:
 
   // --- health ---
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    return earlier_of(watch_.next_deadline(), gathering_.next_deadline(), alarms_.next_deadline());
+    return earlier_of(watch_.next_deadline(), meter_.next_deadline(), gathering_.next_deadline(),
+                      alarms_.next_deadline());
   }
   /// Returns true if the disk begins to hang. It then keeps all writes of the chain waiting, and reports no error.
   [[nodiscard]] bool expire(time_point now);
@@ -91,6 +93,7 @@ private:
   static constexpr std::uint32_t percent_max = 100;
 
   void set_remark(std::string text);
+  void publish_figures();
 
   const std::string directory_;
   const logger log_;
@@ -98,6 +101,7 @@ private:
   bool was_set_aside_ = false;
   std::uint64_t kept_before_ = 0;  // items that this object kept itself, before the core
   disk_watch watch_;
+  sync_meter meter_;
   write_gathering gathering_;
   std::uint64_t passed_on_ = 0;  // newest record that was passed on, at the head
 
@@ -105,6 +109,7 @@ private:
   mutable std::mutex mutex_;
   std::string remark_;
   bool has_failed_ = false;
+  disk_figures figures_;
   aside_alarms alarms_;
   std::shared_ptr<chain_disk> disk_;  // shared with the thread that reads it at the start
 };

@@ -177,6 +177,13 @@ void replica_driver::flush() {
   if (!gathers) disk_.flush();
 }
 
+void replica_driver::report_slowness(time_point now) {
+  if (!slow_.is_due(now)) return;
+  const slow_notices::output found = slow_.update(status(), options_.directory, now);
+  for (const std::string& each : found.warnings) log(log_level::warning, each);
+  for (const event& each : found.events) heard(each);
+}
+
 void replica_driver::report_client_limit(time_point now) {
   if (core_.client_links() < config_.clients_max || now < reports_limit_at_) return;
   reports_limit_at_ = now + std::chrono::minutes{10};
@@ -219,13 +226,15 @@ void replica_driver::core_expire(time_point now) {
   if (disk_.expire(now)) with_core(now, [](core& c, const step_context& /*at*/) { c.disk_hangs(); });
   check_alarms(now);
   with_core(now, [](core& c, const step_context& at) { c.expire(at); });
+  report_slowness(now);
 }
 
 /// Returns nothing after `let_go`: the core takes no more steps, even while the last copy is still running.
 std::optional<time_point> replica_driver::core_deadline() const {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return std::nullopt;
-  return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline());
+  return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline(),
+                    slow_.next_deadline());
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.

@@ -16,6 +16,7 @@
 #include "artillery/replication.hpp"
 #include "net/driver.hpp"
 #include "net/event_queue.hpp"
+#include "replication/chain/slow_notices.hpp"
 #include "replication/core.hpp"
 #include "replication/io/backup_job.hpp"
 #include "replication/io/disk_session.hpp"
@@ -112,6 +113,7 @@ private:
   void after_read(const connection& from) override;
   void post_flush();
   void flush();
+  void report_slowness(time_point now);
   void report_client_limit(time_point now);
   [[nodiscard]] bool gathers_writes(time_point now);
   void hand_on_events() override {}  // events are passed on at once: completions are posted, not called
@@ -209,6 +211,7 @@ private:
   std::atomic<request_id> next_request_{1};
   pending_reads reads_;
   disk_session disk_;
+  slow_notices slow_;
   transport_figures transport_figures_;
 
   // used only on the strand

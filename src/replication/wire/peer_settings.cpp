@@ -141,6 +141,13 @@ std::string explain(const event& what) {
            ", so it cannot become a replica of the chain: let firewalls pass TCP to this port, or correct the address "
            "that the node advertises. The chain tries again by itself";
   }
+  if (what.what == event::kind::replica_slow) {
+    return who +
+           " has fallen behind, so this replica proposes a chain without it. It returns by itself when it keeps up. "
+           "Check that it runs, and the disk, the load and the network of its machine";
+  }
+  if (what.what == event::kind::replica_lagging)
+    return who + " keeps answering late: check the disk, the load and the network of its machine";
   if (what.what != event::kind::value_refused) return {};
   const std::string size = what.own == 0 ? "" : " of " + std::to_string(what.own) + " bytes";
   return who + " closes the connection whenever it receives a value" + size +

@@ -67,7 +67,7 @@ struct settings_difference {
 
 /// Returns one sentence with the setting, both values and the remedy. `who`: the other node.
 [[nodiscard]] std::string explain(const settings_difference& what, std::string_view who);
-/// Likewise for an event of kind `settings_differ`, `value_refused` or `learner_unreachable`. Empty for all others.
+/// Likewise for an event that reports a problem of another node, such as `settings_differ`. Empty for all others.
 [[nodiscard]] std::string explain(const event& what);
 
 /// A setting of a peer that differs from this replica's.

@@ -22,7 +22,9 @@ struct status_options {
 };
 
 json ask_status(control::client& agent, const status_options& options) {
-  json reply = agent.request({{"op", "status"}, {"counters", options.counters}}, options.common.timeout).head;
+  const bool has_time = options.common.timeout >= std::chrono::seconds{1};  // a survey may take 750 ms
+  const json request{{"op", "status"}, {"counters", options.counters}, {"survey", has_time}};
+  json reply = agent.request(request, options.common.timeout).head;
   reply.erase("ok");
   return reply;
 }
@@ -144,6 +146,7 @@ std::string status_text(const json& status) {
     listing.add("dirty", field_text(replica, "dirty_objects") + " objects");
   }
   if (chain.contains("epoch")) listing.add("writes", writes_text(status));
+  for (const json& one : status.value("figures", json::array())) listing.add("machine", figures_text(one));
   const json counters = status.value("counters", json::object());  // a name: items() refers to it
   for (const auto& [name, value] : counters.items()) listing.add(name, to_line(value));
   return listing.text();

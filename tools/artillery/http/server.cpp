@@ -46,6 +46,8 @@ constexpr auto snapshot_age_max = 100ms;
 constexpr auto turn_interval = 10ms;
 /// Time after a question to the other agents before the next one.
 constexpr auto question_interval = 100ms;
+/// The other agents are asked for their figures at most this often, unless the cluster changes.
+constexpr auto survey_interval = 900ms;
 /// /healthz fails if the node's thread has done nothing for this many seconds.
 constexpr unsigned silent_seconds_max = 5;
 
@@ -106,6 +108,9 @@ private:
   void release_viewers();
   void queue(const client& from, document wanted);
   void next_turn();
+  void survey();
+  void end_survey();
+  void release_scrapers();
   void ask_to_stop();
   void answer_to_stop(const std::string& missing);
   const node_facts& facts();
@@ -138,6 +143,10 @@ private:
   std::deque<std::pair<std::weak_ptr<connection>, document>> turns_;
   asio::steady_timer turn_timer_{io_};
   bool is_between_turns_ = false;
+
+  waiting_clients scrapers_;  ///< wait for the survey in progress
+  artillery::time_point surveyed_at_{};
+  bool is_surveying_ = false;
 
   waiting_clients asking_;       ///< get the answer to the question in progress
   waiting_clients asking_next_;  ///< came after it was sent, so its answer could be outdated for them
@@ -177,6 +186,7 @@ void server::running::announce_change() {
   if (is_change_announced_.exchange(true)) return;
   asio::post(io_, [this] {
     is_change_announced_ = false;
+    surveyed_at_ = {};
     release_viewers();
   });
 }
@@ -206,6 +216,7 @@ void server::running::tick() {
   }
   latency_of(operation_kind::read).adapt();
   latency_of(operation_kind::write).adapt();
+  if (silent_seconds_ > 1) release_scrapers();  // the node's thread is blocked
   release_viewers();
 }
 
@@ -249,7 +260,8 @@ void server::running::route(const client& from, const request& asked) {
     enlist(asking_next_, from);
     return ask_to_stop();
   }
-  if (asked.path == "/metrics") return queue(from, document::metrics);
+  if (asked.path == "/metrics" || asked.path == "/state") survey();
+  if (asked.path == "/metrics") return is_surveying_ ? enlist(scrapers_, from) : queue(from, document::metrics);
   if (asked.path == "/") return queue(from, document::page);
   if (asked.path == "/state")
     return asked.after == std::to_string(revision_) ? enlist(viewers_, from) : queue(from, document::state);
@@ -282,6 +294,29 @@ void server::running::next_turn() {
   const auto [waiting, wanted] = turns_.front();
   turns_.pop_front();
   if (const client one = waiting.lock()) one->respond(make(wanted));
+}
+
+/// The page does not wait for the survey. It shows the figures with its next revision.
+void server::running::survey() {
+  const artillery::time_point now = artillery::clock::now();
+  if (is_surveying_ || now < surveyed_at_ + survey_interval) return;
+  is_surveying_ = true;
+  surveyed_at_ = now;
+  node_.async_survey([weak = weak_from_this()](std::error_code) {
+    if (const auto self = weak.lock()) asio::post(self->io_, [server = self.get()] { server->end_survey(); });
+  });
+}
+
+void server::running::end_survey() {
+  is_surveying_ = false;
+  facts_.reset();
+  release_scrapers();
+}
+
+void server::running::release_scrapers() {
+  for (const auto& each : std::exchange(scrapers_, {})) {
+    if (const client one = each.lock()) queue(one, document::metrics);
+  }
 }
 
 void server::running::ask_to_stop() {

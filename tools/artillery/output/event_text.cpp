@@ -78,6 +78,7 @@ std::string details(const json& event, std::string_view name) {
   if (name.starts_with("service_")) return service_text(event);
   if (event.contains("lost")) return field_text(event, "lost") + " events were lost";
   if (name == "gap") return field_text(event, "count") + " events of " + short_id(event, "origin") + " were lost";
+  if (name == "replica_slow" || name == "replica_lagging") return short_id(event, "other");
   if (event.contains("epoch")) return "epoch " + field_text(event, "epoch");
   return {};
 }

@@ -1,9 +1,29 @@
 #include "output/replica_text.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
+#include "notation.hpp"
+#include "output/event_text.hpp"
+
 namespace tool {
+
+std::string figures_text(const nlohmann::json& figures) {
+  using output::field_text;
+  const auto number = [&](const char* name) { return figures.value(name, std::uint64_t{0}); };
+  const auto time_of = [&](const char* name) { return to_milliseconds(std::chrono::microseconds{number(name)}); };
+  const std::string role = field_text(figures, "role");
+  std::string text = field_text(figures, "name");
+  text += (text.empty() ? "(" : " (") + field_text(figures, "id").substr(0, 8) + "), " +
+          (role == "none" ? "no replica" : role) + (figures.value("slow", false) ? ", slow: " : ": ");
+  text += figures.contains("lag") ? "lag " + field_text(figures, "lag") + (number("lag") == 1 ? " record" : " records")
+                                  : "no figures (no answer in time, or an older release)";
+  if (number("delay_us") != 0) text += ", " + time_of("delay_us") + " behind";
+  if (number("sync_us") != 0) text += ", sync " + time_of("sync_us");
+  if (number("disk_bytes") != 0) text += ", " + to_size_text(number("disk_bytes")) + " on disk";
+  return text;
+}
 
 std::string writes_text(const nlohmann::json& status) {
   const std::string why = status.value("write_remark", "");

@@ -8,6 +8,9 @@ namespace tool {
 /// Whether writes at this agent are answered, or why not and what to do, from the agent's status.
 [[nodiscard]] std::string writes_text(const nlohmann::json& status);
 
+/// One element of `figures` in the agent's status, as a line.
+[[nodiscard]] std::string figures_text(const nlohmann::json& figures);
+
 /// What follows the role of a replica that is receiving a copy of the chain's objects; else empty.
 [[nodiscard]] std::string copy_progress(const nlohmann::json& replica);
 

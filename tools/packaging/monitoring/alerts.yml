@@ -61,6 +61,14 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} is full, hangs or has failed. `artillery status` says what to do."
 
+      - alert: ArtillerySlowReplica
+        # Each agent reports all replicas. The range bridges the gaps of a machine that is slow by turns.
+        expr: max by (cluster, replica) (max_over_time(artillery_replica_slow[3m])) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.replica }} is slow. Check its disk and its load. `artillery status` at any agent names the cause."
+
       - alert: ArtilleryDataSetAside
         expr: max by (cluster, node) (artillery_replication_alarms) > 0
         labels: {severity: critical}

@@ -102,6 +102,25 @@ json milliseconds_until(artillery::time_point when) {
   return std::chrono::duration_cast<milliseconds>(when - now).count();
 }
 
+json figures_report(const std::vector<artillery::replica_figures>& all) {
+  constexpr std::chrono::microseconds unit{1};
+  json rows = json::array();
+  for (const artillery::replica_figures& one : all) {
+    json row{{"id", artillery::to_string(one.id)},
+             {"name", bytes_to_json(one.name)},
+             {"role", role_report(one.role)},
+             {"slow", one.is_slow()},
+             {"delay_us", one.delay / unit}};
+    if (one.has_answered) {
+      row["sync_us"] = one.disk.sync_time / unit;
+      row["lag"] = one.lag;
+      row["disk_bytes"] = one.disk.log_bytes;
+    }
+    rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
 /// State of the replica, beyond the view.
 json replica_report(const artillery::replication::replica_status& replica) {
   using artillery::replication::tail_state;
@@ -159,6 +178,7 @@ json status_report(const artillery::node& node) {
           {"expect", status.expect},
           {"chain", std::move(chain)},
           {"replica", replica_report(replica)},
+          {"figures", figures_report(status.replicas)},
           {"write_remark", status.write_remark},
           {"leave_remark", status.leave_remark},
           {"stop_remark", status.stop_remark},

@@ -42,6 +42,17 @@ void handle_metrics(artillery::node& node, const control::message&, const reply_
        std::nullopt);
 }
 
+/// Calls `handle`, after a survey if the request asks for one. A node that starts has a status, too. If the node ends
+/// meanwhile, the connection closes without a reply.
+void handle_after_survey(artillery::node& node,
+                         const std::function<void(const control::message&, const reply_handler&)>& handle,
+                         const control::message& request, const reply_handler& done) {
+  if (!flag_field(request.head, "survey")) return handle(request, done);
+  node.async_survey([handle, request, done](std::error_code error) {
+    if (!error || error == artillery::errc::not_running) handle(request, done);
+  });
+}
+
 void handle_can_stop(artillery::node& node, const control::message& request, const reply_handler& done) {
   node.async_can_stop(timeout_field(request.head), [done](std::error_code error, const std::string& missing) {
     if (error) return done(control::error_reply(error), std::nullopt);
@@ -69,8 +80,10 @@ void handle_leave(const std::function<void(std::string, bool)>& leave, const con
 }  // namespace
 
 void add_agent_handlers(dispatcher& to, artillery::node& node, const std::string& socket, const life_cycle& process) {
-  to.add("status", std::bind_front(handle_status, std::ref(node), socket, process.is_leaving));
-  to.add("metrics", std::bind_front(handle_metrics, std::ref(node)));
+  to.add("status", std::bind_front(handle_after_survey, std::ref(node),
+                                   std::bind_front(handle_status, std::ref(node), socket, process.is_leaving)));
+  to.add("metrics",
+         std::bind_front(handle_after_survey, std::ref(node), std::bind_front(handle_metrics, std::ref(node))));
   to.add("can_stop", std::bind_front(handle_can_stop, std::ref(node)));
   to.add("reload", std::bind_front(handle_reload, process.reload));
   to.add("leave", std::bind_front(handle_leave, process.leave));

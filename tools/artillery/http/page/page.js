@@ -6,7 +6,7 @@ const HISTORY_MS = 60000;
 const REQUEST_INTERVAL_MS = 150;
 const REQUEST_TIMEOUT_MS = 5000;
 const RETRY_MS = 500;
-const STATE_TONES = {alive: "good", suspect: "warn", failed: "bad", left: "plain"};
+const STATE_TONES = {alive: "good", slow: "warn", suspect: "warn", failed: "bad", left: "plain"};
 
 const byId = id => document.getElementById(id);
 
@@ -51,6 +51,11 @@ const pill = state => make(`span.pill.${STATE_TONES[state] ?? "plain"}`, state);
 function duration(microseconds) {
   const [divisor, unit] = microseconds < 995 ? [1, "µs"] : microseconds < 995e3 ? [1e3, "ms"] : [1e6, "s"];
   return [String(Number((microseconds / divisor).toPrecision(2))), unit];
+}
+
+function sizeText(bytes) {
+  const power = Math.min(Math.floor(Math.log2(bytes) / 10), 4);
+  return `${(bytes / 1024 ** power).toFixed(power ? 1 : 0)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 
 // ---- the cluster ----
@@ -123,15 +128,22 @@ function replicaFacts(state, id, role) {
           roundTrip && fact("Round trip", duration(roundTrip).join(" "))];
 }
 
+/** What a node has reported in the latest survey. */
+function surveyFacts({lag, sync_us: sync, disk_bytes: bytes}) {
+  return [lag !== undefined && fact("Not stored yet", counted(lag, "record")),
+          sync && fact("Sync", duration(sync).join(" ")), bytes && fact("On disk", sizeText(bytes))];
+}
+
 function showChain(state) {
   const {replicas = [], learners = [], epoch, storage} = state.chain;
   const cards = [...replicas, ...learners].map(({id, address}) => {
     const role = roleOf(state, id);
     const health = memberOf(state, id)?.state ?? "unknown";
+    const figures = state.figures.find(one => one.id === id) ?? {};
     const card = make(`li.${health}.${role === "learner" ? "learner" : "replica"}`,
-                      make("p.top", make("span.role", role), pill(health)),
+                      make("p.top", make("span.role", role), pill(health === "alive" && figures.slow ? "slow" : health)),
                       make("p.name", nameOf(state, id), id === state.id && make("span.here", "this agent")),
-                      make("p.code", address), replicaFacts(state, id, role));
+                      make("p.code", address), replicaFacts(state, id, role), surveyFacts(figures));
     card.classList.toggle("self", id === state.id);
     return card;
   });
@@ -167,7 +179,7 @@ const OTHER_EVENTS = {
   replica_learning: ["info", "This replica copies the data"], replica_not_serving: ["warn", "This replica does not serve"],
   replica_removed: ["warn", "This replica was removed from the chain"], chain_stopped: ["bad", "The chain stopped"],
   chain_resumed: ["good", "The chain resumed"], disk_full: ["bad", "The disk is full"], disk_failed: ["bad", "The disk failed"],
-  disk_free: ["good", "The disk has room again"], overflow: ["warn", "Events were lost"],
+  disk_free: ["good", "The disk has room again"], disk_slow: ["warn", "The disk is slow"], overflow: ["warn", "Events were lost"],
 };
 
 /** Returns the tone and the content. */
@@ -186,6 +198,8 @@ function describe(state, event) {
     return ["plain", [nameOf(state, event.origin), ` sent ${kind === "user" ? "an event" : "a " + kind} `,
                       "topic" in event && make("span.code", isolated(event.topic), " ", isolated(event.payload))]];
   }
+  if (kind === "replica_slow") return ["warn", [nameOf(state, event.other), " fell behind"]];
+  if (kind === "replica_lagging") return ["warn", [nameOf(state, event.other), " keeps answering late"]];
   if (kind === "chain_conflict") return ["bad", printable(event.explanation)];
   if (kind === "paused") return ["warn", `This agent was paused for ${whole(event.ms)} ms`];
   return OTHER_EVENTS[kind] ?? ["warn", kind[0].toUpperCase() + kind.slice(1).replaceAll("_", " ")];

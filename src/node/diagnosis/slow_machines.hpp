@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "artillery/node/types.hpp"
+#include "node/chain_lives.hpp"
+
+// Texts for operators about slow machines.
+
+namespace artillery::detail {
+
+/// Names the machine, the cause and the remedy. Empty if the figures show no problem.
+[[nodiscard]] std::string explain_slow_machine(const replica_figures& of, const chain_lives& lives);
+
+/// Returns such a text for each machine with a problem. This node's own disk needs no survey.
+[[nodiscard]] std::vector<std::string> explain_slow_machines(const std::vector<replica_figures>& surveyed,
+                                                             const replication::replica_status& here,
+                                                             const chain_lives& lives);
+
+/// Returns the texts for those replicas of `chain` that keep its writes waiting. Empty if none is known.
+[[nodiscard]] std::string explain_slow_writes(const node_status& node, const replication::view& chain,
+                                              const chain_lives& lives);
+
+}  // namespace artillery::detail

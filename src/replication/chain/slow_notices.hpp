@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "artillery/replication/types.hpp"
+#include "replication/chain/slow_periods.hpp"
+
+namespace artillery::replication {
+
+/// Decides when a replica reports that its own disk, or another member, is slow. It needs no timer while all is well.
+class slow_notices {
+public:
+  struct output {
+    std::vector<std::string> warnings;
+    std::vector<event> events;
+  };
+
+  /// Whether to call `update`. Ask whenever a timer of the replica expires.
+  [[nodiscard]] bool is_due(time_point now) const noexcept { return now >= due_at_; }
+  [[nodiscard]] output update(const replica_status& status, std::string_view directory, time_point now);
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
+    return periods_.empty() ? std::nullopt : std::optional{due_at_};
+  }
+
+private:
+  slow_periods periods_;
+  time_point due_at_{};
+};
+
+/// Says how slow a disk is, and what to do. The text follows the words "the disk".
+[[nodiscard]] std::string describe_slow_disk(const disk_figures& disk);
+
+}  // namespace artillery::replication
