@@ -27,7 +27,7 @@ artillery_library(replication
     views/checkpoint.cpp views/epoch_layout.cpp views/health_monitor.cpp views/join_requests.cpp views/joiner.cpp
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
-    views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp
+    views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp

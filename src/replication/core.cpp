@@ -211,6 +211,10 @@ void core::take_write(const connection& from, std::uint64_t epoch, write_request
 }
 
 void core::write(const asker& who, write_request& request, const write_step& step) {
+  if (feeds_.throttled(log().last_seq()) < log().last_seq()) {  // an only replica has no acknowledgement to delay
+    ++counters_.refused_busy;
+    return step.send(who.stream, write_reply{.request = who.request, .status = reply_status::busy, .result = {}});
+  }
   const bytes key = request.key;
   try {
     record next;
@@ -245,10 +249,12 @@ void core::poll_expiry(const replica_step& step) {
 }
 
 void core::handle_append(const connection& from, const bytes& frame, const replica_step& step) {
-  const bool feeds_me = place_.is_learner() && ledger_.is_whole() && from.number == links_.to_tail().number();
+  const bool feeds_me = place_.is_learner() && from.number == links_.to_tail().number();
   if (from.number != links_.predecessor() && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, step);
   auto records = decode_append(frame, value_size_in_log_max(config_), std::move(arrived_), step.direct != nullptr);
   if (!records) return malformed(from, step);
+  if (feeds_me && !ledger_.is_whole())
+    return act_on(catch_up_.on_records(*records, ledger_, persistence_, step), from, step);
   if (feeds_me) catch_up_.follow_tail(persistence_, step);
   std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
@@ -434,21 +440,24 @@ void core::flush(const step_context& given, bool keeps_writes) {
   if (place_.is_learner()) catch_up_.report_position(links_.to_tail(), ledger_, persistence_.disk(), step);
   if (persistence_.is_copying()) persistence_.continue_copy(ledger_, next_copy_, step);
   if (backup_.is_under_way()) backup_.flush(ledger_, reads_.unconfirmed(), next_copy_, step);
-  if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_)) expel(*slowest, step);
+  if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_))
+    expel(*slowest, learner_feeds::cause_of_lag(*slowest, step.now), step);
   if (!place_.is_replica()) return;
 
   settings_.spread(links_, feeds_, step);
   for (learner_feed& feed : feeds_) {
-    if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, step)) expel(feed, step);
+    if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, step))
+      expel(feed, copy_failure::store_failed, step);
   }
   if (!feeds_.empty()) feeds_.send_refusals(step);
+  if (!feeds_.empty()) feeds_.measure(ledger_, step);
   if (place_.has_successor()) {
     if (!keeps_writes) pipeline_.send_records(ledger_, links_, step);
     if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
     reads_.query_tail(links_.to_tail(), step);
   }
   probes_.poll({step, ledger_, persistence_, links_, feeds_, authority_});
-  pipeline_.acknowledge(ledger_.commit(), links_, step);
+  pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), links_, step);
   pipeline_.report_progress(ledger_, links_, step);
 }
 
@@ -459,6 +468,7 @@ void core::expire(const step_context& given) {
   if (place_.has_successor()) poll_link(links_.successor(), step);
   if (has_tail_link()) poll_link(links_.to_tail(), step);
   reach_learners(step);
+  feeds_.measure(ledger_, step);
   links_.ask_predecessor(step);
   while (const auto silent = links_.next_silent(step.now)) drop(connection::stream(*silent), step);
   for (const std::uint64_t gone : links_.ask_silent_clients(step)) drop(connection::stream(gone), step);
@@ -812,7 +822,8 @@ void core::handle_position(const connection& from, const bytes& frame, const rep
 }
 
 /// Makes the next view leave out the learner. It begins anew after a pause that grows each time.
-void core::expel(learner_feed& feed, const replica_step& step) {
+void core::expel(learner_feed& feed, copy_failure cause, const replica_step& step) {
+  learner_feeds::report_abandoned(feed, cause, step);
   ++counters_.learners_expelled;
   feed.lags = true;
   feed.position = 0;
@@ -832,7 +843,11 @@ void core::reach_learners(const replica_step& step) {
 void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step) {
   auto part = decode_checkpoint(frame, value_size_in_log_max(config_));
   if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, step);
-  switch (catch_up_.on_checkpoint(*part, ledger_, persistence_, step)) {
+  act_on(catch_up_.on_checkpoint(*part, ledger_, persistence_, step), from, step);
+}
+
+void core::act_on(checkpoint_verdict verdict, const connection& from, const replica_step& step) {
+  switch (verdict) {
     case checkpoint_verdict::taken: return;
     case checkpoint_verdict::malformed: return malformed(from, step);
     case checkpoint_verdict::damaged: return damaged(from, step);
@@ -1245,7 +1260,7 @@ void core::copied(copy_id which, copied_range result) {
 void core::copy_failed(copy_id which, const step_context& given) {
   if (persistence_.awaits(which)) return persistence_.abandon_copy();
   if (backup_.awaits(which)) return end_backup(errc::store_failed, given);
-  if (learner_feed* const feed = feeds_.awaiting(which)) expel(*feed, make_step(given));
+  if (learner_feed* const feed = feeds_.awaiting(which)) expel(*feed, copy_failure::store_failed, make_step(given));
 }
 
 // --- the state ---
@@ -1279,7 +1294,7 @@ replica_status core::status() const {
   watches_.describe(now);
   feeds_.describe(now, ledger_);
   for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);
-  if (!ledger_.is_whole()) now.objects_received = catch_up_.objects_received();
+  if (!ledger_.is_whole()) catch_up_.describe(now);
   if (place_.withholds()) now.alarms.push_back(engine_alarm(ledger_.known_committed()));
   return now;
 }

@@ -254,9 +254,10 @@ private:
 
   // learners
   void handle_position(const connection& from, const bytes& frame, const replica_step& step);
-  void expel(learner_feed& feed, const replica_step& step);
+  void expel(learner_feed& feed, copy_failure cause, const replica_step& step);
   void reach_learners(const replica_step& step);
   void handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step);
+  void act_on(checkpoint_verdict verdict, const connection& from, const replica_step& step);
   void withhold(const replica_step& step);
 
   // the hello of a peer (R3)

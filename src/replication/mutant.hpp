@@ -67,6 +67,9 @@ enum class mutation : std::uint8_t {
   thaws_unfenced,             ///< R9: a tail thaws though its proposal may still be chosen
   checkpoint_without_sessions,  ///< R10: a checkpoint contains no sessions
   checkpoint_counts_early,      ///< R9: a learner counts as synchronised before its checkpoint is complete
+  part_revives_erased,          ///< R9: a part of a checkpoint brings back an object that a record has erased
+  part_overwrites_record,       ///< R9: a part of a checkpoint replaces the newer version that a record has brought
+  records_before_sessions,      ///< R10: records overtake the sessions of a checkpoint
   force_despite_majority,       ///< a new chain is forced though a majority of the voters answers
   force_of_stale_copy,          ///< a new chain is forced with a replica that is known to be excluded
   forced_keeps_generation,      ///< a forced view gets an epoch that the lost chain may still reach
@@ -142,6 +145,9 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::leaves_with_last_copy:
     case mutation::newcomer_jumps_queue:
     case mutation::opens_with_held:
+    case mutation::part_overwrites_record:
+    case mutation::part_revives_erased:
+    case mutation::records_before_sessions:
     case mutation::restarted_takes_part:
     case mutation::restarts_any_view:
     case mutation::right_kept_while_frozen:

@@ -212,6 +212,7 @@ void feed_slowly(std::size_t /*node*/, replication::replica_config& config, sim:
 TEST_CASE("a chain can be restarted from a learner whose copy contains objects newer than its log",
           "[replication][views][returning]") {
   simulated_healing_chain chain{{.length = 1, .spares = 1, .wanted = 2, .runs_for = 0ms, .adapt = feed_slowly}};
+  chain.world.set_faults(chain.host(0), chain.host(1), {.delay_min = 5ms});  // the records fall behind the parts
   bool lacks = false;
   for (std::size_t i = 0; i < 4000 && !lacks; ++i) {
     const auto write = chain.begin_put(std::string{letters[i % letters.size()]}, "value " + std::to_string(i));
@@ -222,6 +223,7 @@ TEST_CASE("a chain can be restarted from a learner whose copy contains objects n
   chain.world.run_for(2s);
   REQUIRE(chain.change(1, view_change::restart(), 5s) == std::error_code{});
   REQUIRE(chain.becomes({1}));
+  chain.world.run_for(10ms);  // for its first lease
   CHECK(chain.read_within("a", 1));
 
   chain.restart(0);

@@ -420,6 +420,7 @@ std::string replication_room::text_of(const event& what) const {
     case event::kind::value_refused:
     case event::kind::replica_slow:
     case event::kind::replica_lagging:
+    case event::kind::copy_abandoned:
     case event::kind::learner_unreachable: return explain(what);
     case event::kind::disk_slow: return "its disk is slow";
     case event::kind::disk_full: return "its disk is full";

@@ -39,7 +39,7 @@ artillery_test(explore_register_mutants TIER long
   LINKS artillery_mutated_chain)
 # Mutants of changing views that only a certain order of events reveals.
 artillery_test(view_mutants TIER long
-  SOURCES copy_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/node/procedures/departure.cpp"
+  SOURCES checkpoint_mutants_test.cpp copy_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/node/procedures/departure.cpp"
   LINKS artillery_mutated_chain)
 # The same for membership.
 artillery_test(explore_swim_mutants TIER long

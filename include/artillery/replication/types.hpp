@@ -273,6 +273,7 @@ struct replica_config {
   /// expelled. When an expelled learner returns (see `readmit_min` and `readmit_max`), it is synchronised from the
   /// start. Each replica always keeps its newest records, up to an eighth of this size. So a replica that was away for
   /// a short time receives only what it missed.
+  /// From half of this size on, the tail slows the writers for a learner that is healthy.
   std::size_t backlog_bytes_max = std::size_t{64} << 20U;
 
   /// Time after which the chain is reported as stopped: a neighbour has been unreachable, or a write has waited, for
@@ -352,6 +353,17 @@ struct client_config {
   [[nodiscard]] std::string validate() const;
 };
 
+/// Why a tail gave up the copy for a learner. With the last four, the learner exceeded `backlog_bytes_max`.
+enum class copy_failure : std::uint8_t {
+  none,
+  link_lost,      ///< the learner's connection ended, or the view changed
+  store_failed,   ///< the tail's store threw an exception
+  older_release,  ///< the learner's release takes no records during a snapshot
+  slow_disk,      ///< the learner's disk has not synced within `freeze_max` lately
+  stalled,        ///< the learner confirmed nothing for `freeze_max`
+  outrun          ///< the writes were too fast for another reason
+};
+
 /// Event that a replica reports.
 struct event {
   enum class kind : std::uint8_t {
@@ -404,7 +416,10 @@ struct event {
     /// The replica or learner `other` keeps answering late: see `replica_status::delays`. Reported again only after a
     /// minute without that problem.
     replica_lagging,
-    disk_slow  ///< the disk of this replica is slow: see `replica_status::disk`. Reported again likewise.
+    disk_slow,  ///< the disk of this replica is slow: see `replica_status::disk`. Reported again likewise.
+    /// This tail gave up the copy for the learner `other` at the endpoint `at`: see `cause`. `own` is
+    /// `backlog_bytes_max`. The log says what to do, and the learner starts over by itself.
+    copy_abandoned
   };
 
   kind what = kind::serving;
@@ -416,6 +431,7 @@ struct event {
   std::uint64_t own = 0;
   std::uint64_t others = 0;
   endpoint at{};
+  copy_failure cause = copy_failure::none;
 
   friend bool operator==(const event&, const event&) noexcept = default;
 };
@@ -498,6 +514,9 @@ struct learner_status {
   std::uint64_t lag = 0;     ///< number of log records that the learner lacks; 0 without a snapshot
   std::uint32_t copied = 0;  ///< percentage of the snapshot's objects that have been copied
   bool reachable = true;  ///< false if the tail cannot connect to the learner: see `event::kind::learner_unreachable`
+  /// Expected time until the snapshot is complete, and then until the learner has caught up. Not set without progress.
+  std::optional<duration> remaining = {};
+  bool slows_writes = false;  ///< true while the tail slows the writers, so that the learner can catch up
 
   friend bool operator==(const learner_status&, const learner_status&) noexcept = default;
 };
@@ -577,6 +596,9 @@ struct replica_status {
   /// True if the authority has forgotten `view`, as after a voter's directory was replaced by an older copy. Only a
   /// restart of this replica lets it follow the authority again.
   bool authority_went_back = false;
+  /// Of the snapshot that this replica is receiving: the percentage that is copied, and the expected time to its end.
+  std::uint32_t copied = 0;
+  std::optional<duration> copy_remaining = {};
   /// Newest record that is on this replica's disk; without a `directory`, the same as `last`.
   std::uint64_t stored = 0;
   disk_figures disk = {};

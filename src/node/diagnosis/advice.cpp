@@ -1,6 +1,7 @@
 #include "node/diagnosis/advice.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
@@ -34,8 +35,13 @@ std::string last_resort(const node_step& step) {
 std::string progress_of(const replication::replica_status& here, const node_id& who) {
   for (const replication::learner_status& one : here.learners) {
     if (one.id.node != who || !one.connected) continue;
-    if (!one.has_checkpoint) return " has " + std::to_string(one.copied) + " % of the objects";
-    return one.lag == 0 ? " has all objects" : " lacks " + std::to_string(one.lag) + " writes";
+    std::string outlook;
+    if (one.remaining)
+      outlook =
+          " (about " + std::to_string(std::chrono::ceil<std::chrono::seconds>(*one.remaining).count()) + " s left)";
+    if (one.slows_writes) outlook += ", and the chain slows its writers for it";
+    if (!one.has_checkpoint) return " has " + std::to_string(one.copied) + " % of the objects" + outlook;
+    return one.lag == 0 ? " has all objects" : " lacks " + std::to_string(one.lag) + " writes" + outlook;
   }
   const auto is_it = [&](const replication::replica_id& each) { return each.node == who; };
   if (here.view.storage != replication::storage_mode::memory &&

@@ -49,7 +49,8 @@ struct kept_committed {
 };
 /// The replica holds nothing from here on.
 struct kept_nothing {};
-/// The replica holds only the parts that follow, up to `kept_whole`. An incomplete checkpoint must not be used.
+/// The replica holds only the parts and committed records that follow, up to `kept_whole`. An incomplete checkpoint
+/// must not be used.
 struct kept_checkpoint {
   version base;
 };

@@ -119,6 +119,7 @@ void ledger::clear(const replica_step& step) {
   step.objects.clear();
   commit_ = 0;
   read_back_ = 0;
+  loaded_ = 0;
   found_committed_ = {};
   is_whole_ = true;
 }
@@ -127,6 +128,7 @@ bool ledger::load(checkpoint_part& part, const replica_step& step) {
   for (session_row& row : part.sessions) sessions_.restore(std::move(row));
   for (const object& each : part.objects) {
     if (detail::crc32c(*each.newest.value) != each.newest.checksum) return false;
+    if (is_overtaken(each, step)) continue;
     if (step.direct != nullptr) {
       step.direct->write({each.key.text(), each.newest.version, &*each.newest.value, each.newest.checksum}, true);
     } else {
@@ -137,6 +139,15 @@ bool ledger::load(checkpoint_part& part, const replica_step& step) {
     // watermark.
     if (!mutant(mutation::serves_before_checkpoint)) read_back_ = std::max(read_back_, each.newest.version.seq);
   }
+  return true;
+}
+
+bool ledger::load(record& next, const replica_step& step) {
+  if (!admit(next, step)) return false;
+  if (has_short_deadlines(next)) next = in_long_form(std::move(next));
+  loaded_ = next.seq;
+  write_effects(next, true, step);
+  sessions_.apply(next);
   return true;
 }
 
@@ -169,7 +180,7 @@ void ledger::hash(detail::state_hash& into, time_point now, hash_scope scope) co
   sessions_.hash(into);
   dirty_.hash(into, now);
   if (!scope.views) return;
-  into.add(is_whole_);
+  into.add(is_whole_).add(loaded_);
   trouble_.hash(into, now);
 }
 
@@ -181,6 +192,16 @@ bool ledger::needs_long_form(const record& next, const replica_step& step) const
            (step.direct == nullptr || step.place.wants_feed() || lifetimes_.find(effect.key) != nullptr);
   };
   return std::any_of(next.effects.begin(), next.effects.end(), needs_it);
+}
+
+/// Whether a record between the parts has brought this version of the object, or a newer one.
+bool ledger::is_overtaken(const object& copied, const replica_step& step) const {
+  const std::uint64_t seq = copied.newest.version.seq;
+  if (seq > loaded_ || mutant(mutation::part_overwrites_record)) return false;
+  const std::string_view key = copied.key.text();
+  return (step.direct != nullptr ? step.direct->find(key, std::max(loaded_, read_back_)).version
+                                 : step.objects.fetch(key).version)
+             .seq >= seq;
 }
 
 /// Notes the version that each effect replaces. Call this before the record is applied. If the store cannot tell, an

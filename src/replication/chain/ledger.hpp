@@ -84,6 +84,8 @@ public:
   void begin_checkpoint() noexcept { is_whole_ = false; }
   /// Takes the sessions and objects of a part. Returns false if a value is damaged.
   [[nodiscard]] bool load(checkpoint_part& part, const replica_step& step);
+  /// Likewise for a committed record between the parts, which is in its long form afterwards.
+  [[nodiscard]] bool load(record& next, const replica_step& step);
   void end_checkpoint(const version& base);
   /// After a restart with a learner's copy, some objects include the effects of later records, which no replica holds
   /// any more. The log continues after those records.
@@ -94,6 +96,7 @@ public:
 
 private:
   [[nodiscard]] bool needs_long_form(const record& next, const replica_step& step) const;
+  [[nodiscard]] bool is_overtaken(const object& copied, const replica_step& step) const;
   void note_former(record& next, const replica_step& step) const;
   void write_effects(record& next, bool commits, const replica_step& step);
   [[nodiscard]] bool apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to);
@@ -107,6 +110,7 @@ private:
   append_buffers appends_;
   store_trouble trouble_;
   bool is_whole_ = true;
+  std::uint64_t loaded_ = 0;     // newest record between the parts of the checkpoint; 0: none
   std::uint64_t read_back_ = 0;  // newest record read from disk, or whose effect a checkpoint brought
   version found_committed_;      // newest record read from disk whose effect the store had already
 };

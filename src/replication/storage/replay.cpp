@@ -52,9 +52,10 @@ void replay::take(const kept_epoch& in_force) noexcept {
 
 void replay::take(kept_record&& next) {
   const std::uint64_t newest = last().seq;
-  if (stage_ == stage::checkpoint || next.record.seq > newest + 1) is_sound_ = false;
+  if (next.record.seq > newest + 1) is_sound_ = false;
   if (stage_ == stage::untouched) stage_ = stage::whole;
   if (next.record.seq == newest + 1) records_.push_back(std::move(next.record));
+  if (stage_ == stage::checkpoint) take(kept_committed{last().seq});  // a tail sends no others between the parts
 }
 
 void replay::take(const kept_committed& upto) {
@@ -63,9 +64,9 @@ void replay::take(const kept_committed& upto) {
 }
 
 /// The parts of a copy may bring back what a record changed, so the copy must be complete first. An object of a part
-/// may already have the effect of a later record.
+/// may already have the effect of a later record. The parts of a checkpoint bring back nothing that was erased.
 void replay::apply_committed() {
-  if (stage_ != stage::whole) return;
+  if (stage_ != stage::whole && stage_ != stage::checkpoint) return;
   for (; !records_.empty() && records_.front().seq <= committed_; records_.pop_front()) {
     record& next = records_.front();
     for (object_effect& effect : next.effects) {
@@ -74,13 +75,14 @@ void replay::apply_committed() {
     found_.recent.push(next);
     found_.recent.trim(next.seq, recent_bytes_max);
     sessions_.apply(next);
+    found_.base = next.version();
+    if (stage_ == stage::checkpoint && found_.in_engine) continue;
     for (object_effect& effect : next.effects) {
       if (next.seq <= newest_in_parts_ && into_.fetch(effect.key.text()).version.seq >= next.seq) continue;
       stored written{next.version(), std::nullopt, effect.checksum};
       if (effect.what == object_effect::kind::put) written.value = std::move(effect.value);
       into_.apply_committed(effect.key.text(), written);
     }
-    found_.base = next.version();
   }
 }
 
@@ -114,6 +116,8 @@ void replay::take(kept_part&& part) {
   for (session_row& row : part.sessions) sessions_.restore(std::move(row));
   for (const object& each : part.objects) {
     newest_in_parts_ = std::max(newest_in_parts_, each.newest.version.seq);
+    const bool follows_records = stage_ == stage::checkpoint && each.newest.version.seq <= committed_;
+    if (follows_records && into_.fetch(each.key.text()).version.seq >= each.newest.version.seq) continue;
     into_.apply_committed(each.key.text(), each.newest);
   }
 }

@@ -26,6 +26,7 @@ void engine_queue::keep(const kept_item& what) {
     for (const kept_item& each : std::exchange(held_, {})) disk_(is_lasting(each) ? each : kept_mark{});
   }
   if (const auto* checkpoint = std::get_if<kept_checkpoint>(&what)) base_ = checkpoint->base;
+  if (const auto* next = std::get_if<kept_record>(&what)) base_ = next->record.version();  // perhaps between its parts
   const bool holds = std::holds_alternative<kept_whole>(what) && !mutant(mutation::whole_before_engine);
   if (held_.empty() && !holds) return disk_(what);
   held_.push_back(what);

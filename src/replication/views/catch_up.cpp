@@ -1,6 +1,8 @@
 #include "replication/views/catch_up.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <cstddef>
 #include <utility>
 #include <vector>
 
@@ -23,6 +25,9 @@ void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable,
   offered_.emplace(of_tail.branches.value_or(std::vector<branch_point>{}));  // a tail of an older release sends none
   if (data.log().last_seq() == 0 && of_tail.branches) follow_tail(durable, step);
   parts_taken_ = 0;
+  tail_speaks_ = of_tail.speaks;
+  disk_lag_ = lag_meter{durable.disk().items()};  // earlier items have waited for an unknown time
+  disk_fast_until_ = time_point::min();
   // Unlike any position, so that the first one on this stream is always reported.
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};
 }
@@ -39,6 +44,7 @@ checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, ledger& data, 
     durable.clear(step);
     follow_tail(durable, step);
     objects_received_ = 0;
+    progress_ = {};
     base_ = part.base;
     data.begin_checkpoint();
     durable.begin_checkpoint(base_, step);
@@ -46,9 +52,28 @@ checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, ledger& data, 
   durable.persist(part, step);
   if (!data.load(part, step)) return checkpoint_verdict::damaged;
   objects_received_ += part.objects.size();
+  if (part.progress) progress_ = *part.progress;
   if (part.what == checkpoint_part::stage::end) {
     data.end_checkpoint(base_);
     durable.end_checkpoint(base_, step);
+  }
+  return checkpoint_verdict::taken;
+}
+
+checkpoint_verdict catch_up::on_records(std::span<record> records, ledger& data, persistence& durable,
+                                        const replica_step& step) {
+  const auto is_suffix = [](const object_effect& each) { return each.is_suffix; };
+  std::size_t prefetched = 0;
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (i == prefetched && step.direct != nullptr) prefetched += step.direct->prefetch(records.subspan(i));
+    record& next = records[i];
+    if (next.seq <= base_.seq) continue;  // taken before the store failed
+    if (next.seq != base_.seq + 1 || std::any_of(next.effects.begin(), next.effects.end(), is_suffix))
+      return checkpoint_verdict::malformed;
+    if (!data.load(next, step)) return checkpoint_verdict::damaged;
+    ++step.counters.appended_records;
+    base_ = next.version();
+    durable.persist(kept_record{std::move(next)}, step);
   }
   return checkpoint_verdict::taken;
 }
@@ -59,6 +84,7 @@ void catch_up::follow_tail(persistence& durable, const replica_step& step) {
 
 void catch_up::report_position(const outgoing_link& to_tail, const ledger& data, const durability& disk,
                                const replica_step& step) {
+  watch_disk(disk, step);
   if (!to_tail.can_send()) return;
   // Without reports the tail soon sends no more. Otherwise this process would hold in memory what a slow disk has not
   // written yet.
@@ -66,10 +92,28 @@ void catch_up::report_position(const outgoing_link& to_tail, const ledger& data,
   const version last = data.is_whole() ? data.log().last() : version{};
   // Nobody waits for the disk of a learner that has none.
   const std::uint64_t synced = disk.on_disk() ? std::min(disk.synced(), last.seq) : last.seq;
-  const learner_position now{.last = last, .parts = parts_taken_, .synced = synced};
+  const bool is_fast = !disk.on_disk() || step.now < disk_fast_until_;
+  const learner_position now{.last = data.is_whole() ? last : base_,
+                             .parts = parts_taken_,
+                             .synced = synced,
+                             .has_fast_disk = is_fast && tail_speaks_ >= stream_version_with_interleaving};
   if (now.last == reported_.last && now.parts == reported_.parts && now.synced == reported_.synced) return;
   reported_ = now;
   step.send(to_tail.number(), now);
+}
+
+/// A disk is fast if it has lately synced within the time of a freeze. Some slow syncs are normal during a copy.
+void catch_up::watch_disk(const durability& disk, const replica_step& step) noexcept {
+  constexpr duration lately = std::chrono::seconds{2};
+  // Only an item that still waits may begin a round.
+  disk_lag_.update(disk.has(disk_lag_.target()), disk.is_settled() ? disk_lag_.target() : disk.items(), step.now);
+  if (disk_lag_.is_below(step.config.freeze_max, step.now)) disk_fast_until_ = step.now + lately;
+}
+
+void catch_up::describe(replica_status& into) const noexcept {
+  into.objects_received = objects_received_;
+  into.copied = progress_.percent;
+  into.copy_remaining = progress_.remaining;
 }
 
 void catch_up::forget_all(ledger& data, persistence& durable, const replica_step& step) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "base/state_hash.hpp"
 #include "replication/chain/branch_history.hpp"
@@ -10,6 +11,7 @@
 #include "replication/chain/links.hpp"
 #include "replication/chain/persistence.hpp"
 #include "replication/replica_step.hpp"
+#include "replication/views/lag_meter.hpp"
 
 namespace artillery::replication {
 
@@ -36,6 +38,10 @@ public:
   [[nodiscard]] checkpoint_verdict on_checkpoint(checkpoint_part& part, ledger& data, persistence& durable,
                                                  const replica_step& step);
   void repeat_part() noexcept { --parts_taken_; }
+  /// Takes committed records that arrive between the parts. They become a part of the checkpoint, and do not enter the
+  /// log. Throws `store_failure`; the same records may then be passed again.
+  [[nodiscard]] checkpoint_verdict on_records(std::span<record> records, ledger& data, persistence& durable,
+                                              const replica_step& step);
   /// This log is a part of the tail's from now on, so it has the same branch points.
   void follow_tail(persistence& durable, const replica_step& step);
   void report_position(const outgoing_link& to_tail, const ledger& data, const durability& disk,
@@ -43,16 +49,22 @@ public:
   /// Erases this node's copy.
   void forget_all(ledger& data, persistence& durable, const replica_step& step);
 
-  /// Of the checkpoint that is partly received.
-  [[nodiscard]] std::uint64_t objects_received() const noexcept { return objects_received_; }
+  /// Describes the checkpoint that is partly received.
+  void describe(replica_status& into) const noexcept;
   void hash(detail::state_hash& into) const;
 
 private:
+  void watch_disk(const durability& disk, const replica_step& step) noexcept;
+
   std::optional<branch_history> offered_;  // by the tail: they apply once this log follows the tail's
-  version base_;                           // of the checkpoint
+  version base_;                           // of the checkpoint; each record between its parts advances it
   std::uint64_t parts_taken_ = 0;
   std::uint64_t objects_received_ = 0;
   learner_position reported_;
+  checkpoint_progress progress_;
+  std::uint8_t tail_speaks_ = 0;
+  lag_meter disk_lag_;
+  time_point disk_fast_until_ = time_point::min();
 };
 
 }  // namespace artillery::replication

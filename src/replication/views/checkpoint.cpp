@@ -1,5 +1,7 @@
 #include "replication/views/checkpoint.hpp"
 
+#include <chrono>
+
 #include "replication/wire/frame_parts.hpp"
 
 namespace artillery::replication {
@@ -7,6 +9,8 @@ namespace {
 
 constexpr std::uint8_t result_is_applied = 1;
 constexpr std::uint8_t result_has_outcome = 2;
+/// On the wire: the stage `objects`, with the progress before them.
+constexpr std::uint8_t objects_with_progress = 4;
 
 void put_object(frame& out, const object& item) {
   writer header{out.header};
@@ -49,6 +53,18 @@ void take_objects(const bytes& in, reader& body, std::size_t value_size_max, std
     const bytes_view raw = body.take_raw(trailing[i]);
     if (!body.failed()) into[i].newest.value = slice_of(in, raw).compact();
   }
+}
+
+void put_progress(writer& out, const checkpoint_progress& progress) {
+  const auto time = std::chrono::ceil<std::chrono::milliseconds>(progress.remaining.value_or(duration{0}));
+  out.put(static_cast<std::uint8_t>(progress.percent)).put(static_cast<std::uint32_t>(time.count()));
+}
+
+checkpoint_progress take_progress(reader& body) {
+  checkpoint_progress progress{.percent = body.take<std::uint8_t>()};
+  if (progress.percent > 100) body.fail();
+  if (const auto time = body.take<std::uint32_t>(); time != 0) progress.remaining = std::chrono::milliseconds{time};
+  return progress;
 }
 
 }  // namespace
@@ -101,7 +117,9 @@ std::size_t weight_of(const session_row& item) noexcept {
 
 void encode(frame& out, std::uint64_t epoch, const checkpoint_part& message) {
   writer header = begin(out, frame_kind::checkpoint, epoch);
-  header.put(static_cast<std::uint8_t>(message.what));
+  const bool has_progress = message.progress && message.what == checkpoint_part::stage::objects;
+  header.put(has_progress ? objects_with_progress : static_cast<std::uint8_t>(message.what));
+  if (has_progress) put_progress(header, *message.progress);
   switch (message.what) {
     case checkpoint_part::stage::begin: return put_version(header, message.base);
     case checkpoint_part::stage::sessions:
@@ -121,8 +139,9 @@ std::optional<checkpoint_part> decode_checkpoint(const bytes& in, std::size_t va
   reader body = body_of(in);
   checkpoint_part part;
   const auto what = body.take<std::uint8_t>();
-  if (what > static_cast<std::uint8_t>(checkpoint_part::stage::end)) return std::nullopt;
-  part.what = static_cast<checkpoint_part::stage>(what);
+  if (what > objects_with_progress) return std::nullopt;
+  if (what == objects_with_progress) part.progress = take_progress(body);
+  part.what = part.progress ? checkpoint_part::stage::objects : static_cast<checkpoint_part::stage>(what);
   switch (part.what) {
     case checkpoint_part::stage::begin: part.base = take_version(body); break;
     case checkpoint_part::stage::sessions: {
@@ -140,6 +159,7 @@ std::optional<checkpoint_part> decode_checkpoint(const bytes& in, std::size_t va
 void encode(frame& out, std::uint64_t epoch, const learner_position& message) {
   writer header = begin(out, frame_kind::position, epoch);
   header.put(message.last.epoch).put(message.last.seq).put(message.parts).put(message.synced);
+  if (message.has_fast_disk) header.put(std::uint8_t{1});
 }
 
 std::optional<learner_position> decode_position(bytes_view in) noexcept {
@@ -149,6 +169,8 @@ std::optional<learner_position> decode_position(bytes_view in) noexcept {
   result.last.seq = body.take<std::uint64_t>();
   result.parts = body.take<std::uint64_t>();
   result.synced = body.take<std::uint64_t>();
+  result.has_fast_disk = !body.complete();
+  if (result.has_fast_disk && body.take<std::uint8_t>() != 1) body.fail();
   if (result.synced > result.last.seq) body.fail();
   if (!body.complete()) return std::nullopt;
   return result;

@@ -11,11 +11,17 @@
 #include "replication/wire/message.hpp"
 
 // A checkpoint is what a learner receives when the records it lacks are no longer kept. It consists of the sessions as
-// of one place in the log, and of the objects as they are when they are copied. The records after that place follow. An
-// object may already include the effect of a later record. The learner then skips that record
+// of one place in the log, and of the objects as they are when they are copied. The records after that place follow,
+// the committed ones already between the parts. Of a record and a copied object, the learner keeps the newer version
 // (docs/internals/wire-format.md, "Replication").
 
 namespace artillery::replication {
+
+/// How far a checkpoint is, for the learner's status.
+struct checkpoint_progress {
+  std::uint32_t percent = 0;
+  std::optional<duration> remaining{};
+};
 
 /// One frame of a checkpoint.
 struct checkpoint_part {
@@ -30,13 +36,15 @@ struct checkpoint_part {
   version base{};  // only for `begin`
   std::vector<session_row> sessions;
   std::vector<object> objects;
+  std::optional<checkpoint_progress> progress{};  // only for `objects`, since `stream_version_with_interleaving`
 };
 
 /// Progress of a learner.
 struct learner_position {
-  version last;              // newest record held, once the checkpoint is complete
-  std::uint64_t parts = 0;   // parts of a checkpoint received over this stream
-  std::uint64_t synced = 0;  // in a durable chain: newest record on the learner's disk
+  version last;                // newest record held; older releases report none during a checkpoint
+  std::uint64_t parts = 0;     // parts of a checkpoint received over this stream
+  std::uint64_t synced = 0;    // in a durable chain: newest record on the learner's disk
+  bool has_fast_disk = false;  // or none; since `stream_version_with_interleaving`
 };
 
 /// Maximum number of sessions or objects in one part.

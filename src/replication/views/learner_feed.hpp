@@ -11,6 +11,10 @@
 #include "artillery/replication/types.hpp"
 #include "replication/chain/links.hpp"
 #include "replication/views/checkpoint.hpp"
+#include "replication/views/erased_keys.hpp"
+#include "replication/views/lag_meter.hpp"
+#include "replication/views/progress_estimate.hpp"
+#include "replication/views/write_throttle.hpp"
 #include "replication/wire/peer_settings.hpp"
 
 namespace artillery::replication {
@@ -20,7 +24,7 @@ struct learner_feed {
   enum class phase : std::uint8_t {
     away,        // no stream, or its position is not known yet
     waits,       // needs a checkpoint, which begins when all records held here are committed
-    checkpoint,  // is receiving a checkpoint
+    checkpoint,  // is receiving a checkpoint, and committed records between its parts
     records      // holds everything up to `position`
   };
 
@@ -56,6 +60,9 @@ struct learner_feed {
   std::uint64_t copying = 0;         // the copy in progress; 0: none
   std::uint64_t parts_sent = 0;
   std::uint64_t parts_taken = 0;
+  erased_keys erased{};  // since the last copy began
+  std::uint64_t objects_sent = 0;
+  std::uint64_t objects_in_all = 0;  // an estimate
 
   // records
   std::uint64_t sent = 0;
@@ -65,11 +72,31 @@ struct learner_feed {
   std::deque<sent_records> frames;  // whose records it does not hold yet
   std::uint64_t synced = 0;         // in a durable chain: newest record on its disk, as reported on this stream
 
-  /// Percentage of the objects that were copied.
-  [[nodiscard]] std::uint32_t copied() const noexcept {
-    if (is_fed()) return 100;
-    return parts == 0 ? 0 : static_cast<std::uint32_t>(next_part * 100 / parts);
+  // its speed
+  bool is_saturated = false;     // records wait for room on its stream
+  bool has_fast_disk = false;    // as reported on this stream
+  lag_meter delay{};             // of its records
+  time_point near_at{};          // when it was last near, or received a checkpoint
+  progress_estimate progress{};  // of the checkpoint, then of the records
+  write_throttle throttle{};
+
+  /// Returns the share of the objects that were copied, from 0 to `all`.
+  [[nodiscard]] std::uint32_t copied(std::uint32_t all = 100) const noexcept {
+    if (is_fed()) return all;
+    // Parts are the better measure while the store grows or shrinks, but an engine has only one.
+    constexpr std::size_t many_parts = 100;
+    const std::uint64_t share =
+        parts >= many_parts ? next_part * all / parts : objects_sent * all / (objects_in_all + 1);
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(share, all - 1));
   }
+  /// Whether a short freeze lets it catch up with the record `last`: it lacks little, or only very new records.
+  [[nodiscard]] bool is_near(std::uint64_t last, duration freeze_max, time_point now) const noexcept {
+    constexpr std::uint64_t few_records = 256;
+    constexpr std::size_t few_bytes = std::size_t{1} << 20U;
+    const bool lacks_little = position + few_records > last && in_flight <= few_bytes && !is_saturated;
+    return is_fed() && (lacks_little || delay.is_below(freeze_max / 4, now));
+  }
+  [[nodiscard]] bool interleaves() const noexcept { return version >= stream_version_with_interleaving; }
   [[nodiscard]] bool is_fed() const noexcept { return state == phase::records; }
   [[nodiscard]] bool is_to_be_reached() const noexcept { return !is_reached && stream != 0; }
   [[nodiscard]] bool takes_parts() const noexcept { return !congested && parts_sent - parts_taken < parts_max; }

@@ -50,6 +50,7 @@ void send_checkpoint_base(learner_feed& feed, const ledger& data, const replica_
   feed.next_part = 0;
   feed.next_from.clear();
   feed.parts = step.objects.parts();
+  feed.objects_in_all = step.objects.size();
   // With a disk there are records that are not committed yet. They follow the checkpoint. The sessions already include
   // them, and count each record only once.
   feed.sent = data.log().committed().seq;
@@ -80,11 +81,15 @@ std::optional<checkpoint_part> next_checkpoint_part(learner_feed& feed, const le
   if (feed.copying != 0) return std::nullopt;
   if (feed.objects.empty() && feed.next_part < step.objects.parts()) {
     feed.copying = next_copy++;
+    feed.erased = {};  // all records that were sent are committed, so this copy has their effects
     step.out.copy({feed.copying, feed.next_part, std::exchange(feed.next_from, {}), data.commit()});
     return std::nullopt;
   }
   part.what = feed.objects.empty() ? checkpoint_part::stage::end : checkpoint_part::stage::objects;
   fill(feed.objects, part.objects);
+  feed.objects_sent += part.objects.size();
+  if (!mutant(mutation::part_revives_erased)) feed.erased.remove_from(part.objects);
+  if (feed.interleaves()) part.progress = checkpoint_progress{feed.copied(), feed.progress.remaining()};
   return part;
 }
 
@@ -96,12 +101,15 @@ void send_checkpoint_parts(learner_feed& feed, const ledger& data, copy_id& next
     step.send(feed.stream, *part);
     if (part->what != checkpoint_part::stage::end) continue;
     feed.state = learner_feed::phase::records;
+    feed.erased = {};
+    feed.progress = {};
     return;
   }
 }
 
-void send_backlog(learner_feed& feed, const ledger& data, const replica_step& step) {
-  while (!feed.congested && feed.sent < data.log().last_seq() && feed.in_flight < step.config.link_bytes_max) {
+/// `last`: the newest record, or the newest committed one.
+void send_records_up_to(std::uint64_t last, learner_feed& feed, const ledger& data, const replica_step& step) {
+  while (!feed.congested && feed.sent < last && feed.in_flight < step.config.link_bytes_max) {
     const std::uint64_t first = feed.sent + 1;
     const bool are_committed = first <= data.log().committed().seq;
     const auto committed = are_committed ? data.log().committed_after(feed.sent) : std::vector<record>{};
@@ -111,17 +119,51 @@ void send_backlog(learner_feed& feed, const ledger& data, const replica_step& st
       const record& next = are_committed ? committed[static_cast<std::size_t>(seq - first)] : data.log().at(seq).record;
       if (records.count() > 0 && records.size() + next.weight() > step.config.append_bytes_max) break;
       records.add(next);
+      if (!feed.is_fed()) feed.erased.note(next);
     }
     records.finish();
     feed.sends(records.count(), records.size());
     ++step.counters.append_frames;
     step.send_encoded(feed.stream);
   }
+  feed.is_saturated = feed.sent < last;
+}
+
+/// Records and parts have separate limits for what is in flight, so neither starves the other.
+void send_records_between_parts(learner_feed& feed, const ledger& data, const replica_step& step) {
+  // A record of a session that the learner lacks would not enter its table.
+  if (!feed.sessions.empty() && !mutant(mutation::records_before_sessions)) return;
+  if (feed.interleaves() && feed.erased.weight() <= step.config.backlog_bytes_max)
+    send_records_up_to(data.commit(), feed, data, step);
+}
+
+void send_backlog(learner_feed& feed, const ledger& data, const replica_step& step) {
+  send_records_up_to(data.log().last_seq(), feed, data, step);
   const std::uint64_t committed = std::min(data.commit(), feed.sent);
   if (feed.told >= committed || feed.congested) return;
   feed.told = committed;
   encode_committed(step.scratch, step.place.epoch(), committed);
   step.send_encoded(feed.stream);
+}
+
+void measure_learner(learner_feed& feed, const ledger& data, const replica_step& step) {
+  constexpr std::uint32_t million = 1'000'000;
+  const std::uint64_t last = data.log().last_seq();
+  feed.delay.update(feed.position >= feed.delay.target(), last, step.now);
+  feed.progress.update(feed.is_fed() ? last - feed.position : million - feed.copied(million), step.now);
+  const bool is_near = feed.is_near(last, step.config.freeze_max, step.now);
+  if (is_near || !feed.is_fed()) feed.near_at = step.now;
+  const bool stagnates = feed.near_at + progress_estimate::period <= step.now && !feed.progress.remaining();
+  const std::size_t kept = feed.is_saturated ? data.log().weight_after(feed.position) : 0;
+  feed.throttle.update({.commit = data.commit(),
+                        .position = feed.position,
+                        .parts = feed.parts_taken,
+                        .is_awaited = feed.sent > feed.position,
+                        .is_healthy = feed.has_fast_disk && feed.is_reached,
+                        .falls_behind = stagnates || kept > step.config.backlog_bytes_max / 2,
+                        .has_recovered = !feed.is_fed() && kept < step.config.backlog_bytes_max / 4,
+                        .is_near = is_near},
+                       step.config.freeze_max, step.now);
 }
 
 }  // namespace
@@ -162,6 +204,7 @@ void learner_feeds::connected(std::uint64_t stream, const hello& peer, time_poin
   learner_feed& feed = *find(peer.from);
   feed.stream = stream;
   feed.since = now;
+  feed.near_at = now;
   feed.version = peer.speaks;
 }
 
@@ -177,6 +220,8 @@ void learner_feeds::lost(const accepted_link& link, const replica_step& step) {
   learner_feed* const found = find(link.from);
   if (found == nullptr || found->stream != link.key) return;
   learner_feed& feed = *found;
+  if (feed.state == learner_feed::phase::checkpoint && !feed.lags)
+    report_abandoned(feed, copy_failure::link_lost, step);
   const bool was_fed = feed.parts_sent > feed.parts_taken || feed.sent > feed.position;
   const bool gets_on = feed.is_fed() && feed.position > feed.stood;
   const bool refuses = link.version < stream_version_with_settings && was_fed && !gets_on;
@@ -201,11 +246,13 @@ bool learner_feeds::on_position(std::uint64_t stream, const learner_position& po
       std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return f.stream == stream; });
   if (feed == feeds_.end() || position.parts > feed->parts_sent) return false;
   feed->parts_taken = position.parts;
+  feed->has_fast_disk = position.has_fast_disk;
   if (feed->state == learner_feed::phase::away) {
     place_learner(*feed, position, data);
     return true;
   }
-  if (feed->state != learner_feed::phase::records || feed->parts_taken < feed->parts_sent) return true;
+  // Until it has the first part of a checkpoint, it reports the log that the checkpoint replaces.
+  if (feed->state == learner_feed::phase::waits || (feed->parts_sent > 0 && feed->parts_taken == 0)) return true;
   if (position.last.seq > feed->sent) return false;
   feed->confirmed(position.last.seq);
   feed->synced = std::max(feed->synced, position.synced);
@@ -221,8 +268,31 @@ bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const led
   } catch (const store_failure&) {
     return false;
   }
+  if (feed.state == learner_feed::phase::checkpoint) send_records_between_parts(feed, data, step);
   if (feed.state == learner_feed::phase::records) send_backlog(feed, data, step);
   return true;
+}
+
+void learner_feeds::measure(const ledger& data, const replica_step& step) {
+  for (learner_feed& feed : feeds_) {
+    if (feed.is_fed() || feed.state == learner_feed::phase::checkpoint) measure_learner(feed, data, step);
+  }
+}
+
+copy_failure learner_feeds::cause_of_lag(const learner_feed& feed, time_point now) noexcept {
+  if (feed.stream == 0) return copy_failure::link_lost;
+  if (!feed.interleaves()) return copy_failure::older_release;
+  if (!feed.has_fast_disk) return copy_failure::slow_disk;
+  return feed.throttle.has_stalled(now) ? copy_failure::stalled : copy_failure::outrun;
+}
+
+void learner_feeds::report_abandoned(const learner_feed& feed, copy_failure cause, const replica_step& step) {
+  step.out.deliver({.what = event::kind::copy_abandoned,
+                    .epoch = step.place.epoch(),
+                    .other = feed.id,
+                    .own = step.config.backlog_bytes_max,
+                    .at = feed.path.to(),
+                    .cause = cause});
 }
 
 learner_feed* learner_feeds::awaiting(copy_id which) noexcept {
@@ -283,7 +353,8 @@ void learner_feeds::describe(replica_status& into, const ledger& data) const {
   for (const learner_feed& feed : feeds_) {
     const std::uint64_t lag = feed.is_fed() ? data.log().last_seq() - feed.position : 0;
     const bool is_reached = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) == 0;
-    into.learners.push_back({feed.id, feed.stream != 0, feed.is_fed(), lag, feed.copied(), is_reached});
+    into.learners.push_back({feed.id, feed.stream != 0, feed.is_fed(), lag, feed.copied(), is_reached,
+                             feed.progress.remaining(), feed.throttle.limit().has_value()});
   }
 }
 
@@ -301,6 +372,8 @@ void learner_feeds::hash(detail::state_hash& into, time_point now) const {
         .add(feed.told)
         .add(feed.synced)
         .add(feed.is_reached);
+    into.add(feed.erased.weight()).add(feed.is_saturated);
+    feed.throttle.hash(into, now);
     if (!feed.is_reached) feed.path.hash(into, now);
   }
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -13,7 +14,7 @@
 
 namespace artillery::replication {
 
-/// The tail's side of joining: it sends each learner of its view a checkpoint, and then the log in order (R4, R9, R11).
+/// The tail's side of joining: it sends each learner of its view a checkpoint, and the log in order (R4, R9, R11).
 /// Empty at other nodes. `catch_up` is the learner's side.
 class learner_feeds {
 public:
@@ -52,6 +53,19 @@ public:
   /// which must be expelled. So no learner ever misses a record.
   [[nodiscard]] learner_feed* trim_log(ledger& data, const replica_config& config);
 
+  [[nodiscard]] static copy_failure cause_of_lag(const learner_feed& feed, time_point now) noexcept;
+  static void report_abandoned(const learner_feed& feed, copy_failure cause, const replica_step& step);
+
+  // --- the speed of learners and writers ---
+
+  /// Call this after `synchronise`, and at the deadline.
+  void measure(const ledger& data, const replica_step& step);
+  /// Returns the newest record up to `seq` that may be acknowledged: see `write_throttle`.
+  [[nodiscard]] std::uint64_t throttled(std::uint64_t seq) const noexcept {
+    for (const learner_feed& feed : feeds_) seq = std::min(seq, feed.throttle.limit().value_or(seq));
+    return seq;
+  }
+
   // --- the way to a learner ---
 
   /// Whether a learner that is connected to this tail has not answered at its address for long. The address is probably
@@ -67,6 +81,7 @@ public:
     std::optional<time_point> next;
     for (const learner_feed& feed : feeds_) {
       if (feed.is_to_be_reached()) next = earlier_of(next, feed.path.next_deadline(true));
+      next = earlier_of(next, feed.throttle.next_deadline());
     }
     return next;
   }

@@ -7,13 +7,6 @@
 
 namespace artillery::replication {
 
-namespace {
-
-/// The tail stops committing to promote a learner only if the learner lags by fewer records than this.
-constexpr std::uint64_t lag_max = 256;
-
-}  // namespace
-
 tail_state tail_role::state(const placement& place) const noexcept {
   if (!place.is_tail()) return tail_state::none;
   if (opening_.is_frozen()) return tail_state::frozen;
@@ -70,7 +63,7 @@ bool tail_role::begin_promotion(const learner_feeds& feeds, const probe_rounds& 
   const learner_feed* best = nullptr;
   for (const learner_feed& feed : feeds) {
     const bool is_complete = feed.parts_taken == feed.parts_sent || mutant(mutation::checkpoint_counts_early);
-    const bool is_near = feed.is_fed() && is_complete && feed.position + lag_max > data.log().last_seq();
+    const bool is_near = is_complete && feed.is_near(data.log().last_seq(), step.config.freeze_max, step.now);
     if (!feed.is_reached || (!is_near && !mutant(mutation::learner_not_caught_up))) continue;
     if (probes.holds_back(feed, step)) continue;
     // A learner whose disk is full would never catch up.

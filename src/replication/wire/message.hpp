@@ -65,6 +65,8 @@ inline constexpr std::uint8_t stream_version_with_plans = 5;
 inline constexpr std::uint8_t stream_version_with_probes = 6;
 /// The oldest version in which a welcome describes the log to a restarted replica, a learner or a spare.
 inline constexpr std::uint8_t stream_version_with_branches = 6;
+/// The oldest version with records between the parts of a checkpoint, its progress, and the speed of a learner's disk.
+inline constexpr std::uint8_t stream_version_with_interleaving = 6;
 
 /// The oldest version with records of more than `effects_of_version_5_max` effects, appends as suffixes, the status
 /// `full`, and the refusal of a watch.

@@ -67,6 +67,23 @@ std::string remedy_for(std::string_view setting) {
   return "set both to the same number";
 }
 
+std::string cause_and_remedy(const event& abandoned) {
+  const std::string behind = "it fell more than " + std::to_string(abandoned.own) + " bytes behind (backlog_bytes_max)";
+  switch (abandoned.cause) {
+    case copy_failure::link_lost:
+      return "its connection ended, or the chain changed. If this repeats, check that node's log and the network";
+    case copy_failure::store_failed: return "the store of this replica failed. Repair the store";
+    case copy_failure::older_release:
+      return behind + ", and its older release takes no writes during a copy. Upgrade that node, or write less";
+    case copy_failure::slow_disk: return behind + ", and its disk is slow, full or hangs. Check that disk";
+    case copy_failure::stalled:
+      return behind + " while it did not answer. Check that machine, its disk and the network";
+    case copy_failure::none:
+    case copy_failure::outrun: break;
+  }
+  return behind + ", since the writes outran it. Write less, or give that node a faster network or machine";
+}
+
 }  // namespace
 
 void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
@@ -148,6 +165,10 @@ std::string explain(const event& what) {
   }
   if (what.what == event::kind::replica_lagging)
     return who + " keeps answering late: check the disk, the load and the network of its machine";
+  if (what.what == event::kind::copy_abandoned) {
+    return "the copy for " + who + " at " + to_string(what.at) + " was given up: " + cause_and_remedy(what) +
+           ". The chain tries again by itself";
+  }
   if (what.what != event::kind::value_refused) return {};
   const std::string size = what.own == 0 ? "" : " of " + std::to_string(what.own) + " bytes";
   return who + " closes the connection whenever it receives a value" + size +

@@ -166,5 +166,21 @@ TEST_CASE("items that no replica keeps in this order are refused", "[replication
   CHECK_FALSE(read_items{{part}}.found);
   CHECK_FALSE(read_items{{kept_whole{}}}.found);
   CHECK_FALSE(read_items{{kept_copied{}}}.found);
-  CHECK_FALSE(read_items{{kept_checkpoint{{1, 4}}, kept_record{put(5, "a", "1")}}}.found);
+  CHECK_FALSE(read_items{{kept_checkpoint{{1, 4}}, kept_record{put(6, "a", "1")}}}.found);
+}
+
+TEST_CASE("records between the parts of a checkpoint count once it is complete", "[replication][storage]") {
+  std::vector<kept_item> items{kept_checkpoint{{1, 4}}, kept_record{put(5, "a", "new")},
+                               kept_part{{}, {held("a", "old", 3), held("b", "new", 7)}},
+                               kept_record{put(6, "b", "old")}};
+  const read_items incomplete{items};
+  REQUIRE(incomplete.found);
+  CHECK(incomplete.found->base.is_none());
+  CHECK(objects_in(incomplete.into).empty());
+
+  items.emplace_back(kept_whole{});
+  const read_items complete{items};
+  REQUIRE(complete.found);
+  CHECK(complete.found->base.seq == 6);
+  CHECK(objects_in(complete.into) == objects{"a=new", "b=new"});
 }

@@ -8,6 +8,15 @@
 #include "output/event_text.hpp"
 
 namespace tool {
+namespace {
+
+std::string copy_outlook(const nlohmann::json& learner) {
+  const auto left = learner.value("remaining_s", nlohmann::json{});
+  return (left.is_number() ? ", about " + left.dump() + " s left" : "") +
+         (learner.value("slows_writes", false) ? ", and writes are slowed for it" : "");
+}
+
+}  // namespace
 
 std::string figures_text(const nlohmann::json& figures) {
   using output::field_text;
@@ -32,7 +41,17 @@ std::string writes_text(const nlohmann::json& status) {
 
 std::string copy_progress(const nlohmann::json& replica) {
   const auto received = replica.value("objects_received", std::uint64_t{0});
-  return received == 0 ? std::string{} : ", " + std::to_string(received) + " objects copied so far";
+  std::string text = received == 0 ? "" : ", " + std::to_string(received) + " objects copied so far";
+  if (const int percent = replica.value("copied_percent", 0); percent != 0)
+    text += " (" + std::to_string(percent) + " %" + copy_outlook(replica) + ")";
+  for (const nlohmann::json& one : replica.value("learners", nlohmann::json::array())) {
+    if (!one.value("connected", false)) continue;
+    text += one.value("has_checkpoint", false)
+                ? "; a learner lacks " + std::to_string(one.value("lag", std::uint64_t{0})) + " writes"
+                : "; a learner has " + std::to_string(one.value("copied_percent", 0)) + " % of the objects";
+    text += copy_outlook(one);
+  }
+  return text;
 }
 
 }  // namespace tool

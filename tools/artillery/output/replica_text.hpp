@@ -11,7 +11,7 @@ namespace tool {
 /// One element of `figures` in the agent's status, as a line.
 [[nodiscard]] std::string figures_text(const nlohmann::json& figures);
 
-/// What follows the role of a replica that is receiving a copy of the chain's objects; else empty.
+/// What follows the role of a replica that receives or sends a copy of the chain's objects; else empty.
 [[nodiscard]] std::string copy_progress(const nlohmann::json& replica);
 
 }  // namespace tool

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 #include "artillery/node/keys.hpp"
 #include "byte_json.hpp"
@@ -121,6 +122,10 @@ json figures_report(const std::vector<artillery::replica_figures>& all) {
   return rows;
 }
 
+json seconds_left(std::optional<artillery::duration> time) {
+  return time ? json(std::chrono::ceil<std::chrono::seconds>(*time).count()) : json(nullptr);
+}
+
 /// State of the replica, beyond the view.
 json replica_report(const artillery::replication::replica_status& replica) {
   using artillery::replication::tail_state;
@@ -129,6 +134,8 @@ json replica_report(const artillery::replication::replica_status& replica) {
             {"commit", replica.commit},
             {"dirty_objects", replica.dirty_objects},
             {"objects_received", replica.objects_received},
+            {"copied_percent", replica.copied},
+            {"remaining_s", seconds_left(replica.copy_remaining)},
             {"memory_bytes", replica.memory_bytes},
             {"window_bytes", replica.window_bytes},
             {"sessions", replica.sessions},
@@ -148,6 +155,8 @@ json replica_report(const artillery::replication::replica_status& replica) {
                                 {"has_checkpoint", one.has_checkpoint},
                                 {"copied_percent", one.copied},
                                 {"lag", one.lag},
+                                {"remaining_s", seconds_left(one.remaining)},
+                                {"slows_writes", one.slows_writes},
                                 {"reachable", one.reachable}});
   made["candidates"] = replicas_report(replica.candidates);
   return made;

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "artillery/clock.hpp"
+#include "base/state_hash.hpp"
+
+namespace artillery::replication {
+
+/// Slows the writers for a learner that works, but would never catch up. The tail then acknowledges three records for
+/// every four that the learner confirms. A late acknowledgement is always safe. Nobody waits for a learner that stalls.
+class write_throttle {
+public:
+  /// The state of the learner and the tail.
+  struct facts {
+    std::uint64_t commit = 0;    ///< of the tail
+    std::uint64_t position = 0;  ///< newest record that the learner has confirmed
+    std::uint64_t parts = 0;     ///< parts of a checkpoint that it has confirmed
+    bool is_awaited = false;     ///< records are in flight to it
+    bool is_healthy = false;     ///< its disk is fast, and it accepts connections
+    bool falls_behind = false;   ///< begins the throttling
+    bool has_recovered = false;  ///< ends it
+    bool is_near = false;        ///< near enough for a promotion
+  };
+
+  /// `stall_after`: the longest time for which writers wait for a learner that confirms nothing.
+  void update(const facts& seen, duration stall_after, time_point now) noexcept;
+
+  /// Returns the newest record that may be acknowledged. Nothing if there is no limit.
+  [[nodiscard]] std::optional<std::uint64_t> limit() const noexcept { return limit_; }
+  [[nodiscard]] bool has_stalled(time_point now) const noexcept { return now < suspended_until_; }
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  void watch_progress(const facts& seen, duration stall_after, time_point now) noexcept;
+  void release_to_idle_learner(std::uint64_t commit, time_point now) noexcept;
+
+  facts before_;
+  bool is_needed_ = false;
+  std::optional<std::uint64_t> limit_;
+  std::optional<time_point> deadline_;
+  std::optional<time_point> ends_at_;  // for good, since the learner is near and still not promoted
+  time_point progress_at_{};
+  time_point suspended_until_ = time_point::min();
+  time_point release_at_ = time_point::min();
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,50 @@
+#include "replication/views/write_throttle.hpp"
+
+#include <chrono>
+#include <cstdint>
+
+#include "catch.hpp"
+
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A healthy learner that lacks 1,000 records.
+struct throttled_learner {
+  throttled_learner() { confirms(0, 0ms); }
+  void confirms(std::uint64_t records, artillery::duration after) {
+    seen.position += records;
+    now += after;
+    throttle.update(seen, 200ms, now);
+  }
+
+  artillery::replication::write_throttle throttle;
+  artillery::replication::write_throttle::facts seen{.commit = 1000, .is_healthy = true, .falls_behind = true};
+  artillery::time_point now{1h};
+};
+
+}  // namespace
+
+TEST_CASE("writers get three records for every four that a lagging learner confirms", "[replication][learners]") {
+  throttled_learner learner;
+  for (int i = 0; i < 100; ++i) learner.confirms(1, 10ms);
+  CHECK(learner.throttle.limit() == 1075U);
+}
+
+TEST_CASE("a learner that is stopped for 0.9 s of each second slows no writer", "[replication][learners]") {
+  throttled_learner learner;
+  learner.confirms(0, 900ms);
+  for (int tick = 0; tick < 500; ++tick) {
+    learner.confirms(tick % 100 < 10 ? 4 : 0, 10ms);
+    REQUIRE_FALSE(learner.throttle.limit());
+  }
+}
+
+TEST_CASE("a learner that has caught up and is not promoted stops slowing the writers", "[replication][learners]") {
+  throttled_learner learner;
+  learner.seen.is_near = true;
+  for (int i = 0; i < 50; ++i) learner.confirms(1, 100ms);
+  CHECK(learner.throttle.limit());
+  learner.confirms(1, 100ms);
+  CHECK_FALSE(learner.throttle.limit());
+}
