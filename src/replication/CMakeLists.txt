@@ -20,11 +20,12 @@ artillery_library(replication
     register/register_codec.cpp register/register_core.cpp register/register_message.cpp register/voter_census.cpp
     register/voter_change_procedure.cpp register/voter_monitor.cpp register/voter_state.cpp register/voter_survey.cpp
     storage/backup_codec.cpp storage/disk_problem.cpp storage/kept_codec.cpp storage/replay.cpp storage/saved_data.cpp
-    storage/segment.cpp
+    storage/record_scan.cpp storage/segment.cpp
     store/check_readers.cpp store/check_store.cpp store/engine_buffer.cpp store/engine_queue.cpp store/engine_store.cpp
     store/guarded_store.cpp store/memory_store.cpp store/sorted_records.cpp
     views/authority_calls.cpp views/authority_client.cpp views/backlog.cpp views/catch_up.cpp views/chain_restart.cpp
     views/checkpoint.cpp views/epoch_layout.cpp views/health_monitor.cpp views/join_requests.cpp views/joiner.cpp
+    views/disk_feed.cpp
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
     views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
@@ -37,7 +38,7 @@ artillery_library(replication
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
     storage/io/interrupted_copy.cpp storage/io/log_queue.cpp storage/io/log_reader.cpp storage/io/log_writer.cpp
-    storage/io/saved_data.cpp storage/io/stored_log.cpp
+    storage/io/live_log.cpp storage/io/saved_data.cpp storage/io/stored_log.cpp
   LINKS base net)
 # This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

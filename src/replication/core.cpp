@@ -261,7 +261,8 @@ void core::handle_append(const connection& from, const bytes& frame, const repli
     if (i == prefetched && step.direct != nullptr) prefetched += step.direct->prefetch(std::span{*records}.subspan(i));
     record& next = (*records)[i];
     if (is_again_ && next.seq <= log().last_seq()) continue;  // taken before the store failed
-    if (!ledger_.admit(next, step)) return damaged(from, step);
+    // A learner may lack the value that a suffix was made for: see `disk_feed::take`.
+    if (!ledger_.admit(next, step)) return feeds_me && has_appends(next) ? drop(from, step) : damaged(from, step);
     // R4: take only the very next record, from the predecessor, in this epoch. Missing records are sent again over a
     // new link.
     if (mutant(mutation::no_seq_check)) next.seq = log().last_seq() + 1;
@@ -1261,6 +1262,11 @@ void core::copy_failed(copy_id which, const step_context& given) {
   if (persistence_.awaits(which)) return persistence_.abandon_copy();
   if (backup_.awaits(which)) return end_backup(errc::store_failed, given);
   if (learner_feed* const feed = feeds_.awaiting(which)) expel(*feed, copy_failure::store_failed, make_step(given));
+}
+
+void core::log_read(copy_id which, log_batch result) {
+  const auto feed = std::ranges::find_if(feeds_, [which](const learner_feed& f) { return f.disk.awaits(which); });
+  if (feed != feeds_.end()) feed->disk.take(std::move(result));
 }
 
 // --- the state ---

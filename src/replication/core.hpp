@@ -94,6 +94,8 @@ public:
   void copied(copy_id which, copied_range result);
   /// The copy failed. The learner begins anew after a pause.
   void copy_failed(copy_id which, const step_context& given);
+  /// Passes the result of `core_effects::read_log`.
+  void log_read(copy_id which, log_batch result);
   /// Processes the frames that the store could not take before.
   void store_ready(const step_context& given);
   /// Prevents this replica from joining again once it is dropped. It still confirms to the tail that it was dropped.

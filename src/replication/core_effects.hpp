@@ -11,6 +11,7 @@
 #include "artillery/replication/types.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/model/query.hpp"
+#include "replication/storage/log_batch.hpp"
 #include "replication/store/direct_store.hpp"
 #include "replication/views/view_authority.hpp"
 
@@ -52,6 +53,8 @@ public:
   virtual void backup_failed(std::error_code /*why*/) {}
   /// Copies objects of the store, as they are at this call. `core::copied` follows as a later input.
   virtual void copy(const copy_request& /*what*/) {}
+  /// Reads records from the log on disk. `core::log_read` follows as a later input. Returns false if there is no log.
+  [[nodiscard]] virtual bool read_log(const log_request& /*what*/) { return false; }
   /// Only with `storage::engine`: makes everything durable that is committed now. `core::copied` follows as a later
   /// input, without objects.
   virtual void sync_engine(copy_id /*which*/) {}

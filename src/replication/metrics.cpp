@@ -53,6 +53,7 @@ constexpr std::array replica_rows{std::to_array<detail::metric_row<replica_count
     {"replication.learners_expelled", &replica_counters::learners_expelled,
      "Learners that this replica dropped as tail"},
     {"replication.checkpoints", &replica_counters::checkpoints, "Snapshots sent to learners"},
+    {"replication.records_from_disk", &replica_counters::records_from_disk, "Records sent to learners from the disk"},
     {"replication.malformed", &replica_counters::malformed, "Frames that were invalid or out of order"},
     {"replication.checksum_mismatches", &replica_counters::checksum_mismatches, "Values that were damaged in transit"},
     {"replication.store_failures", &replica_counters::store_failures, "Exceptions that the store threw"},

@@ -97,6 +97,7 @@ enum class mutation : std::uint8_t {
   serves_before_checkpoint,     ///< a new tail answers before it has committed what its checkpoint brought
   restarts_any_view,            ///< a restart that was requested for the replicas of one view replaces a later view
   shorter_log_restarts,         ///< R14: the first replica of the view restarts the chain without comparing logs
+  disk_continues_any_log,       ///< R4: the tail sends records from its disk without comparing the learner's last one
   erases_unshared_data,         ///< R15: a learner erases committed records that the chain lacks
   takes_foreign_position,       ///< a watch accepts a position of another history
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
@@ -135,6 +136,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::accuses_without_witness:
     case mutation::believes_own_links:
     case mutation::counts_any_disk:
+    case mutation::disk_continues_any_log:
     case mutation::early_before_adoption:
     case mutation::erases_unshared_data:
     case mutation::forced_knows_all_readers:

@@ -4,6 +4,7 @@
 #include "fuzz/stored_groups.hpp"
 #include "fuzz/targets.hpp"
 #include "replication/storage/io/interrupted_copy.hpp"
+#include "replication/storage/io/live_log.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
 #include "replication/storage/simulated_files.hpp"
@@ -64,11 +65,25 @@ found_log read_log(tests::simulated_files& files, replication::needed_segments& 
   return found;
 }
 
+void follow_live_log(tests::simulated_files& files) {
+  replication::log_request asked{.after = {1, 1}, .upto = 100};
+  for (bool has_gap = false; !has_gap && asked.after.seq < asked.upto;) {
+    const replication::log_batch batch = replication::read_live_log(files, asked);
+    for (const replication::record& each : batch.records) {
+      check(each.seq == asked.after.seq + 1, "a learner gets the records of a log without gaps");
+      asked.after = each.version();
+    }
+    asked.from = batch.next;
+    has_gap = batch.gap != replication::log_gap::none;
+  }
+}
+
 void run_chain_log(bytes_view data) {
   replication::segment_header ignored;
   static_cast<void>(replication::decode_segment_header(data, ignored));
   tests::simulated_disk disk = disk_with(data);
   tests::simulated_files files{disk};
+  follow_live_log(files);
   replication::needed_segments needed;
   const found_log before = read_log(files, needed);
   if (!before.data) return;

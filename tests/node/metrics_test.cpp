@@ -114,6 +114,7 @@ constexpr std::array released_names{std::to_array<std::string_view>({"node.runni
                                                                      "replication.learners_promoted",
                                                                      "replication.learners_expelled",
                                                                      "replication.checkpoints",
+                                                                     "replication.records_from_disk",
                                                                      "replication.malformed",
                                                                      "replication.checksum_mismatches",
                                                                      "replication.store_failures",

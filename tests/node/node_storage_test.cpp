@@ -1,7 +1,9 @@
 // Tests that nodes with directories have the chain's data again after a restart.
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -61,6 +63,32 @@ TEST_CASE("each replica logs only what is appended, and has the whole value afte
   }
   three = {&of.start("a", 3), &of.start("b", 3), &of.start("c", 3)};
   for (watched* one : three) CHECK(of.read(*one, "k") == whole);
+}
+
+TEST_CASE("a node that missed more than the others keep in memory gets it from a disk", "[node][storage]") {
+  storing_nodes of;
+  std::vector<watched*> three;
+  for (const char* name : {"a", "b", "c"}) three.push_back(&of.start(name, 3));
+  of.put(*three[0], "k", "v");
+  of.kill(*three[2]);
+  const std::string value(500'000, 'x');
+  for (int i = 0; i < 30; ++i) of.put(*three[0], "k" + std::to_string(i), value);
+  for (watched* one : {three[0], three[1]}) of.kill(*one);
+  three = {&of.start("a", 3), &of.start("b", 3), &of.start("c", 3)};
+  REQUIRE(of.all.until(
+      [&] {
+        return three[2]->node->status().replica.role != replication::role::none &&
+               three[2]->node->status().replica.commit > 30;
+      },
+      30s));
+  CHECK(of.read(*three[2], "k0") == value);
+  std::uint64_t from_disk = 0;
+  for (const watched* one : three) {
+    one->node->metrics([&](std::string_view name, std::uint64_t count) {
+      if (name == "replication.records_from_disk") from_disk += count;
+    });
+  }
+  CHECK(from_disk >= 10);
 }
 
 TEST_CASE("a node whose data on disk was damaged sets it aside, and gets a copy from the chain", "[node][storage]") {

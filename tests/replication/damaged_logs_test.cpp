@@ -236,6 +236,7 @@ TEST_CASE("a copy that is merely old is replaced without an alarm", "[replicatio
   }
   REQUIRE(chain.becomes({0}));
   chain.put("k", "2");
+  chain.disk(0).on_read = [](auto& batch) { batch.gap = artillery::replication::log_gap::compacted; };
   chain.restart(2);
   REQUIRE(chain.becomes({0, 2}));
   CHECK(chain.replica(0).core().counters().checkpoints == 1);

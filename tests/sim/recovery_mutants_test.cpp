@@ -36,6 +36,24 @@ std::vector<std::string> set_aside_by_late_replica() {
   return chain.set_aside(1);
 }
 
+/// A head returns with a write that the chain never received. The tail has the record in its place only on disk.
+std::string read_at_former_head() {
+  chain_on_disks chain{2, chain_on_disks::engines::never,
+                       [](std::size_t, auto& config, auto&) { config.backlog_bytes_max = 1; }};
+  chain.disk(1).stop_copying();
+  chain.write_and_rest({"1"});
+  chain.crash(1);
+  chain.begin_put("k", "lost", std::chrono::milliseconds{10});
+  chain.world.run_for(std::chrono::milliseconds{20});
+  chain.crash(0);
+  chain.restart(1);
+  REQUIRE(chain.becomes({1}));
+  for (const char* key : {"a", "b", "c"}) chain.put(key, "value");
+  chain.restart(0);
+  REQUIRE(chain.becomes({1, 0}));
+  return chain.read("k", 0);
+}
+
 std::error_code watch_after_other_chain() {
   chain_on_disks chain{1};
   chain.write_and_rest({"1", "2"});
@@ -54,6 +72,12 @@ TEST_CASE("mutant: a learner that sets nothing aside erases the last copy of a w
   CHECK(set_aside_by_late_replica() == std::vector<std::string>{"2"});
   const planting mistake{artillery::replication::mutation::erases_unshared_data};
   CHECK(set_aside_by_late_replica().empty());
+}
+
+TEST_CASE("mutant: a tail continues another log from its disk", "[sim][views][mutants]") {
+  CHECK(read_at_former_head() == "1");
+  const planting mistake{artillery::replication::mutation::disk_continues_any_log};
+  CHECK(read_at_former_head() == "lost");
 }
 
 TEST_CASE("mutant: a watch continues from the position of another chain", "[sim][views][mutants]") {

@@ -54,6 +54,7 @@ struct replica_counters {
   std::uint64_t watches_compacted = 0;    ///< watches that needed changes that were no longer kept
   std::uint64_t expired_objects = 0;      ///< objects that this replica erased as head, since their lifetime was over
   std::uint64_t refused_requests = 0;     ///< transactions and commands that ended with an error at this head
+  std::uint64_t records_from_disk = 0;    ///< records that this replica, as tail, sent to learners from its log on disk
   /// Reads, requests for the watermark, watches and backups that waited for the renewal of a lease.
   std::uint64_t lease_waits = 0;
   std::uint64_t slow_replicas = 0;        ///< times that this replica proposed a view without one that fell behind

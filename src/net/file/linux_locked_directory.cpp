@@ -89,6 +89,15 @@ std::error_code locked_directory::open_to_read(const std::string& path) {
   return {};
 }
 
+std::error_code locked_directory::open_unlocked(const std::string& path) {
+  locked_directory opened;
+  opened.handle_ = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (opened.handle_ < 0) return last_file_error();
+  opened.path_ = path;
+  *this = std::move(opened);
+  return {};
+}
+
 std::error_code locked_directory::read(const std::string& name, std::size_t size_max,
                                        std::vector<std::byte>& into) const {
   return read_file(handle_, name, size_max, into);

@@ -285,4 +285,11 @@ std::error_code open_log_files_to_read(const std::string& path, std::unique_ptr<
   return {};
 }
 
+std::error_code open_own_log_files(const std::string& path, std::unique_ptr<log_files>& into) {
+  locked_directory directory;
+  if (const auto error = directory.open_unlocked(path)) return error;
+  into = std::make_unique<linux_log_files>(std::move(directory));
+  return {};
+}
+
 }  // namespace artillery::net

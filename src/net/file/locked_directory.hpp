@@ -40,6 +40,8 @@ public:
   /// Opens an existing directory, which may be read-only, and changes nothing in it. Fails as `open` does if the
   /// directory is locked. Until this object ends, `open` fails for others, but `open_to_read` does not.
   [[nodiscard]] std::error_code open_to_read(const std::string& path);
+  /// Opens a directory for reading, without a lock. Another object of this process must hold the lock.
+  [[nodiscard]] std::error_code open_unlocked(const std::string& path);
   [[nodiscard]] bool is_open() const noexcept { return handle_ >= 0; }
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   /// Returns the descriptor of the directory, for files that are not replaced as a whole.

@@ -68,5 +68,7 @@ protected:
 /// Opens a directory only for `list` and `read`, and changes nothing in it. Fails as `locked_directory::open_to_read`
 /// does.
 [[nodiscard]] std::error_code open_log_files_to_read(const std::string& path, std::unique_ptr<log_files>& into);
+/// Opens a directory that this process has locked, only for `list` and `read` on another thread.
+[[nodiscard]] std::error_code open_own_log_files(const std::string& path, std::unique_ptr<log_files>& into);
 
 }  // namespace artillery::net

@@ -42,6 +42,7 @@ bool ledger::admit(record& next, const replica_step& step) {
         before.checksum = detail::crc32c(*before.value);
       }
       if (!make_whole(effect, before, appends_)) return false;
+      if (before.version.seq >= next.seq) effect.kept = 0;  // the disk may lack the former value, too
     } else if (effect.what == object_effect::kind::put && detail::crc32c(effect.value) != effect.checksum) {
       return false;
     }

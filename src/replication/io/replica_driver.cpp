@@ -8,9 +8,11 @@
 #include <variant>
 
 #include "base/entropy.hpp"
+#include "net/detached_calls.hpp"
 #include "net/shortage.hpp"
 #include "replication/deadline.hpp"
 #include "replication/metrics.hpp"
+#include "replication/storage/io/live_log.hpp"
 #include "replication/storage/io/saved_data.hpp"
 #include "replication/views/authority_calls.hpp"
 
@@ -262,6 +264,7 @@ std::error_code replica_driver::on_start() {
   if (!has_disk()) return listen();
   // After an error, `listen` tries again, and reports it.
   if (has_authority_ && !listen_streams(options_.listen)) reading_.emplace(config_, clock::now());
+  reads_since_ = clock::now();
   read_disk();
   return {};
 }
@@ -614,6 +617,8 @@ void replica_driver::restore_records(std::vector<record> all, std::size_t next) 
   if (!step([&](core& c, const step_context& at) { c.restore_records(std::move(part), at); })) return;
   if (end == all.size()) {
     step([](core& c, const step_context& at) { c.end_restore(at); });
+    const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock::now() - reads_since_);
+    log(log_level::info, "has read the log in " + options_.directory + " in " + std::to_string(took.count()) + " ms");
     return has_data();
   }
   disk_.track_restore(end, all.size());
@@ -628,6 +633,24 @@ void replica_driver::has_data() {
   if (engine_.only_in_engine().seq != 0)
     step([this](core& c, const step_context&) { c.found_in_engine(engine_.only_in_engine()); });
   if (const auto error = listen()) stop(error);
+}
+
+/// Reads on another thread than the one that writes, so that no sync waits for it.
+bool replica_driver::read_log(const log_request& what) {
+  if (!has_disk()) return false;
+  const auto batch = std::make_shared<log_batch>(  // this stays if reading throws
+      log_batch{.gap = log_gap::damaged, .error = std::make_error_code(std::errc::not_enough_memory)});
+  const auto deliver = [batch, which = what.which](replica_driver& self) {
+    if (batch->gap != log_gap::none) {
+      self.log(batch->gap == log_gap::damaged ? log_level::warning : log_level::info,
+               explain_gap(*batch, self.options_.directory));
+    }
+    batch->copy_bytes = self.store_.copy_bytes();
+    self.step([&](core& c, const step_context& /*at*/) { c.log_read(which, std::move(*batch)); });
+  };
+  return !net::detached_calls::run(
+      executor(), [batch, what, path = options_.directory] { *batch = read_live_log(path, what); },
+      [weak = weak_from_this(), deliver] { post_while_in_use(weak, deliver); });
 }
 
 void replica_driver::keep(const kept_item& what) {

@@ -87,6 +87,7 @@ private:
     void ask(const authority_question& question) override { owner_.put_to_authority(question); }
     void keep(const kept_item& what) override { owner_.keep(what); }
     void copy(const copy_request& what) override { owner_.asked_for_copy(what); }
+    bool read_log(const log_request& what) override { return owner_.read_log(what); }
     void sync_engine(copy_id which) override { owner_.sync_engine(which); }
     void back_up(const kept_item& what) override {
       if (owner_.backup_ != nullptr) owner_.backup_->add(what, owner_.store_.objects());
@@ -165,6 +166,7 @@ private:
   void check_alarms(time_point now);
   void restore_records(std::vector<record> all, std::size_t next);
   void has_data();
+  [[nodiscard]] bool read_log(const log_request& what);
   void keep(const kept_item& what);
   void disk_synced(std::uint64_t items);
   void disk_failed(const disk_problem& problem);
@@ -216,6 +218,7 @@ private:
 
   // used only on the strand
   time_point reports_limit_at_{};  // the earliest time to log that `clients_max` is reached
+  time_point reads_since_{};       // when it began to read its disk
   sink sink_;
   net::event_queue<event> events_;
   pending_operations<change_signature> changes_;

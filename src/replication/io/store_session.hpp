@@ -63,6 +63,11 @@ public:
   void copy_next(std::uint64_t watermark, std::function<void(copy_id, copy_result)> done);
 
   [[nodiscard]] std::size_t size() const { return is_loading_ ? 0 : objects_.size(); }
+  /// Estimated size of a checkpoint. Nothing for a user's store.
+  [[nodiscard]] std::optional<std::uint64_t> copy_bytes() const noexcept {
+    constexpr std::uint64_t object_overhead = 16;
+    return own_ == nullptr ? std::nullopt : std::optional{own_->bytes_held() + object_overhead * own_->size()};
+  }
   [[nodiscard]] std::uint64_t failures() const noexcept { return failures_.load(std::memory_order_relaxed); }
   void add_to(replica_status& status) const;
 

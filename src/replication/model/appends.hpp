@@ -8,7 +8,7 @@
 
 // A record in memory has the whole value after an append. The successor and the disk get only the *suffix*, and add the
 // former value themselves. Whoever may lack exactly that value gets the whole one: a learner, a backup, a log beside an
-// engine or a copy, and an older release.
+// engine or a copy, and an older release. Only `disk_feed` sends suffixes to a learner, since the disk has no more.
 
 namespace artillery::replication {
 

@@ -11,6 +11,7 @@
 #include "artillery/replication/types.hpp"
 #include "replication/chain/links.hpp"
 #include "replication/views/checkpoint.hpp"
+#include "replication/views/disk_feed.hpp"
 #include "replication/views/erased_keys.hpp"
 #include "replication/views/lag_meter.hpp"
 #include "replication/views/progress_estimate.hpp"
@@ -23,6 +24,7 @@ namespace artillery::replication {
 struct learner_feed {
   enum class phase : std::uint8_t {
     away,        // no stream, or its position is not known yet
+    from_disk,   // is receiving records from the log on disk
     waits,       // needs a checkpoint, which begins when all records held here are committed
     checkpoint,  // is receiving a checkpoint, and committed records between its parts
     records      // holds everything up to `position`
@@ -50,6 +52,8 @@ struct learner_feed {
   // the way from the tail to the learner, which opened the stream above
   outgoing_link path{};     // until the learner has answered
   bool is_reached = false;  // it has answered at its address
+
+  disk_feed disk{};
 
   // a checkpoint
   std::deque<session_row> sessions;  // still to be sent
@@ -125,6 +129,7 @@ struct learner_feed {
              .stood = stood,
              .path = path,
              .is_reached = is_reached,
+             .disk = disk.after_loss(),
              .sessions = {},
              .next_from = {},
              .objects = {},

@@ -29,10 +29,11 @@ bool has_large_record(const log& records, std::uint64_t seq, std::uint8_t speaks
 }
 
 /// Decides how a learner that has just connected continues. If all that it lacks is in memory here, these records
-/// follow. Otherwise the learner begins anew.
+/// follow. Otherwise they come from the disk, or the learner begins anew.
 void place_learner(learner_feed& feed, const learner_position& stands, const ledger& data) {
   if (!data.log().can_continue(stands.last) || has_large_record(data.log(), stands.last.seq, feed.version)) {
-    feed.state = learner_feed::phase::waits;
+    const bool tries_disk = feed.disk.begin(stands.last, feed.version, data.log());
+    feed.state = tries_disk ? learner_feed::phase::from_disk : learner_feed::phase::waits;
     feed.position = 0;
     return;
   }
@@ -40,6 +41,15 @@ void place_learner(learner_feed& feed, const learner_position& stands, const led
   feed.sent = stands.last.seq;
   feed.position = stands.last.seq;
   feed.synced = stands.synced;
+}
+
+void send_from_disk(learner_feed& feed, const ledger& data, copy_id& next_copy, const replica_step& step) {
+  const disk_feed::outcome next = feed.disk.send(feed.stream, data.log(), next_copy, step);
+  if (next == disk_feed::outcome::needs_checkpoint) feed.state = learner_feed::phase::waits;
+  if (next != disk_feed::outcome::reached_memory) return;
+  feed.state = learner_feed::phase::records;
+  feed.sent = feed.disk.sent();
+  feed.position = feed.disk.confirmed();
 }
 
 void send_checkpoint_base(learner_feed& feed, const ledger& data, const replica_step& step) {
@@ -247,6 +257,7 @@ bool learner_feeds::on_position(std::uint64_t stream, const learner_position& po
   if (feed == feeds_.end() || position.parts > feed->parts_sent) return false;
   feed->parts_taken = position.parts;
   feed->has_fast_disk = position.has_fast_disk;
+  if (feed->state == learner_feed::phase::from_disk) return feed->disk.confirm(position.last.seq);
   if (feed->state == learner_feed::phase::away) {
     place_learner(*feed, position, data);
     return true;
@@ -261,6 +272,7 @@ bool learner_feeds::on_position(std::uint64_t stream, const learner_position& po
 
 bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
                                 const replica_step& step) {
+  if (feed.state == learner_feed::phase::from_disk && !feed.congested) send_from_disk(feed, data, next_copy, step);
   const bool is_settled = data.log().empty() || step.place.waits_for_disks();
   try {
     if (feed.state == learner_feed::phase::waits && tail_commits && is_settled) send_checkpoint_base(feed, data, step);
@@ -355,6 +367,10 @@ void learner_feeds::describe(replica_status& into, const ledger& data) const {
     const bool is_reached = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) == 0;
     into.learners.push_back({feed.id, feed.stream != 0, feed.is_fed(), lag, feed.copied(), is_reached,
                              feed.progress.remaining(), feed.throttle.limit().has_value()});
+    if (feed.state != learner_feed::phase::from_disk) continue;
+    into.learners.back().has_checkpoint = true;
+    into.learners.back().copied = 100;
+    into.learners.back().lag = data.log().last_seq() - feed.disk.confirmed();
   }
 }
 
@@ -374,6 +390,7 @@ void learner_feeds::hash(detail::state_hash& into, time_point now) const {
         .add(feed.is_reached);
     into.add(feed.erased.weight()).add(feed.is_saturated);
     feed.throttle.hash(into, now);
+    feed.disk.hash(into);
     if (!feed.is_reached) feed.path.hash(into, now);
   }
 }

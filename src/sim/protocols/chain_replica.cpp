@@ -51,6 +51,11 @@ public:
   void back_up(const kept_item& what) override { replica_.backup_->take(what); }
   void backup_failed(std::error_code /*why*/) override { replica_.backup_->fail(); }
   void copy(const copy_request& what) override { replica_.begin_copy(what, asked_at_); }
+  bool read_log(const log_request& what) override {
+    if (!replica_.callers_.disk || replica_.driving_.is_older) return false;
+    replica_.log_reads_.emplace(asked_at_ + replica_.copy_takes() + duration{1}, what);
+    return true;
+  }
   time_point sample_clock() override { return sampled_; }
 
 private:
@@ -209,6 +214,7 @@ void replica_program::expire(time_point now, network_effects& out) {
   step_reads(now);
   if (callers_.disk) step_disk(now, out);
   step_copies(now, out);
+  step_log_reads(now, out);
   settle_store(now, out);
   step_engine(now, out);
   if (adopt_at_ && *adopt_at_ <= now) {
@@ -254,6 +260,14 @@ void replica_program::step_copies(time_point now, network_effects& out) {
       core_.copy_failed(part.which, at);
     });
     begin_next_copy(now);
+    after_input(now, out);
+  }
+}
+
+void replica_program::step_log_reads(time_point now, network_effects& out) {
+  while (!log_reads_.empty() && log_reads_.begin()->first <= now) {
+    const log_request asked = log_reads_.extract(log_reads_.begin()).mapped();
+    step(now, out, [&](const step_context& /*at*/) { core_.log_read(asked.which, callers_.disk->read_log(asked)); });
     after_input(now, out);
   }
 }
@@ -394,6 +408,7 @@ std::optional<time_point> replica_program::next_deadline() const {
   for (const auto& other : {adopt_at_, read_at_, flush_at_, local_reads_.next_deadline()}) {
     if (other) next = next ? std::min(*next, *other) : other;
   }
+  if (!log_reads_.empty()) next = earlier_of(next, log_reads_.begin()->first);
   for (const copied_part& part : copies_) next = next ? std::min(*next, part.ends) : part.ends;
   if (const auto due = doubtful_ ? doubtful_->next_settling() : std::nullopt) next = next ? std::min(*next, *due) : due;
   const auto ends = callers_.disk ? callers_.disk->next_end() : std::nullopt;

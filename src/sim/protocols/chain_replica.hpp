@@ -135,6 +135,7 @@ private:
   void adopt(time_point now, network_effects& out);
   void step_disk(time_point now, network_effects& out);
   void step_copies(time_point now, network_effects& out);
+  void step_log_reads(time_point now, network_effects& out);
   void begin_copy(const replication::copy_request& what, time_point now);
   void begin_next_copy(time_point now);
   void settle_store(time_point now, network_effects& out);
@@ -170,6 +171,7 @@ private:
   std::deque<replication::copy_request> asked_copies_;  // requested copies that wait for it
   std::unique_ptr<replication::published> published_ = std::make_unique<replication::published>();
   local_reads local_reads_;
+  std::multimap<time_point, replication::log_request> log_reads_;  // in progress, by their ends
   std::optional<time_point> adopt_at_;
   std::optional<time_point> read_at_;  ///< when the disk is read
   std::optional<replication::reading_replica> reading_;

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/assert.hpp"
+#include "replication/storage/record_scan.hpp"
 #include "replication/storage/replay.hpp"
 #include "sim/protocols/chain_store.hpp"
 
@@ -68,6 +69,26 @@ std::uint64_t replica_disk::synced(time_point now) {
     settle(items_[certain_].what);
   }
   return ended - of_process_;
+}
+
+log_batch replica_disk::read_log(const log_request& what) const {
+  constexpr std::size_t items_at_once = 16;
+  std::size_t oldest = 0;
+  for (std::size_t index = 0, copy_begins = 0; index < certain_; ++index) {
+    const kept_item& item = items_[index].what;
+    if (std::holds_alternative<kept_nothing>(item) || std::holds_alternative<kept_checkpoint>(item)) oldest = index;
+    if (std::holds_alternative<kept_copy>(item)) copy_begins = index;
+    if (std::holds_alternative<kept_copied>(item)) oldest = copy_begins;
+  }
+  std::size_t next = what.from.segment == 0 ? oldest : static_cast<std::size_t>(what.from.offset);
+  if (next < oldest) return {.gap = log_gap::compacted};
+  record_scan scan{what};
+  const std::size_t end = std::min(certain_, next + items_at_once);
+  while (next < end && !scan.is_done() && !scan.is_full()) scan.add(items_[next++].what);
+  if (next >= certain_) scan.end_of_log();
+  log_batch batch = scan.finish(1, next);
+  if (on_read) on_read(batch);
+  return batch;
 }
 
 void replica_disk::crash() {

@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "artillery/clock.hpp"
 #include "base/random.hpp"
 #include "replication/chain/durability.hpp"
+#include "replication/storage/log_batch.hpp"
 #include "sim/protocols/simulated_engine.hpp"
 
 namespace artillery::sim {
@@ -49,6 +52,12 @@ public:
   [[nodiscard]] bool wants_copy() const noexcept { return items_.size() >= copy_at_; }
   /// Returns how many items of this process are durable by now.
   std::uint64_t synced(time_point now);
+  /// The process begins no further copy.
+  void stop_copying() noexcept { copy_at_ = std::numeric_limits<std::size_t>::max(); }
+  /// Reads a few durable items. Those before the last complete copy count as deleted.
+  [[nodiscard]] replication::log_batch read_log(const replication::log_request& what) const;
+  /// If set, it may change each result of `read_log`.
+  std::function<void(replication::log_batch&)> on_read;
 
   /// Engine that keeps the objects of the replica on the same disk. Null: the replica keeps them itself.
   [[nodiscard]] const std::shared_ptr<simulated_engine>& engine() const noexcept { return engine_.objects; }

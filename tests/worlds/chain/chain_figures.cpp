@@ -37,6 +37,7 @@ void chain_figures::count(const replica_program& ended) {
   sum_.freezes += c.freezes;
   sum_.learners_promoted += c.learners_promoted;
   sum_.checkpoints += c.checkpoints;
+  sum_.records_from_disk += c.records_from_disk;
   sum_.forwarded_writes += c.forwarded_writes;
   needless_questions_ += ended.needless_questions();
   tried_ += ended.tried();
@@ -103,6 +104,7 @@ std::vector<std::pair<std::string, std::uint64_t>> chain_figures::all(const hist
                                                          {"freezes", sum_.freezes},
                                                          {"learners_promoted", sum_.learners_promoted},
                                                          {"checkpoints", sum_.checkpoints},
+                                                         {"records_from_disk", sum_.records_from_disk},
                                                          {"events", world.events}};
   for (std::size_t kind = 1; kind < fault_event::kinds; ++kind) {
     all.emplace_back("struck_by_" + std::string{fault_event::kind_names[kind]}, struck[kind]);

@@ -69,8 +69,10 @@ void simulated_modules::start_replica() {
   if (register_ != nullptr) callers.seat = authority_seat{at, ask, [](std::uint64_t drawn) { return drawn; }};
   replica_driving driving;
   driving.adopt_delay = std::chrono::hours{24};  // the node adopts the view of a chain of its own
-  replica_ = std::make_shared<replica_program>(detail::replica_config_of(config_, incarnation), replication::view{},
-                                               random_.next(), driving, std::move(callers));
+  replication::replica_config config = detail::replica_config_of(config_, incarnation);
+  const std::uint64_t seed = random_.next();
+  if (has_log && seed % 2 == 0) config.backlog_bytes_max = 8192;  // learners then need the log on disk
+  replica_ = std::make_shared<replica_program>(config, replication::view{}, seed, driving, std::move(callers));
   hosts_.run(at, replica_, detours_);
   if (register_ != nullptr || !restarts) return;
   const auto restore = [&](replication::core& core, const replication::step_context& step) {
