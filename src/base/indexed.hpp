@@ -49,7 +49,7 @@ public:
   /// Adds a row. Its key must not be in the table yet. Invalidates pointers to rows.
   Row& insert(const Row& row) { return insert(Row{row}); }
   Row& insert(Row&& row) {
-    if ((rows_.size() + 1) * 2 > slots_.size()) grow();
+    if ((rows_.size() + 1) * 2 > slots_.size()) rebuild(slots_.empty() ? 16 : slots_.size() * 2);
     rows_.push_back(std::move(row));
     place(static_cast<std::uint32_t>(rows_.size()));
     return rows_.back();
@@ -70,6 +70,13 @@ public:
     }
     rows_.pop_back();
     return true;
+  }
+
+  /// Frees memory if most rows were removed. Invalidates pointers to rows.
+  void shrink() {
+    if (slots_.size() <= 64 || rows_.size() * 16 > slots_.size()) return;
+    rows_.shrink_to_fit();
+    rebuild(slots_.size() / 4);
   }
 
   void clear() noexcept {
@@ -97,8 +104,8 @@ private:
     while (slots_[slot] != 0) slot = (slot + 1) & (slots_.size() - 1);
     slots_[slot] = position;
   }
-  void grow() {
-    slots_.assign(slots_.empty() ? 16 : slots_.size() * 2, 0);
+  void rebuild(std::size_t slots) {
+    slots_ = std::vector<std::uint32_t>(slots);
     for (std::uint32_t position = 1; position <= rows_.size(); ++position) place(position);
   }
   void vacate(std::size_t slot) noexcept {

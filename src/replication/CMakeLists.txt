@@ -22,7 +22,7 @@ artillery_library(replication
     storage/backup_codec.cpp storage/disk_problem.cpp storage/kept_codec.cpp storage/replay.cpp storage/saved_data.cpp
     storage/record_scan.cpp storage/segment.cpp
     store/check_readers.cpp store/check_store.cpp store/engine_buffer.cpp store/engine_queue.cpp store/engine_store.cpp
-    store/guarded_store.cpp store/memory_store.cpp store/sorted_records.cpp
+    store/guarded_store.cpp store/memory_store.cpp store/sorted_records.cpp store/trim_schedule.cpp
     views/authority_calls.cpp views/authority_client.cpp views/backlog.cpp views/catch_up.cpp views/chain_restart.cpp
     views/checkpoint.cpp views/epoch_layout.cpp views/health_monitor.cpp views/join_requests.cpp views/joiner.cpp
     views/disk_feed.cpp
@@ -33,7 +33,7 @@ artillery_library(replication
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/embedding.cpp io/engine_writer.cpp io/read_front.cpp
-    io/replica.cpp io/replica_driver.cpp io/store_session.cpp
+    io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp
     register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp

@@ -7,11 +7,22 @@ if(NOT TARGET artillery OR ARTILLERY_SANITIZE OR NOT ARTILLERY_PYTHON)
   return()
 endif()
 
+set(environment "ARTILLERY=$<TARGET_FILE:artillery>"
+  "ARTILLERY_054CA21F=${PROJECT_SOURCE_DIR}/build/released/054ca21f/artillery")
+if(TARGET artillery_demo)  # then tests/system/endurance defines the disk
+  list(APPEND environment "PRELOADED_DISK=$<TARGET_FILE:preloaded_disk>")
+  add_custom_target(recovery_tests ALL)
+  add_dependencies(recovery_tests preloaded_disk)
+endif()
+
 function(recovery_test name)
   string(REPLACE "_" " " name "recovery: ${name}")
   add_test(NAME "${name}" COMMAND ${ARGN})
   set_tests_properties("${name}" PROPERTIES
-    ENVIRONMENT "ARTILLERY=$<TARGET_FILE:artillery>" SKIP_RETURN_CODE 77 TIMEOUT 150 LABELS network)
+    ENVIRONMENT "${environment}" SKIP_RETURN_CODE 77 TIMEOUT 150 LABELS network)
+  if(name MATCHES "054ca21f")
+    set_tests_properties("${name}" PROPERTIES FIXTURES_REQUIRED artillery_054ca21f)
+  endif()
 endfunction()
 
 file(GLOB modules CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")

@@ -1,6 +1,8 @@
 """The agents of one test, and what tests do to them."""
 
+import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -10,6 +12,17 @@ import time
 from agents import PATIENCE, Agent, Connection, Failure, check, free_ports, wait_until
 
 MARK = b"an acknowledged value"
+
+
+class Skipped(Exception):
+    """This machine lacks something that the test needs."""
+
+
+def built_file(variable):
+    path = os.environ.get(variable, "")
+    if not os.path.isfile(path):
+        raise Skipped(f"${variable} names no file")
+    return os.path.abspath(path)
 
 
 def keep_checking(seconds, checks):
@@ -24,6 +37,8 @@ class Node(Agent):
     def __init__(self, program, name, folder, options):
         super().__init__(name, folder, options)
         self.program = program
+        self.environment, self.group = {}, None
+        self.delay_file = folder / f"{name}.delay"
 
     def launch(self, *options, expect=3, cluster="recovery", has_directory=True):
         """Starts the process, and returns at once."""
@@ -32,7 +47,21 @@ class Node(Agent):
         with open(self.log, "a") as log:
             print("==== started", *options, file=log, flush=True)
             self.process = subprocess.Popen(words + (["--dir", self.directory] if has_directory else []),
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                            env={**os.environ, **self.environment}, group=self.group)
+
+    def preload_disk(self):
+        """Lets `delay_syncs` work from the next start on."""
+        copies = self.directory.with_suffix(".copies")
+        copies.mkdir()
+        self.environment = {"LD_PRELOAD": built_file("PRELOADED_DISK"), "DISK_FOLDER": self.directory.resolve(),
+                            "DISK_COPIES": copies, "DISK_DELAY_FILE": self.delay_file}
+
+    def delay_syncs(self, milliseconds):
+        """Also applies to a sync that has begun."""
+        written = self.delay_file.with_suffix(".new")
+        written.write_text(str(milliseconds))
+        written.replace(self.delay_file)
 
     def wait_for_start(self):
         self.id = wait_until(f"{self.name} answers", self._status_if_started)["id"]
@@ -78,6 +107,15 @@ class Node(Agent):
         check(values, f"{self.name} has no metric {name}")
         return sum(values)
 
+    def views(self):
+        """Returns the ids of the replicas in each view that an agent of `found_as_in_lan` has reported."""
+        events = re.findall(r'^({.*"event":"chain_(?:formed|changed)".*})\n', self.log.read_text(), re.MULTILINE)
+        return [{each["id"] for each in json.loads(event)["replicas"]} for event in events]
+
+    def memory_bytes(self):
+        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) << 10
+
     def logs(self):
         """Returns the files of the replica's log, oldest first."""
         return sorted(self.directory.glob("chain/log-*"))
@@ -116,6 +154,22 @@ class Cluster:
         self.start(*voters, **how)
         self.wait_for_chain(voters[0], storage="disk" if how.get("has_directory", True) else "memory")
         return voters
+
+    def found_as_in_lan(self, count=3):
+        """Returns a chain with the timings of real machines, head first. No sync waits for the real disk."""
+        nodes = self.nodes[:count]
+        for node in nodes:
+            node.options[node.options.index("--preset") + 1] = "lan"
+            node.options += ["-o", "jsonl"]
+            node.preload_disk()
+        self.start(*nodes, expect=count)
+        wait_until("all agents are replicas", lambda: all(len(self.replicas(node)) == count for node in nodes))
+        wait_until("the chain waits for its disks", lambda: nodes[0].status()["chain"]["storage"] == "disk")
+        nodes[0].put("first")
+        return self.wait_for_chain(nodes[0]) if count == 3 else self.replicas(nodes[0])
+
+    def wait_for_drop(self, dropped, asked):
+        wait_until(f"the chain continues without {dropped.name}", lambda: dropped not in self.replicas(asked))
 
     def replicas(self, asked):
         """Returns the replicas in the view that `asked` knows, head first."""

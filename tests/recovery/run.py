@@ -14,12 +14,17 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 def passes(test, program):
+    """Returns None if the test is skipped."""
+    clusters = importlib.import_module("cluster")
     began = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="artillery-recovery.") as folder:
         os.environ["TMPDIR"] = folder  # a killed agent cannot remove its temporary directory
-        cluster = importlib.import_module("cluster").Cluster(program, pathlib.Path(folder))
+        cluster = clusters.Cluster(program, pathlib.Path(folder))
         try:
             test(cluster)
+        except clusters.Skipped as reason:
+            print(f"skipped: {test.__name__}: {reason}")
+            return None
         except Exception as error:
             traceback.print_exc(file=sys.stdout)
             cluster.print_logs()
@@ -42,7 +47,7 @@ def main():
     if not tests or "ARTILLERY" not in os.environ:
         sys.exit(__doc__)
     results = [passes(test, os.path.abspath(os.environ["ARTILLERY"])) for test in tests]
-    sys.exit(0 if all(results) else 1)
+    sys.exit(1 if False in results else 0 if True in results else 77)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@
 #include "net/detached_calls.hpp"
 #include "net/shortage.hpp"
 #include "replication/deadline.hpp"
+#include "replication/io/trim_heap.hpp"
 #include "replication/metrics.hpp"
 #include "replication/storage/io/live_log.hpp"
 #include "replication/storage/io/saved_data.hpp"
@@ -169,6 +170,7 @@ void replica_driver::flush() {
   send_at_once([this, gathers] {
     step([this, gathers](core& c, const step_context& at) {
       c.flush(at, gathers);
+      trims_.observe(store_.usage(), c.log().last_seq(), at.now);
       if (engine_.queue() != nullptr) engine_.write(c.committed(), c.engine_may_have(), at.now);
       front_.publish(c.serving());
     });
@@ -225,6 +227,7 @@ void replica_driver::core_completed(operation /*op*/, std::error_code /*error*/,
 
 void replica_driver::core_expire(time_point now) {
   settle_store(now);
+  if (trims_.expire(now)) post_weak([this] { trims_.trimmed(trim_heap()); });
   if (disk_.expire(now)) with_core(now, [](core& c, const step_context& /*at*/) { c.disk_hangs(); });
   check_alarms(now);
   with_core(now, [](core& c, const step_context& at) { c.expire(at); });
@@ -236,7 +239,7 @@ std::optional<time_point> replica_driver::core_deadline() const {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return std::nullopt;
   return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline(),
-                    slow_.next_deadline());
+                    trims_.next_deadline(), slow_.next_deadline());
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.
@@ -617,6 +620,7 @@ void replica_driver::restore_records(std::vector<record> all, std::size_t next) 
   if (!step([&](core& c, const step_context& at) { c.restore_records(std::move(part), at); })) return;
   if (end == all.size()) {
     step([](core& c, const step_context& at) { c.end_restore(at); });
+    if (store_.is_own()) trims_.trimmed(trim_heap());  // the log may have had erased objects
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock::now() - reads_since_);
     log(log_level::info, "has read the log in " + options_.directory + " in " + std::to_string(took.count()) + " ms");
     return has_data();

@@ -220,6 +220,7 @@ private:
   time_point reports_limit_at_{};  // the earliest time to log that `clients_max` is reached
   time_point reads_since_{};       // when it began to read its disk
   sink sink_;
+  trim_schedule trims_;
   net::event_queue<event> events_;
   pending_operations<change_signature> changes_;
   std::vector<adoption> early_adoptions_;

@@ -17,6 +17,7 @@
 #include "replication/io/copier.hpp"
 #include "replication/io/store_claim.hpp"
 #include "replication/store/guarded_store.hpp"
+#include "replication/store/trim_schedule.hpp"
 
 namespace artillery::replication {
 
@@ -67,6 +68,11 @@ public:
   [[nodiscard]] std::optional<std::uint64_t> copy_bytes() const noexcept {
     constexpr std::uint64_t object_overhead = 16;
     return own_ == nullptr ? std::nullopt : std::optional{own_->bytes_held() + object_overhead * own_->size()};
+  }
+  [[nodiscard]] bool is_own() const noexcept { return own_ != nullptr; }
+  /// Returns 0 for a user's store, and while the store is loaded.
+  [[nodiscard]] store_usage usage() const noexcept {
+    return own_ == nullptr || is_loading_ ? store_usage{} : store_usage{direct_->footprint(), own_->size()};
   }
   [[nodiscard]] std::uint64_t failures() const noexcept { return failures_.load(std::memory_order_relaxed); }
   void add_to(replica_status& status) const;

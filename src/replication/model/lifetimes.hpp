@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "artillery/replication/store.hpp"
-#include "base/indexed.hpp"
+#include "base/sharded.hpp"
 #include "base/text_hash.hpp"
 #include "replication/model/chain_clock.hpp"
 #include "replication/model/deadline_queue.hpp"
@@ -90,7 +90,7 @@ private:
   };
 
   detail::text_hash hash_;
-  detail::indexed<known_object, known_hash> objects_;
+  detail::sharded<known_object, known_hash> objects_;
   std::uint64_t tickets_ = 0;
   std::map<session_id, known_session> sessions_;
   deadline_queue long_ends_;

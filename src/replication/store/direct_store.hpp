@@ -50,6 +50,8 @@ public:
   /// Loads what `commit_version` needs for these keys, of which there are at most `prefetched_max`.
   virtual void prefetch_commits(std::span<const std::string_view> /*keys*/) const noexcept {}
   static constexpr std::size_t prefetched_max = 32;
+  /// Returns the memory of the newest versions in bytes. Unlike that of all versions, it does not vary with the load.
+  [[nodiscard]] virtual std::size_t footprint() const noexcept { return 0; }
 
 protected:
   direct_store() = default;

@@ -86,6 +86,12 @@ inline std::size_t weight_of(const bytes_buffer& block) noexcept {
                                       : block.capacity() - key_offset(head);
 }
 
+/// Returns the memory of a version in bytes, with its head.
+inline std::size_t footprint_of(const bytes_buffer& block) noexcept {
+  const std::size_t shared = head_of(block).what == holding::shared ? shared_value_of(block).size() : 0;
+  return sizeof(detail::bytes_block) + block.capacity() + shared;
+}
+
 inline stored read_record(const bytes_buffer& block) {
   const record& head = head_of(block);
   stored result{head.version, std::nullopt, head.checksum};
@@ -164,6 +170,14 @@ inline bytes_buffer make_record(const direct_store::new_version& next, spare_blo
   std::memcpy(block.data() + at, next.key.data(), next.key.size());
   if (inlined != 0) std::memcpy(block.data() + at + next.key.size(), next.value->data(), inlined);
   return block;
+}
+
+/// Returns a copy of a version, without those below it.
+inline bytes_buffer copy_record(const bytes_buffer& block, spare_blocks& spare) {
+  const stored held = read_record(block);
+  return make_record(
+      {key_of(block), held.version, held.value ? &*held.value : nullptr, held.checksum, deadline_of(head_of(block))},
+      spare);
 }
 
 /// Destroys a version and all below it, and returns their weight. Memory that readers still share remains until they

@@ -87,6 +87,10 @@ public:
     delete[] groups;
   }
 
+  /// All shards hold about equally many objects. With different phases they resize at different times, so that the
+  /// pauses do not add up.
+  void set_phase(std::uint8_t phase) noexcept { phase_ = phase; }
+
   /// Needs no lock: it only uses an address, and an outdated one does no harm.
   void prefetch_group(std::uint64_t hash) const noexcept {
     __builtin_prefetch(groups_.load(std::memory_order_relaxed) + (hash & mask_.load(std::memory_order_relaxed)));
@@ -117,7 +121,7 @@ public:
 
   /// Inserts an object that is not in the table. `hash_of` is needed to move the others when the table grows.
   void insert(std::uint64_t hash, bytes_buffer block, const detail::text_hash& hash_of) {
-    if (objects_ >= (mask_.load(std::memory_order_relaxed) + 1) * (group_slots - 1)) grow(hash_of);
+    if (objects_ >= group_count() * (group_slots - 1) - skew()) resize(2 * group_count(), hash_of);
     put(hash, std::move(block));
     ++objects_;
   }
@@ -128,11 +132,21 @@ public:
     return from.in->vacate(from.slot);
   }
 
+  /// Whether only an eighth to a quarter of the room is used. Small tables never count, since they would change too
+  /// often.
+  [[nodiscard]] bool is_sparse() const noexcept {
+    return group_count() > groups_kept && 4 * objects_ <= group_count() * (group_slots - 1) - 3 * skew();
+  }
+  /// Makes a sparse table smaller.
+  void shrink(const detail::text_hash& hash_of) {
+    resize(std::max(groups_kept, std::bit_ceil(2 * objects_ / (group_slots - 1))), hash_of);
+  }
+
   template <class Visit>
-  void for_each(Visit visit) const {
-    const group* groups = groups_.load(std::memory_order_relaxed);
+  void for_each(Visit visit) {
+    group* groups = groups_.load(std::memory_order_relaxed);
     for (std::size_t i = 0; i <= mask_.load(std::memory_order_relaxed); ++i) {
-      for (const bytes_buffer& block : groups[i].slots) {
+      for (bytes_buffer& block : groups[i].slots) {
         if (block.capacity() != 0) visit(block);
       }
     }
@@ -157,6 +171,10 @@ public:
   }
 
 private:
+  static constexpr std::size_t groups_kept = 8;
+
+  [[nodiscard]] std::size_t group_count() const noexcept { return mask_.load(std::memory_order_relaxed) + 1; }
+  [[nodiscard]] std::size_t skew() const noexcept { return group_count() * phase_ / 256; }
   [[nodiscard]] group& at(std::uint64_t hash) const noexcept {
     return groups_.load(std::memory_order_relaxed)[hash & mask_.load(std::memory_order_relaxed)];
   }
@@ -168,11 +186,10 @@ private:
     here.occupy(first_slot(here.vacancies()), tag_of(hash), std::move(block));
   }
 
-  void grow(const detail::text_hash& hash_of) {
-    const std::uint64_t groups = mask_.load(std::memory_order_relaxed) + 1;
-    group* const larger = new group[groups * 2];
-    group* const old = groups_.exchange(larger, std::memory_order_relaxed);
-    mask_.store(groups * 2 - 1, std::memory_order_relaxed);
+  void resize(std::size_t wanted, const detail::text_hash& hash_of) {
+    const std::uint64_t groups = group_count();
+    group* const old = groups_.exchange(new group[wanted], std::memory_order_relaxed);
+    mask_.store(wanted - 1, std::memory_order_relaxed);
     for (std::uint64_t i = 0; i < groups; ++i) {
       old[std::min(i + 3, groups - 1)].prefetch_records();  // all keys are read, and most of them are in no cache
       for (bytes_buffer& block : old[i].slots) {
@@ -187,6 +204,7 @@ private:
   std::atomic<std::uint64_t> mask_{0};  // groups - 1
   std::atomic<group*> groups_;          // owned; atomic only because of `prefetch_group`
   std::size_t objects_ = 0;
+  std::uint8_t phase_ = 0;
 };
 
 }  // namespace artillery::replication::memory

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <new>
 #include <utility>
 
 #include "base/entropy.hpp"
@@ -39,7 +40,9 @@ direct_store::found_version found_in(const bytes_buffer* block) noexcept {
 }  // namespace
 
 struct memory_store::table final : direct_store {
-  explicit table(std::uint64_t hash_key) noexcept : hash{hash_key} {}
+  explicit table(std::uint64_t hash_key) noexcept : hash{hash_key} {
+    for (std::size_t i = 0; i < shards_count; ++i) shards[i].set_phase(static_cast<std::uint8_t>(i));
+  }
 
   [[nodiscard]] static std::size_t shard_of(std::uint64_t hashed) noexcept {
     return static_cast<std::size_t>(hashed >> (64 - shards_bits));
@@ -51,9 +54,10 @@ struct memory_store::table final : direct_store {
   std::atomic<std::size_t> weight{0};     // the same; bytes of all keys and values
   std::array<shard, shards_count> shards;
   striped_locks locks;
-  spare_blocks spare;     // used only on the strand
-  sorted_records sorted;  // likewise
-  bool was_new = false;   // likewise; the last put had a new key, so the next one probably has, too
+  spare_blocks spare;            // used only on the strand
+  sorted_records sorted;         // likewise
+  std::size_t newest_bytes = 0;  // likewise; see `footprint`
+  bool was_new = false;          // likewise; the last put had a new key, so the next one probably has, too
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
@@ -73,6 +77,7 @@ struct memory_store::table final : direct_store {
   /// Adds an object whose key is new.
   void insert(std::uint64_t hashed, bytes_buffer block) {
     memory::record& added = head_of(block);
+    const std::size_t size = footprint_of(block);
     const sorted_records::place in_order = sorted.place_for(key_of(added));
     {
       const writing guard{locks, shard_of(hashed)};
@@ -80,13 +85,21 @@ struct memory_store::table final : direct_store {
     }
     sorted_records::insert(in_order, added);
     count(counted() + 1);
+    newest_bytes += size;
   }
   [[nodiscard]] bytes_buffer erase(std::uint64_t hashed, const place& from) noexcept {
     sorted.erase(head_of(from.block()));
     count(counted() - 1);
-    const writing guard{locks, shard_of(hashed)};
-    return shards[shard_of(hashed)].erase(hashed, from);
+    newest_bytes -= footprint_of(from.block());
+    bytes_buffer ended;
+    {
+      const writing guard{locks, shard_of(hashed)};
+      ended = shards[shard_of(hashed)].erase(hashed, from);
+    }
+    if (shards[shard_of(hashed)].is_sparse()) compact(shard_of(hashed));
+    return ended;
   }
+  void compact(std::size_t part) noexcept;
 
   found_version replace(const new_version& next, bool commits);
   found_version write(const new_version& next, bool commits) override;
@@ -95,6 +108,7 @@ struct memory_store::table final : direct_store {
   void expect_room(std::size_t more) const override;
   std::size_t prefetch(std::span<const replication::record> next) const noexcept override;
   void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
+  [[nodiscard]] std::size_t footprint() const noexcept override { return newest_bytes; }
 };
 
 // --- the writer ---
@@ -115,6 +129,7 @@ direct_store::found_version memory_store::table::replace(const new_version& next
   const found_version former = found_in(found ? &found.block() : nullptr);
   if (next.value != nullptr) was_new = !found;
   if (found && stays) {
+    newest_bytes = newest_bytes + footprint_of(block) - footprint_of(found.block());
     sorted_records::replace(head_of(found.block()), head_of(block));
     const writing guard{locks, shard_of(hashed)};
     std::swap(found.block(), block);
@@ -157,6 +172,24 @@ void memory_store::table::commit_version(std::string_view key, std::uint64_t seq
     ended = std::move(head_of(*block).older);
   }
   weigh(0, drop(std::move(ended), &spare));
+}
+
+/// Shrinks a shard's table, and moves its records. Otherwise each remaining record could keep a whole page in use. The
+/// allocator puts the copies side by side, provided that no original is freed in between.
+void memory_store::table::compact(std::size_t part) noexcept {
+  bytes_buffer originals;
+  try {
+    const writing guard{locks, part};
+    shards[part].shrink(hash);
+    shards[part].for_each([&](bytes_buffer& newest) {
+      bytes_buffer original = std::exchange(newest, copy_record(newest, spare));
+      sorted_records::replace(head_of(original), head_of(newest));
+      head_of(newest).older = std::exchange(head_of(original).older, std::move(originals));
+      originals = std::move(original);
+    });
+  } catch (const std::bad_alloc&) {  // the shard is valid, only larger than necessary
+  }
+  drop(std::move(originals));
 }
 
 direct_store::found_version memory_store::table::find(std::string_view key, std::uint64_t watermark) const {
@@ -292,7 +325,9 @@ void memory_store::clear() {
       ended = table_->shards[i].clear();
     }
     table_->weigh(0, drop(std::move(ended)));
+    if (table_->shards[i].is_sparse()) table_->compact(i);
   }
+  table_->newest_bytes = 0;
   table_->count(0);
   table_->deadlines.store(0, std::memory_order_relaxed);
 }

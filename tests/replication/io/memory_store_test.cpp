@@ -14,6 +14,7 @@
 
 #include "base/random.hpp"
 #include "catch.hpp"
+#include "replication/store/direct_store.hpp"
 #include "replication/store/key_list.hpp"
 
 using namespace artillery;
@@ -327,4 +328,36 @@ TEST_CASE("concurrent readers never see a partial write, nor an older version af
   for (std::thread& reader : readers) reader.join();
   REQUIRE(torn.load() == 0);
   REQUIRE(backwards.load() == 0);
+}
+
+TEST_CASE("objects keep their versions, deadlines and order when the store shrinks around them",
+          "[replication][store][one_thread]") {
+  constexpr std::uint64_t count = 20'000;
+  constexpr std::uint64_t kept = 200;
+  const auto key = [](std::uint64_t number) { return std::to_string(100'000 + number); };
+  const bytes large{std::string(memory_store::inline_value_size_max + 1, 'l')};
+  memory_store objects{1};
+  direct_store& direct = direct_store::of(objects);
+  for (std::uint64_t i = 0; i < count; ++i) objects.apply_committed(key(i), put(1, "old"));
+  for (std::uint64_t i = 0; i < kept; i += 2) {
+    direct.write({key(i), {1, 2}, &large, 7, duration{5}}, false);
+    objects.apply(key(i + 1), erased(2));
+  }
+  const stored held = objects.fetch(key(kept));
+
+  for (std::uint64_t i = kept + 1; i < count; ++i) objects.apply_committed(key(i), erased(3));
+
+  CHECK(held.value == bytes{"old"});
+  CHECK(objects.fetch(key(kept)).value->data() != held.value->data());
+  const std::vector<object> all = objects.scan({}, key_order::ascending, count);
+  REQUIRE(all.size() == kept + 1);
+  for (std::uint64_t i = 0; i < kept; ++i) {
+    CHECK(all[i].key.text() == key(i));
+    CHECK(all[i].newest.value == (i % 2 == 0 ? std::optional{large} : std::nullopt));
+    CHECK(direct.find(key(i), 2).deadline == duration{i % 2 == 0 ? 5 : 0});
+    CHECK(objects.fetch_at(key(i), 1).value == held.value);
+  }
+  for (std::uint64_t i = 0; i <= kept; ++i) direct.write({key(i), {1, 4}, nullptr, 0, duration{0}}, true);
+  CHECK(objects.bytes_held() == 0);
+  CHECK(direct.footprint() == 0);
 }

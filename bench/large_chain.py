@@ -1,0 +1,201 @@
+#!/usr/bin/env -S python3 -B
+"""Three durable agents with millions of objects: a replica joins under writes, all restart, and everything is erased.
+Fails if a target is missed. Six million objects need about 6 GB of memory and 8 GB of disk."""
+import argparse
+import contextlib
+import itertools
+import json
+import shutil
+import signal
+import socket
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from clusters.chain import ARTILLERY, REDIS_PORT, Chain, command
+from clusters.site import ADDRESSES, Site, executable, new_site, positive, run_program, wait_until
+
+BATCH = 1000  # objects in flight
+VALUE = b"v" * 100
+KEYS = [b"k#######%03d" % number for number in range(BATCH)]
+# One replacement of the marks makes a batch, so that this client needs little processor time.
+INSERTS = command(b"MSET", *(word for key in KEYS for word in (key, VALUE)))
+UPDATES = b"".join(command(b"SET", key, VALUE) for key in KEYS)
+STEP_SECONDS_MAX = 300
+
+
+def report(figures: str, target: str, is_met: bool) -> bool:
+    print(f"{figures}; target: {target}: {'met' if is_met else 'MISSED'}", flush=True)
+    return is_met
+
+
+class Writer:
+    def __init__(self, name: str) -> None:
+        self._link = socket.create_connection((ADDRESSES[name], REDIS_PORT), 60)
+        self._replies = self._link.makefile("rb")
+        self._began = time.monotonic()
+        self.written, self.failed, self.longest, self.seconds = 0, 0, 0.0, 0.0
+
+    def send(self, template: bytes, batch: int, commands: int) -> None:
+        began = time.monotonic()
+        self._link.sendall(template.replace(b"#######", b"%07d" % batch))
+        done = list(itertools.islice(self._replies, commands)).count(b"+OK\r\n") * BATCH // commands
+        self.written += done
+        self.failed += BATCH - done
+        self.longest = max(self.longest, time.monotonic() - began)
+        self.seconds = time.monotonic() - self._began
+
+    def update(self, batches: int, rate: float, over: threading.Event) -> None:
+        for number in itertools.count():
+            self.send(UPDATES, number * 7919 % batches, BATCH)
+            if over.wait(max(0, self.written / rate - self.seconds)):
+                return
+
+    def __str__(self) -> str:
+        return (f"{self.written / self.seconds:,.0f} objects/s for {self.seconds:.1f} s, {self.failed} failed, "
+                f"slowest batch {1000 * self.longest:.0f} ms")
+
+
+class Trial:
+    def __init__(self, site: Site, program: str, batches: int) -> None:
+        self._site, self._batches = site, batches
+        self._chain = Chain(site, program, "info")
+        self._empty = self._megabytes()
+
+    def fill(self) -> bool:
+        writer = Writer(self._chain.members()[0])
+        writer.send(INSERTS, 0, 1)
+        views = len(self._chain.views())
+        for batch in range(1, self._batches):
+            writer.send(INSERTS, batch, 1)
+        changes = len(self._chain.views()) - views
+        return report(f"fill: {writer}, {changes} view changes", "no failure or change", writer.failed + changes == 0)
+
+    def highest_rate(self) -> float:
+        """Four clients update single objects for five seconds."""
+        writers, over = [Writer(self._chain.members()[0]) for _ in range(4)], threading.Event()
+        threading.Timer(5, over.set).start()
+        with ThreadPoolExecutor(len(writers)) as threads:
+            for writing in [threads.submit(writer.update, self._batches, float("inf"), over) for writer in writers]:
+                writing.result()
+        rate = sum(writer.written / writer.seconds for writer in writers)
+        print(f"highest rate: {rate:,.0f} writes/s", flush=True)
+        return rate
+
+    def join(self, rate: float) -> bool:
+        """The tail loses its objects, and keeps its vote."""
+        self._wait_for_chain()
+        head, _, tail = self._chain.members()
+        self._kill(tail)
+        shutil.rmtree(self._site.folder / tail / "chain")
+        wait_until(lambda: tail not in self._chain.members(), "a view without the tail")
+        epoch, writer, over = max(self._chain.views()), Writer(head), threading.Event()
+
+        def has_joined() -> bool:
+            return any(number > epoch and tail in view for number, view in self._chain.views().items())
+
+        with ThreadPoolExecutor() as threads:
+            writing = threads.submit(writer.update, self._batches, rate, over)
+            try:
+                self._chain.start(tail)
+                while not (joined := has_joined()) and writer.seconds < STEP_SECONDS_MAX and not writing.done():
+                    time.sleep(0.1)
+            finally:
+                over.set()
+            writing.result()
+        return report(f"join with {rate:,.0f} writes/s offered: {writer}", "it joins", joined and writer.failed == 0)
+
+    def restart(self) -> bool:
+        self._wait_for_chain()
+        self._kill(*ADDRESSES)
+        began = time.monotonic()
+        for name in ADDRESSES:
+            self._chain.start(name)
+
+        def first_read() -> float:
+            wait_until(lambda: self._ask("a", op="get", key="k0000000000", timeout_ms=200).get("found"), "a read",
+                       STEP_SECONDS_MAX)
+            return time.monotonic() - began
+
+        with ThreadPoolExecutor() as threads:
+            reading = threads.submit(first_read)
+            for name in ADDRESSES:
+                wait_until(lambda: self._has_read_log(name), f"the log of {name}", STEP_SECONDS_MAX)
+            slowest = time.monotonic() - began
+            served = reading.result()
+        self._wait_for_chain()
+        return report(f"restart: slowest log {slowest:.1f} s, first read {served:.1f} s ({served / slowest:.2f} x), "
+                      f"three copies {time.monotonic() - began:.1f} s", "1.3 x", served <= 1.3 * slowest)
+
+    def erase(self) -> bool:
+        memory, disk = self._above_empty()
+        began, views = time.monotonic(), len(self._chain.views())
+        erased = self._chain.ask(self._chain.members()[0], "del", "--prefix", "k", "--timeout", "20m")["erased"]
+        ended = time.monotonic()
+        has_all = report(f"erase: {erased:,} objects with {memory:.0f} MB of memory and {disk:.0f} MB of disk in "
+                         f"{ended - began:.1f} s", "all objects", erased == self._batches * BATCH)
+        while max(left := self._above_empty()) > 200 and time.monotonic() < ended + 60:
+            time.sleep(0.5)
+        return report(f"{time.monotonic() - ended:.0f} s later: {left[0]:.0f} MB of memory and {left[1]:.0f} MB of "
+                      f"disk above an empty node's, {len(self._chain.views()) - views} view changes",
+                      "200 MB within 60 s", max(left) <= 200) and has_all
+
+    def _ask(self, name: str, **request: object) -> Any:
+        """Returns an empty reply if the agent does not listen yet."""
+        with socket.socket(socket.AF_UNIX) as link, contextlib.suppress(FileNotFoundError, ConnectionError):
+            link.settimeout(STEP_SECONDS_MAX)
+            link.connect(f"{self._site.folder / name}.sock")
+            link.sendall(json.dumps(request).encode() + b"\n")
+            return json.loads(link.makefile().readline() or "{}")
+        return {}
+
+    def _has_read_log(self, name: str) -> bool:
+        status = self._ask(name, op="status")
+        return bool(status.get("running")) and "reading the data from disk" not in str(status)
+
+    def _wait_for_chain(self) -> None:
+        wait_until(lambda: self._chain.is_whole() and self._ask("a", op="can_stop").get("can_stop"), "three copies",
+                   STEP_SECONDS_MAX)
+
+    def _kill(self, *names: str) -> None:
+        for number, name in itertools.product((signal.SIGSTOP, signal.SIGKILL), names):
+            self._site.processes[name].send_signal(number)
+        for name in names:
+            self._site.processes[name].wait()
+
+    def _megabytes(self) -> tuple[float, float]:
+        """Returns the most memory and the most disk that any agent uses."""
+        memory, disk = [], []
+        for name in ADDRESSES:
+            status = Path(f"/proc/{self._site.processes[name].pid}/status").read_text()
+            memory.append(1024 * int(status.split("VmRSS:")[1].split()[0]))
+            disk.append(0)
+            for file in (self._site.folder / name).rglob("*"):
+                with contextlib.suppress(FileNotFoundError):
+                    disk[-1] += 512 * file.stat().st_blocks
+        return max(memory) / 1e6, max(disk) / 1e6
+
+    def _above_empty(self) -> list[float]:
+        return [now - empty for now, empty in zip(self._megabytes(), self._empty)]
+
+
+def main() -> bool:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    parser.add_argument("--objects", type=positive, default=6_000_000, help="of 100 bytes; rounded up to thousands")
+    parser.add_argument("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs there")
+    parser.add_argument("--dir", default="/var/tmp", help="where the agents keep their data")
+    given = parser.parse_args()
+    with new_site(given.dir) as site:
+        try:
+            trial = Trial(site, given.artillery, (given.objects + BATCH - 1) // BATCH)
+            return all([trial.fill(), trial.join(trial.highest_rate() / 2), trial.restart(), trial.erase()])
+        finally:
+            if given.keep:
+                site.keep_logs(given.keep)
+
+
+if __name__ == "__main__":
+    run_program(main)
