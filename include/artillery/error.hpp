@@ -167,6 +167,8 @@ enum class errc {
   store_full,
   /// The replica already holds `replica_config::watches_max` watches. End other watches, or raise the limit.
   too_many_watches,
+  /// The write adds data, and too many of the chain's disks are full. It changed nothing. Erase objects, or free space.
+  disk_full,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

@@ -23,6 +23,9 @@ const char* describe_data_model(errc code) noexcept {
     case errc::store_full:
       return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
              "(artillery agent --memory-max) at all replicas";
+    case errc::disk_full:
+      return "the chain's disks are full, and nothing was changed: erase objects, or free space at the replicas whose "
+             "status reports a full disk";
     case errc::too_many_watches:
       return "the replica holds as many watches as watches_max allows: end other watches, or raise that limit "
              "(artillery agent --watches-max)";

@@ -70,6 +70,7 @@ int status_of(std::error_code error) noexcept {
     case errc::directory_in_use:
     case errc::foreign_data: return ARTILLERY_INVALID_CONFIGURATION;
     case errc::store_full:
+    case errc::disk_full:
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
     case errc::too_many_watches:

@@ -4,7 +4,7 @@ artillery_library(replication
     chain/branch_history.cpp chain/forwarded_writes.cpp chain/ledger.cpp chain/link_table.cpp chain/links.cpp
     chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
     chain/held_writes.cpp chain/probe_replies.cpp chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
-    chain/slow_notices.cpp chain/sync_meter.cpp
+    chain/slow_notices.cpp chain/sync_meter.cpp chain/disk_space.cpp chain/space_policy.cpp
     client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
@@ -38,7 +38,7 @@ artillery_library(replication
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
     storage/io/interrupted_copy.cpp storage/io/log_queue.cpp storage/io/log_reader.cpp storage/io/log_writer.cpp
-    storage/io/live_log.cpp storage/io/saved_data.cpp storage/io/stored_log.cpp
+    storage/io/live_log.cpp storage/io/saved_data.cpp storage/io/stored_log.cpp storage/io/log_space.cpp
   LINKS base net)
 # This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -251,6 +251,7 @@ void core::poll_expiry(const replica_step& step) {
 void core::handle_append(const connection& from, const bytes& frame, const replica_step& step) {
   const bool feeds_me = place_.is_learner() && from.number == links_.to_tail().number();
   if (from.number != links_.predecessor() && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, step);
+  if (feeds_me && !space_.takes(frame.size(), persistence_, step)) return drop(from, step);
   auto records = decode_append(frame, value_size_in_log_max(config_), std::move(arrived_), step.direct != nullptr);
   if (!records) return malformed(from, step);
   if (feeds_me && !ledger_.is_whole())
@@ -429,6 +430,7 @@ void core::poll_lease_wait(const replica_step& step) {
 void core::flush(const step_context& given, bool keeps_writes) {
   const replica_step step = make_step(given);
   const read_step reading = for_reads(step);
+  poll_space(step);
   if (place_.is_managed()) {
     poll_promotion(step);
     poll_repair(step);
@@ -477,7 +479,16 @@ void core::expire(const step_context& given) {
   watches_.flush(branches(), for_reads(step));
   pipeline_.report_progress(ledger_, links_, step);
   persistence_.expire(ledger_.commit(), step);
+  poll_space(step);
   reads_.expire(step);
+}
+
+void core::poll_space(const replica_step& step) {
+  if (persistence_.space().is_measured()) {
+    persistence_.manage_space(ledger_, step);
+    space_.poll(persistence_, step);
+  }
+  settings_.note_space(space_policy::report(persistence_, place_));
 }
 
 void core::poll_view(const replica_step& step) {
@@ -508,6 +519,7 @@ std::optional<time_point> core::next_deadline() const {
                          persistence_.next_deadline(ledger_.commit()), links_.next_deadline(place_, has_tail_link()),
                          feeds_.next_deadline(), pipeline_.next_deadline(ledger_, links_, place_, config_));
   if (!untaken_.frames.empty()) next = earlier_of(next, untaken_.again_at);
+  next = earlier_of(next, space_.next_deadline());
   if (!place_.is_managed()) return next;
   next = earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())
@@ -561,6 +573,7 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   ledger_.begin_epoch(step);
   links_.begin_epoch(step);
   settings_.begin_epoch();
+  space_.begin_epoch(place_);
   pipeline_.begin_epoch(ledger_, step.now);
   watches_.begin_epoch(from.was_replica, ledger_);
   health_.begin_epoch(step.now);
@@ -708,6 +721,10 @@ void core::poll_repair(const replica_step& step) {
   const bool looks = reconfiguration_.takes_look(step);
   health_.judge_missed(links_, step);
   if (authority_.is_proposing() || opening().is_frozen() || drop_early(step)) return;
+  if (place_.is_head() && place_.waits_for_disks() && links_.successor().open()) {
+    auto without_full = space_.next_step(settings_.limits(feeds_, place_), step);
+    if (without_full && step.now >= authority_.propose_at()) return propose(std::move(*without_full), step);
+  }
   const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, step);
   // Not in the first epoch, which ends when every replica has adopted it.
   const bool has_new_storage =
@@ -890,7 +907,8 @@ void core::greet(const connection& from, const bytes& frame, const replica_step&
                  .from = place_.self(),
                  .last = log().last(),
                  .commit = ledger_.commit(),
-                 .branches = persistence_.branches_for(*peer, place_)});
+                 .branches = persistence_.branches_for(*peer, place_),
+                 .space = learns ? space_policy::demand(persistence_, ledger_, step) : std::nullopt});
   step.send_encoded(from.number);
   // The two ends of a link for queries to the tail may not be neighbours, so there is nothing to compare.
   if (peer->role != link_role::reader) settings_.send_to(from.number, peer->speaks, feeds_, step);
@@ -936,7 +954,7 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
       break;
     case link_role::learner: {
       const learner_feed* const feed = feeds_.find(peer.from);
-      expected = feed != nullptr && !feed->lags;
+      expected = feed != nullptr && !feed->lags && !peer.at.is_none();
       break;
     }
     case link_role::restarted:
@@ -972,7 +990,8 @@ void core::refuse(const connection& from, reply_status status, const hello& peer
                  .from = place_.self(),
                  .last = tells_log ? log().last() : version{},
                  .commit = tells_log ? ledger_.known_committed().seq : 0,
-                 .branches = std::move(branches)});
+                 .branches = std::move(branches),
+                 .space = tells_log ? space_policy::demand(persistence_, ledger_, step) : std::nullopt});
   step.send_encoded(from.number);
   drop(from, step);
 }
@@ -1015,6 +1034,10 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
   const bool is_expected = peer->chain == config_.chain && !other_epoch && same_replica(peer->from, expected);
   if (is_expected && place_.wants_feed() && !catch_up_.compare_with_chain(*peer, ledger_, persistence_, step))
     return withhold(step);
+  if (is_expected && place_.wants_feed()) {
+    space_.note_demand(*peer);
+    if (!space_.may_join(persistence_, place_, config_)) return drop_opened(link, step);
+  }
   if (peer->status != reply_status::ok || !is_expected) {
     ++counters_.refused_epoch;
     drop_opened(link, step);
@@ -1031,6 +1054,7 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
   if (!place_.wants_feed()) return;
   settings_.send_to(link.number(), peer->speaks, feeds_, step);
   catch_up_.begin(*peer, ledger_, persistence_, step);
+  space_.begin_learning(link.number(), persistence_, step);
 }
 
 void core::reconcile(const welcome& peer, const replica_step& step) {
@@ -1099,7 +1123,7 @@ void core::link(const connection& which, link_state state, const step_context& g
     return feeds_.link_changed(which.number, state);
   }
   switch (state) {
-    case link_state::up: return links_.send_hello(*link, step);
+    case link_state::up: return links_.send_hello(*link, space_.may_join(persistence_, place_, config_), step);
     case link_state::down:
       forget_opened(*link, step);
       link->lost(step.now, random_);
@@ -1318,6 +1342,7 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   tail_.hash(into, now, scope);
   if (!scope.views) return into.value();
   persistence_.hash(into, now, scope);
+  space_.hash(into, now);
   health_.hash(into, now);
   breaks_.hash(into, now);
   probes_.hash(into, now);

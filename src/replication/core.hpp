@@ -21,6 +21,7 @@
 #include "replication/chain/placement.hpp"
 #include "replication/chain/probe_replies.hpp"
 #include "replication/chain/settings_exchange.hpp"
+#include "replication/chain/space_policy.hpp"
 #include "replication/chain/write_path.hpp"
 #include "replication/core_effects.hpp"
 #include "replication/reads/backup_stream.hpp"
@@ -79,6 +80,10 @@ public:
   void found_in_engine(const version& newest) noexcept { ledger_.found_in_engine(newest); }
   /// The first `items` of the items passed to `core_effects::keep` are on disk.
   void synced(std::uint64_t items, const step_context& given);
+  /// Takes a measurement of the disk. Call it after each `synced`, and after `core_effects::measure_disk`.
+  void measured(const disk_usage& usage) noexcept { persistence_.measured(usage); }
+  /// Whether the disk is full, or too small for this node to join.
+  [[nodiscard]] bool lacks_space() const noexcept { return space_.lacks_space(persistence_, place_, config_); }
   /// The disk has finished nothing for long. Until it does, the neighbours are asked to continue without this replica.
   void disk_hangs() noexcept { persistence_.begins_to_hang(); }
   /// Begins a copy of everything on disk, so that the log before it can be deleted (`kept_copy`). Returns false if that
@@ -211,6 +216,7 @@ private:
   bool poll_held_writes(const replica_step& step);
   void write(const asker& who, write_request& request, const write_step& step);
   void poll_expiry(const replica_step& step);
+  void poll_space(const replica_step& step);
   void handle_append(const connection& from, const bytes& frame, const replica_step& step);
   void append(record&& next, detail::short_list<asker> waiting, const replica_step& step);
   void commit_to(std::uint64_t watermark, const replica_step& step);
@@ -295,6 +301,7 @@ private:
   placement place_;
   ledger ledger_;
   persistence persistence_;
+  space_policy space_;
   link_table links_;
   settings_exchange settings_;
   pipeline pipeline_;

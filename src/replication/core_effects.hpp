@@ -46,6 +46,8 @@ public:
   virtual void ask(const authority_question& question) = 0;
   /// Only with a disk: writes this item there, after all earlier ones. `core::synced` reports the progress.
   virtual void keep(const kept_item& /*what*/) {}
+  /// Only with a disk: measures its space. `core::measured` follows as a later input.
+  virtual void measure_disk() {}
   /// Passes the next item of the backup that `core::begin_backup` began: an epoch, a `kept_copy`, then parts and
   /// records, and at last a `kept_copied`.
   virtual void back_up(const kept_item& /*what*/) {}

@@ -31,7 +31,7 @@ TEST_CASE("a busy chain leaves a sick replica behind within eight beats", "[repl
     chain.disk(victim).hold_back(true);
   }
   SECTION("its disk takes a second") {
-    chain.disk(victim).slow_down(1s);
+    chain.disk(victim).delay_syncs(1s);
   }
   CHECK(chain.write_for(1s) <= 8 * steady_chain::beat);
   CHECK(chain.write_for(3s) <= steady_chain::beat);
@@ -49,26 +49,26 @@ TEST_CASE("a cut between head and middle costs one of them", "[replication][fail
 
 TEST_CASE("a slow replica stays a named learner, and returns without a copy when it is well", "[replication]") {
   steady_chain chain;
-  chain.disk(1).slow_down(1s);
+  chain.disk(1).delay_syncs(1s);
   chain.write_for(5s);
   CHECK(chain.names_as_slow(2, 1));
   chain.world.run_for(10s);  // nobody writes, so it lacks nothing
   CHECK(chain.new_views() == 2);
-  chain.disk(1).slow_down(0s);
+  chain.disk(1).delay_syncs(0s);
   CHECK(chain.becomes({0, 2, 1}));
   CHECK(chain.replica(2).core().counters().checkpoints == 0);
 }
 
 TEST_CASE("a spare node takes the place of a learner that stays slow", "[replication]") {
   steady_chain chain{3, 1};
-  chain.disk(1).slow_down(1s);
+  chain.disk(1).delay_syncs(1s);
   chain.write_for(5s);
   CHECK(chain.becomes({0, 2, 3}));
 }
 
 TEST_CASE("a chain that is down to one copy takes a slow replica back", "[replication]") {
   steady_chain chain;
-  chain.disk(1).slow_down(1s);
+  chain.disk(1).delay_syncs(1s);
   chain.write_for(3s);
   chain.crash(2);
   chain.write_for(15s);
@@ -77,7 +77,7 @@ TEST_CASE("a chain that is down to one copy takes a slow replica back", "[replic
 
 TEST_CASE("a disk that is a little slow is named, and keeps its place", "[replication]") {
   steady_chain chain;
-  chain.disk(1).slow_down(120ms);
+  chain.disk(1).delay_syncs(120ms);
   chain.write_for(6s);
   CHECK(chain.new_views() == 0);
   CHECK(chain.names_as_slow(2, 1));
@@ -89,7 +89,7 @@ TEST_CASE("disks that all become slow cost no replica", "[replication]") {
   const std::size_t first = GENERATE(0U, 1U, 2U);
   steady_chain chain;
   for (std::size_t i = 0; i < 3; ++i) {
-    chain.disk((first + i) % 3).slow_down(sync);
+    chain.disk((first + i) % 3).delay_syncs(sync);
     chain.write_for(30ms);
   }
   chain.write_for(15s);
@@ -112,7 +112,7 @@ TEST_CASE("machines that stall together cost no replica", "[replication]") {
 
 TEST_CASE("a chain of two keeps its slow replica, and names it", "[replication]") {
   steady_chain chain{2};
-  chain.disk(1).slow_down(1s);
+  chain.disk(1).delay_syncs(1s);
   chain.write_for(5s);
   CHECK(chain.new_views() == 0);
   CHECK(chain.names_as_slow(0, 1));
@@ -124,9 +124,9 @@ TEST_CASE("a machine that is sick by turns does not make the chain flap", "[repl
   steady_chain chain;
   SECTION("a disk") {
     for (int turn = 0; turn < 5; ++turn) {
-      chain.disk(1).slow_down(1s);
+      chain.disk(1).delay_syncs(1s);
       chain.write_for(2s);
-      chain.disk(1).slow_down(0s);
+      chain.disk(1).delay_syncs(0s);
       chain.write_for(4s);
     }
   }

@@ -113,6 +113,14 @@ public:
     return !writes_.at(request);
   }
   void put(const std::string& key, const std::string& value) { REQUIRE(written(begin_put(key, value))); }
+  /// Waits for the outcome of any write.
+  [[nodiscard]] std::error_code outcome_of(const artillery::replication::write& what) {
+    const auto request = ++requests_;
+    call<artillery::sim::client_program>(client_, [=](auto& p, artillery::time_point now, auto& out) {
+      p.write(request, what, std::nullopt, now, out);
+    });
+    return written(request) ? std::error_code{} : writes_.at(request);
+  }
   [[nodiscard]] std::string read(const std::string& key, std::size_t at_node) {
     const auto request = ++requests_;
     const auto where = artillery::replication::routing::to(node(at_node));

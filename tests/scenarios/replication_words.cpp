@@ -28,6 +28,7 @@ std::string status_text(reply_status status) {
     case reply_status::unknown_session: return "unknown session";
     case reply_status::token_void: return "token void";
     case reply_status::unsettled: return "unsettled";
+    case reply_status::disk_full: return "disk_full";
     case reply_status::full: return "full";
     case reply_status::too_large: return "too large";
     case reply_status::invalid: return "invalid";

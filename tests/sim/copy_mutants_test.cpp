@@ -178,7 +178,7 @@ TEST_CASE("mutant: a late request to restart a chain replaces a view that has ne
 TEST_CASE("a replica that accuses without a witness drops another when all disks are slow", "[mutants]") {
   const planting mistake{mutation::accuses_without_witness};
   steady_chain chain;
-  for (std::size_t i = 0; i < 3; ++i) chain.disk(i).slow_down(std::chrono::milliseconds{600});
+  for (std::size_t i = 0; i < 3; ++i) chain.disk(i).delay_syncs(std::chrono::milliseconds{600});
   chain.write_for(std::chrono::seconds{3});
   CHECK(chain.new_views() > 0);
 }

@@ -57,7 +57,7 @@ struct replica_counters {
   std::uint64_t records_from_disk = 0;    ///< records that this replica, as tail, sent to learners from its log on disk
   /// Reads, requests for the watermark, watches and backups that waited for the renewal of a lease.
   std::uint64_t lease_waits = 0;
-  std::uint64_t slow_replicas = 0;        ///< times that this replica proposed a view without one that fell behind
+  std::uint64_t slow_replicas = 0;  ///< times that this replica proposed a view without one that fell behind
 };
 
 /// Size and speed of a replica's disk. All members are 0 for a replica without a `directory`.

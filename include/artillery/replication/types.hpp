@@ -401,8 +401,8 @@ struct event {
     /// This tail cannot connect to the learner `other` at the endpoint `at`. The learner receives the data, but does
     /// not become a replica before it can be reached. Reported once, and again if the learner was reached in between.
     learner_unreachable,
-    /// The disk of this replica is full. Writes of the whole chain wait until there is space, and then fail with
-    /// `busy`. Reads continue.
+    /// The disk of this replica is full. The chain goes on without it, or refuses writes that add data with
+    /// `errc::disk_full`. Reads and erasures continue.
     disk_full,
     disk_free,  ///< there is space again after `disk_full`
     /// The replica's data on disk was damaged. It was moved to another folder, which the log names, and the replica

@@ -1,6 +1,8 @@
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 
 #include <algorithm>
@@ -18,6 +20,8 @@ namespace artillery::net {
 namespace {
 
 constexpr mode_t folder_mode = 0700;
+constexpr mode_t reserve_mode = 0600;
+constexpr const char* reserve_name = "reserve";
 constexpr std::size_t pieces_at_once_max = 64;
 
 /// Small writes go into space that was filled with zeroes before. The system then need not sync the size and the layout
@@ -50,6 +54,9 @@ public:
   std::error_code create_beside(const std::string& name, std::span<const bytes> contents) override {
     return directory_.replace(name, contents);
   }
+  std::optional<std::uint64_t> free_space() override;
+  std::error_code reserve(std::uint64_t size) override;
+  std::uint64_t reserved() override;
 
 private:
   void close() noexcept {
@@ -264,6 +271,38 @@ std::error_code linux_log_files::save_in_folder(std::span<const std::string> nam
   }
   ARTILLERY_FAIL_POINT("aside.sync", return last_file_error());
   return sync_file(path);
+}
+
+std::optional<std::uint64_t> linux_log_files::free_space() {
+  struct statvfs about{};
+  if (::fstatvfs(directory_.handle(), &about) != 0 || about.f_blocks == 0) return std::nullopt;
+  return std::uint64_t{about.f_bavail} * about.f_frsize;
+}
+
+std::error_code linux_log_files::reserve(std::uint64_t size) {
+  ARTILLERY_FAIL_POINT("log.reserve", return last_file_error());
+  // Above this limit, the system would end the process with a signal.
+  if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) == 0 && size > limit.rlim_cur)
+    return std::make_error_code(std::errc::file_too_large);
+  const open_file kept{
+      ::openat(directory_.handle(), reserve_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, reserve_mode)};
+  if (kept.handle() < 0) return last_file_error();
+  const auto cut_to = [&](std::uint64_t end) {
+    return call_whole([&] { return ::ftruncate(kept.handle(), static_cast<off_t>(end)); });
+  };
+  const std::uint64_t before = reserved();
+  if (size <= before) return cut_to(size);
+  const int error = ::posix_fallocate(kept.handle(), 0, static_cast<off_t>(size));
+  if (error != 0) static_cast<void>(cut_to(before));
+  return {error, std::system_category()};
+}
+
+/// In a directory that was copied, the file may have a size but no blocks.
+std::uint64_t linux_log_files::reserved() {
+  constexpr std::uint64_t block_size = 512;
+  struct stat about{};
+  if (::fstatat(directory_.handle(), reserve_name, &about, AT_SYMLINK_NOFOLLOW) != 0) return 0;
+  return std::min(static_cast<std::uint64_t>(about.st_size), static_cast<std::uint64_t>(about.st_blocks) * block_size);
 }
 
 }  // namespace

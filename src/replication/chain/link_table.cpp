@@ -30,7 +30,7 @@ void link_table::connect(outgoing_link& link, const replica_step& step) {
   next_stream_ += 2;
 }
 
-void link_table::send_hello(outgoing_link& link, const replica_step& step) {
+void link_table::send_hello(outgoing_link& link, bool may_join, const replica_step& step) {
   link.connected(step.now);
   const link_role as = &link == &successor_      ? link_role::predecessor
                        : step.place.is_passive() ? link_role::restarted
@@ -41,7 +41,7 @@ void link_table::send_hello(outgoing_link& link, const replica_step& step) {
                .chain = step.config.chain,
                .epoch = step.place.view().epoch,
                .from = step.place.self(),
-               .at = step.place.listens_at(),
+               .at = may_join ? step.place.listens_at() : endpoint{},
                .former = step.place.former()});
   step.send_encoded(link.number());
 }

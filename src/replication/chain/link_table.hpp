@@ -41,7 +41,8 @@ public:
   /// Opens the links that this replica has in a new view.
   void begin_epoch(const replica_step& step);
   void connect(outgoing_link& link, const replica_step& step);
-  void send_hello(outgoing_link& link, const replica_step& step);
+  /// Unless `may_join` is set, the hello has no address, so that no tail admits this node.
+  void send_hello(outgoing_link& link, bool may_join, const replica_step& step);
   void successor_welcomed(std::uint8_t speaks) noexcept;
   void tail_welcomed(std::uint8_t speaks) noexcept;
   /// This machine lacked the resources to open a stream. For a while, links that are down say nothing about peers.

@@ -49,6 +49,7 @@ void persistence::persist(record& next, std::uint64_t commit, const replica_step
   }
   disk_.holds(next.seq);
   disk_.took_record(step.now);
+  space_.note_record(!next.effects.empty() && next.effects.front().what == object_effect::kind::erase);
   // The log must not grow much during a copy. So writes speed the copy up, beyond the limit of its bandwidth.
   constexpr std::uint64_t copied_for_each_written = 4;
   if (disk_copy_.is_under_way()) disk_copy_.hurry(copied_for_each_written * next.weight());
@@ -62,6 +63,8 @@ void persistence::begin_epoch(const ledger& data, const replica_step& step) {
 
 void persistence::clear(const replica_step& step) {
   disk_copy_.end();
+  space_.cleared();
+  copied_item_ = 0;
   persist(kept_nothing{}, step);
   disk_.holds_nothing();
   persist_branches(step);
@@ -88,6 +91,9 @@ bool persistence::begin_copy(const ledger& data, const replica_step& step) {
   if (!disk_.on_disk() || !data.is_whole() || disk_copy_.is_under_way() || data.log().last_seq() == 0) return false;
   disk_copy_.begin(data.log().last(), disk_.has_engine() ? 1 : step.objects.parts());
   const std::deque<session_row> rows = data.sessions().rows();
+  copied_item_ = 0;
+  space_.copy_begins();
+  for (const session_row& each : rows) space_.copy_grows(weight_of(each));
   persist(kept_copy{data.log().last(), {rows.begin(), rows.end()}}, step);
   if (disk_.has_engine()) persist(kept_elsewhere{}, step);
   persist_branches(step);
@@ -102,6 +108,7 @@ void persistence::continue_copy(const ledger& data, copy_id& next_copy, const re
   std::size_t weight = 0;
   if (auto objects = disk_copy_.next_objects(step.config.append_bytes_max, weight); !objects.empty()) {
     persist(kept_part{{}, std::move(objects)}, step);
+    space_.copy_grows(weight);
     return disk_copy_.wrote_piece(disk_.items(), weight, step.now);
   }
   if (disk_copy_.goes_on()) {
@@ -109,7 +116,38 @@ void persistence::continue_copy(const ledger& data, copy_id& next_copy, const re
     return disk_.has_engine() ? step.out.sync_engine(next.which) : step.out.copy(next);
   }
   persist(kept_copied{}, step);
+  copied_item_ = disk_.items();
   disk_copy_.end();
+}
+
+void persistence::abandon_copy() {
+  disk_copy_.end();
+  space_.copy_ends(false);
+}
+
+void persistence::measured(const disk_usage& usage) noexcept {
+  if (!disk_.knows_nothing() && !usage.is_blocked) return;  // it may count a log that is discarded
+  space_.measured(usage);
+  if (copied_item_ == 0 || !disk_.has(copied_item_)) return;
+  copied_item_ = 0;
+  space_.copy_ends(true);
+}
+
+void persistence::manage_space(const ledger& data, const replica_step& step) {
+  // Another program has taken the space. The copy would use up the reserve, and then block all erasures.
+  if (disk_copy_.is_under_way() && !space_.copy_fits()) abandon_copy();
+  space_.update(disk_.has_engine() ? held_data{0, data.log().weight()} : count(data, step), step.now);
+  if (space_.wants_copy()) static_cast<void>(begin_copy(data, step));
+}
+
+held_data persistence::count(const ledger& data, const replica_step& step) {
+  const std::uint64_t uncommitted = data.log().weight();
+  if (step.direct == nullptr) return {std::nullopt, uncommitted};
+  constexpr std::uint64_t for_object = 32;
+  constexpr std::uint64_t for_lifetime = 48;
+  const std::uint64_t all =
+      step.direct->payload_bytes() + for_object * step.objects.size() + for_lifetime * data.lifetimes().objects();
+  return {all - std::min(all, uncommitted), uncommitted};
 }
 
 void persistence::restore(restored& found) {
@@ -200,6 +238,8 @@ void persistence::expire(std::uint64_t commit, const replica_step& step) {
 void persistence::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
   disk_.hash(into, now);
   disk_copy_.hash(into, now);
+  space_.hash(into, now);
+  if (space_.is_measured()) into.add(copied_item_);
   if (!scope.disks) return;
   into.add(last_at_adoption_);
   branches_.hash(into);

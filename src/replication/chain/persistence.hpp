@@ -8,6 +8,7 @@
 #include "base/state_hash.hpp"
 #include "replication/chain/branch_history.hpp"
 #include "replication/chain/disk_copy.hpp"
+#include "replication/chain/disk_space.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/placement.hpp"
@@ -61,7 +62,16 @@ public:
   [[nodiscard]] bool is_copying() const noexcept { return disk_copy_.is_under_way(); }
   [[nodiscard]] bool awaits(copy_id which) const noexcept { return disk_copy_.copying == which; }
   void copied(copied_range result) { disk_copy_.take(std::move(result)); }
-  void abandon_copy() { disk_copy_.end(); }
+  void abandon_copy();
+
+  // --- space ---
+
+  [[nodiscard]] const disk_space& space() const noexcept { return space_; }
+  /// Takes a measurement that includes all items that were reported as synced.
+  void measured(const disk_usage& usage) noexcept;
+  /// Updates `space`, and begins or abandons a copy as that decides. The disk must have been measured.
+  void manage_space(const ledger& data, const replica_step& step);
+  [[nodiscard]] static held_data count(const ledger& data, const replica_step& step);
 
   // --- R14: restart ---
 
@@ -88,7 +98,7 @@ public:
 
   void expire(std::uint64_t commit, const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(std::uint64_t commit) const noexcept {
-    return earlier_of(disk_copy_.waits_until(), disk_.commit_note_at(commit));
+    return earlier_of(disk_copy_.waits_until(), disk_.commit_note_at(commit), space_.next_deadline());
   }
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
@@ -97,6 +107,8 @@ private:
 
   durability disk_;
   disk_copy disk_copy_;
+  disk_space space_;
+  std::uint64_t copied_item_ = 0;  // ends a copy, and is not measured yet; 0: none
   branch_history branches_;
   std::uint64_t last_at_adoption_ = 0;  // newest record held when this epoch was adopted
   std::uint64_t kept_epoch_ = 0;

@@ -28,16 +28,18 @@ settings_exchange::settings_exchange(const replica_config& config, storage where
 void settings_exchange::begin_epoch() noexcept {
   behind_.disks = disks_in_chain::unknown;
   behind_.effects_max = 0;
+  behind_.space = {.room = behind_.space.room};  // until the next report, assume that no disk has more
 }
 
 rear_report settings_exchange::limits(const learner_feeds& feeds, const placement& place) const noexcept {
-  rear_report least{{value_size_max_, place.self()}, disks_from_here(place), effects_max};
+  rear_report least{{value_size_max_, place.self()}, disks_from_here(place), effects_max, own_space_};
   const auto include = [&least](const value_limit& takes, std::uint64_t effects) {
     least.takes = smaller_of(least.takes, takes);
     least.effects_max = std::min<std::uint64_t>(least.effects_max, effects);
   };
   if (place.has_successor()) {
     include(behind_.takes, behind_.effects_max);
+    least.space.include(behind_.space);
   } else {
     for (const learner_feed& feed : feeds) include(feed.takes, effects_of_version(feed.version));
   }
@@ -67,7 +69,8 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
                                   .replicas_min = step.config.replicas_min,
                                   .disks = least.disks,
                                   .effects_max = least.effects_max,
-                                  .tags = std::move(tags)});
+                                  .tags = std::move(tags),
+                                  .space = speaks >= stream_version_with_space ? least.space : space_report{}});
 }
 
 void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
@@ -93,7 +96,7 @@ void settings_exchange::receive(const connection& from, const peer_settings& ans
                                 learner_feeds& feeds, const replica_step& step) {
   if (from.outgoing()) {
     const bool is_successor = step.place.has_successor() && from.number == links.successor().number();
-    if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max};
+    if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max, answer.space};
     return compare(answer, is_successor ? step.place.successor().id : step.place.tail().id, step);
   }
   const accepted_link* const peer = links.find(from.number);

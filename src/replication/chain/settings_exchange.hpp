@@ -22,6 +22,7 @@ public:
   settings_exchange(const replica_config& config, storage where);
 
   void begin_epoch() noexcept;
+  void note_space(const space_report& own) noexcept { own_space_ = own; }
   /// The smallest limits of this replica and all replicas behind it. The tail includes its learners, since it may
   /// append them. The number of effects is 0 if it is not known yet.
   [[nodiscard]] rear_report limits(const learner_feeds& feeds, const placement& place) const noexcept;
@@ -60,6 +61,7 @@ private:
 
   std::size_t value_size_max_;
   disks_in_chain own_disk_;
+  space_report own_space_;
   rear_report behind_;  // last report of the successor
   rear_report spread_;  // last sent to the predecessor and the clients
   std::vector<known_difference> differences_;

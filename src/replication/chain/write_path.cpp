@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/codec/crc32c.hpp"
+#include "replication/chain/space_policy.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/evaluation.hpp"
 #include "replication/mutant.hpp"
@@ -37,7 +38,7 @@ bool holds(const condition& when, const stored& newest) noexcept {
 }
 
 void refuse_write(const asker& who, reply_status status, const write_step& step) {
-  if (status == reply_status::full) {
+  if (status == reply_status::full || status == reply_status::disk_full) {
     const accepted_link* const to = step.links.find(who.stream);
     if ((to != nullptr ? to->version : step.links.successor_speaks()) < stream_version_with_large_records)
       status = reply_status::busy;
@@ -225,6 +226,8 @@ bool write_path::evaluate(const asker& who, write_request& request, record& next
   reply_status status = check_object(request, step);
   if (status == reply_status::ok)
     status = is_plan ? record_plan(request, next, step) : record_object(request, next, step);
+  if (status == reply_status::ok && step.limits.space.room < space_report::plenty)
+    status = space_policy::admit(next, step.data.log().weight(), step.limits, step.durable, step);
   if (status != reply_status::ok) {
     status == reply_status::busy ? refuse_busy(who, step) : refuse_write(who, status, step);
     return false;
@@ -306,7 +309,8 @@ void write_path::give_up_waiting(const write_step& step) {
 void write_path::pass_back(write_reply& reply, const write_step& step) {
   const auto who = forwarded_.take(reply.request);
   if (!who) return;
-  if (reply.status == reply_status::full) return refuse_write(*who, reply.status, step);
+  if (reply.status == reply_status::full || reply.status == reply_status::disk_full)
+    return refuse_write(*who, reply.status, step);
   reply.request = who->request;
   step.send(who->stream, reply);
 }

@@ -562,6 +562,7 @@ void client_core::refused(client_request& op, reply_status status, const client_
       [[fallthrough]];
     case reply_status::too_large:
     case reply_status::full:
+    case reply_status::disk_full:
     case reply_status::token_void:
       // Every attempt gets this answer, unless the limit has changed. Then a stray attempt may still be accepted.
       refuse(op, op.has_stray ? make_error_code(errc::outcome_unknown) : to_error(status), out);

@@ -11,10 +11,6 @@
 namespace artillery::replication {
 namespace {
 
-/// A new copy begins when the log since the last one exceeds a quarter of that copy and this many bytes. While it is
-/// written, the directory has two copies and that log.
-constexpr std::uint64_t log_bytes_min = std::uint64_t{64} << 20U;
-
 /// The part of the start in which files are read. Then the records of the log take effect.
 constexpr std::uint32_t percent_of_files = 50;
 /// A start that takes long is logged this often.
@@ -113,11 +109,6 @@ std::uint64_t disk_session::synced(std::uint64_t items) {
   return items - std::min(items, kept_before_);
 }
 
-bool disk_session::needs_copy() const noexcept {
-  const std::uint64_t copy = disk_->copy_bytes();
-  return disk_->bytes_since_copy() > copy + copy / 4 + log_bytes_min;
-}
-
 bool disk_session::expire(time_point now) {
   gathering_.expire(now);
   meter_.expire(disk_ == nullptr ? 0 : disk_->bytes_waiting(), now);
@@ -154,6 +145,23 @@ void disk_session::note_trouble(event::kind what, const std::string& explanation
        explanation.empty() ? "the disk has space again" : explanation);
 }
 
+std::optional<event::kind> disk_session::note_space(bool is_lacking) {
+  if (is_lacking != space_remark_.empty() || disk_ == nullptr) return std::nullopt;
+  std::string text;
+  if (is_lacking) {
+    text = "the disk of " + directory_ + " is full: " + std::to_string(usage().free >> 20U) +
+           " MiB were left, and a replica keeps room for a second copy of its objects, to compact its log. Erase "
+           "objects, free space there (df), or enlarge the disk. Until then, the chain goes on without this replica "
+           "if it can, or refuses writes that add data";
+  }
+  {
+    const std::lock_guard guard{mutex_};
+    space_remark_ = text;
+  }
+  log_(log_level::warning, is_lacking ? text : "the disk has space for more objects again");
+  return is_lacking ? event::kind::disk_full : event::kind::disk_free;
+}
+
 bool disk_session::raise_alarm(const std::string& folder, time_point now) {
   const std::lock_guard guard{mutex_};
   return alarms_.raise(folder, now);
@@ -176,7 +184,8 @@ disk_session::folders disk_session::end_alarms(const folders& gone, time_point n
 
 void disk_session::add_to(replica_status& status) const {
   const std::lock_guard guard{mutex_};
-  status.disk_remark = remark_;
+  // The node takes a remark of a restarted replica for a disk that cannot be used yet.
+  status.disk_remark = remark_.empty() && !status.is_passive ? space_remark_ : remark_;
   status.disk_failed = has_failed_;
   status.disk = figures_;
   if (disk_ != nullptr) status.disk.log_bytes = disk_->bytes_since_copy();

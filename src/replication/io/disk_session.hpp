@@ -60,8 +60,10 @@ public:
   }
   /// Takes the number of items on disk. Returns how many of them came from the core.
   [[nodiscard]] std::uint64_t synced(std::uint64_t items);
-  /// Whether the log is so long that a new copy should replace it.
-  [[nodiscard]] bool needs_copy() const noexcept;
+  [[nodiscard]] disk_usage usage() const { return disk_->usage(); }
+  void measure() {
+    if (disk_ != nullptr) disk_->measure();
+  }
 
   // --- health ---
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
@@ -72,6 +74,8 @@ public:
   [[nodiscard]] bool expire(time_point now);
   /// Notes and logs that the disk is full, has space again, or has failed.
   void note_trouble(event::kind what, const std::string& explanation);
+  /// Notes and logs whether the core lacks space. Returns the event to report, if that is news.
+  [[nodiscard]] std::optional<event::kind> note_space(bool is_lacking);
   /// Returns whether the alarm is new.
   [[nodiscard]] bool raise_alarm(const std::string& folder, time_point now);
   /// Looks for the alarms' folders on another thread, since the disk may hang. `done` gets the missing ones on `on`.
@@ -108,6 +112,7 @@ private:
   // The strand changes these under the mutex, and reads them without it. The driver's mutex comes first.
   mutable std::mutex mutex_;
   std::string remark_;
+  std::string space_remark_;
   bool has_failed_ = false;
   disk_figures figures_;
   aside_alarms alarms_;

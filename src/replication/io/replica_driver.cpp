@@ -179,6 +179,7 @@ void replica_driver::flush() {
   poll_backup();
   // Only now, since the thread that writes would take the processor, and delay the successor.
   if (!gathers) disk_.flush();
+  if (const auto news = disk_.note_space(core_.lacks_space())) events_.push({*news, core_.in_force().epoch, {}, 0});
 }
 
 void replica_driver::report_slowness(time_point now) {
@@ -522,6 +523,10 @@ chain_disk::events replica_driver::disk_events() {
     post([problem](replica_driver& self) { self.disk_troubled(event::kind::disk_full, problem.explanation); });
   };
   on.free_again = [post] { post([](replica_driver& self) { self.disk_troubled(event::kind::disk_free, {}); }); };
+  on.measured = [post] {
+    post(
+        [](replica_driver& self) { self.step([&](core& c, const step_context&) { c.measured(self.disk_.usage()); }); });
+  };
   on.saved_log = [post](const std::string& name) {
     post([name](replica_driver& self) { self.raise_alarm(full_path(self.options_.directory, name)); });
   };
@@ -667,7 +672,7 @@ void replica_driver::disk_synced(std::uint64_t items) {
   const bool flushes_here = !std::exchange(is_flush_due_, true);  // the successor waits for this news
   step([&](core& c, const step_context& at) {
     if (of_core != 0) c.synced(of_core, at);
-    if (disk_.needs_copy()) static_cast<void>(c.copy_to_disk(at));
+    c.measured(disk_.usage());
   });
   if (flushes_here) flush();
 }

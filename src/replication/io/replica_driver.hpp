@@ -86,6 +86,7 @@ private:
     void changed(request_id request, std::error_code error) override { owner_.changes_.take(request)(error); }
     void ask(const authority_question& question) override { owner_.put_to_authority(question); }
     void keep(const kept_item& what) override { owner_.keep(what); }
+    void measure_disk() override { owner_.disk_.measure(); }
     void copy(const copy_request& what) override { owner_.asked_for_copy(what); }
     bool read_log(const log_request& what) override { return owner_.read_log(what); }
     void sync_engine(copy_id which) override { owner_.sync_engine(which); }

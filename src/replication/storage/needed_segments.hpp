@@ -87,6 +87,12 @@ public:
     for (const segment& each : segments_) sum += each.number >= oldest_ ? each.size : 0;
     return sum;
   }
+  /// Size of the segments that are about to be removed.
+  [[nodiscard]] std::uint64_t unneeded_bytes() const noexcept {
+    std::uint64_t sum = 0;
+    for (const segment& each : segments_) sum += each.number < oldest_ ? each.size : 0;
+    return sum;
+  }
   /// If a later copy than the last complete one has begun: the segments in which it may be, without the newest one.
   [[nodiscard]] std::vector<segment> behind_last_copy() const {
     std::vector<segment> found;

@@ -45,6 +45,8 @@ public:
   [[nodiscard]] virtual found_version find(std::string_view key, std::uint64_t watermark) const = 0;
   /// Throws a `store_failure` if the store has a limit, and this many more bytes would exceed it.
   virtual void expect_room(std::size_t /*more*/) const {}
+  /// Returns the bytes of all keys and values, including versions that are not committed yet.
+  [[nodiscard]] virtual std::size_t payload_bytes() const noexcept = 0;
   /// Loads the objects of the first records into the processor's cache. Returns the number of these records.
   virtual std::size_t prefetch(std::span<const record> next) const noexcept { return next.size(); }
   /// Loads what `commit_version` needs for these keys, of which there are at most `prefetched_max`.

@@ -106,6 +106,7 @@ struct memory_store::table final : direct_store {
   void commit_version(std::string_view key, std::uint64_t seq) override;
   [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
   void expect_room(std::size_t more) const override;
+  [[nodiscard]] std::size_t payload_bytes() const noexcept override { return weight.load(std::memory_order_relaxed); }
   std::size_t prefetch(std::span<const replication::record> next) const noexcept override;
   void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
   [[nodiscard]] std::size_t footprint() const noexcept override { return newest_bytes; }

@@ -53,7 +53,7 @@ void probe_rounds::poll(const probe_step& step) {
   const bool is_wanted = step.authority.is_busy(step.now) || has_doubts(step);
   const log& records = step.data.log();
   if (!is_wanted && records.empty()) return;
-  beat_ = step.authority.beat(step.now);
+  beat_ = std::max(step.authority.beat(step.now), step.config.beat_min);  // a lease may be shorter
   due_at_ = step.now + beat_;
   if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
 }

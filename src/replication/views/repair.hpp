@@ -22,7 +22,7 @@ struct chain_health {
   bool tail_opened = false;        // in this epoch
 };
 
-/// Whether this many replicas are enough to give up a further copy for the sake of speed.
+/// Whether this many replicas are enough to give up a further copy so that writes go on.
 [[nodiscard]] inline bool are_enough_copies(std::size_t replicas, const replica_config& config) noexcept {
   return replicas >= 2 && replicas >= config.replicas_min && 2 * replicas > config.replicas_wanted;
 }

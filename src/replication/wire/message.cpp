@@ -135,6 +135,7 @@ std::error_code to_error(reply_status status) noexcept {
     case reply_status::token_void: return errc::token_void;
     case reply_status::unsettled: return errc::outcome_unknown;
     case reply_status::full: return errc::store_full;
+    case reply_status::disk_full: return errc::disk_full;
   }
   return errc::malformed;
 }
@@ -178,6 +179,8 @@ void encode(frame& out, std::uint32_t cluster, const welcome& message) {
   header.put(message.from.node).put(message.from.incarnation);
   header.put(message.last.epoch).put(message.last.seq).put(message.commit);
   if (message.branches) put_branches(header, *message.branches);
+  if (message.branches && message.space)
+    header.put_varint(message.space->data_bytes).put(static_cast<std::uint8_t>(message.space->is_tight));
 }
 
 std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std::error_code& error) {
@@ -193,6 +196,12 @@ std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std:
   result.last.seq = body.take<std::uint64_t>();
   result.commit = body.take<std::uint64_t>();
   if (!body.complete() && result.speaks >= stream_version_with_branches) result.branches = take_branches(body);
+  if (!body.complete() && result.branches) {
+    const std::uint64_t data_bytes = body.take_varint();
+    const auto is_tight = body.take<std::uint8_t>();
+    if (is_tight > 1) body.fail();
+    result.space = space_demand{data_bytes, is_tight == 1};
+  }
   if (body.complete()) return result;
   error = errc::malformed;
   return std::nullopt;

@@ -13,6 +13,7 @@
 #include "artillery/replication/types.hpp"
 #include "replication/chain/branch_point.hpp"
 #include "replication/wire/record.hpp"
+#include "replication/wire/space_report.hpp"
 
 // The frames of replication, on streams (docs/internals/wire-format.md, "Replication").
 //
@@ -67,6 +68,8 @@ inline constexpr std::uint8_t stream_version_with_probes = 6;
 inline constexpr std::uint8_t stream_version_with_branches = 6;
 /// The oldest version with records between the parts of a checkpoint, its progress, and the speed of a learner's disk.
 inline constexpr std::uint8_t stream_version_with_interleaving = 6;
+/// The oldest version with the space on disks in `settings` and in a welcome, and with the status `disk_full`.
+inline constexpr std::uint8_t stream_version_with_space = 6;
 
 /// The oldest version with records of more than `effects_of_version_5_max` effects, appends as suffixes, the status
 /// `full`, and the refusal of a watch.
@@ -86,9 +89,10 @@ enum class reply_status : std::uint8_t {
   // Of a write, since version 3: it may have been accepted; to be repeated under the same number.
   // Of a welcome, since version 6: the sender is passive (R14).
   unsettled = 9,
-  full = 10,  // of a write, since version 6
+  full = 10,       // of a write, since version 6
+  disk_full = 11,  // likewise
 };
-inline constexpr std::uint8_t reply_status_max = 10;
+inline constexpr std::uint8_t reply_status_max = 11;
 
 [[nodiscard]] std::error_code to_error(reply_status status) noexcept;
 
@@ -150,6 +154,7 @@ struct welcome {
   std::uint8_t speaks = stream_version;  // newest version; after decoding: the newest that both know
   /// From the tail to a learner or a spare of its epoch, since version 6.
   std::optional<std::vector<branch_point>> branches{};
+  std::optional<space_demand> space{};  ///< sent only together with `branches`
 
   friend bool operator==(const welcome&, const welcome&) = default;
 };

@@ -14,7 +14,8 @@ enum class field : std::uint64_t {
   replicas_min = 5,
   disks = 6,
   effects_max = 7,
-  tags = 8
+  tags = 8,
+  space = 9
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -54,6 +55,13 @@ std::vector<std::uint64_t> take_tags(bytes_view in, bool& is_sound) {
   return tags;
 }
 
+space_report take_space(bytes_view in, bool& is_sound) noexcept {
+  reader body{in};
+  const space_report result{body.take_varint(), body.take_varint(), body.take_node_id()};
+  if (!body.complete() || result.tight > view_replicas_max) is_sound = false;
+  return result;
+}
+
 std::string remedy_for(std::string_view setting) {
   if (setting == "value_size_max")
     return "the smaller limit applies to the whole chain, and larger values are refused; set both to the same number";
@@ -88,7 +96,8 @@ std::string cause_and_remedy(const event& abandoned) {
 
 void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   const bool has_effects = message.effects_max != effects_of_older_max;
-  const std::uint64_t fields = 6U + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U);
+  const bool has_space = message.space != space_report{};
+  const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U);
   writer header = begin(out, frame_kind::settings, epoch);
   header.put_varint(fields);
   put_number(header, field::value_size_max, message.value_size_max);
@@ -101,6 +110,11 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   put_number(header, field::replicas_min, message.replicas_min);
   put_number(header, field::disks, static_cast<std::uint64_t>(message.disks));
   if (has_effects) put_number(header, field::effects_max, message.effects_max);
+  if (has_space) {
+    std::vector<std::byte> space;
+    writer{space}.put_varint(message.space.room).put_varint(message.space.tight).put(message.space.full);
+    header.put_varint(static_cast<std::uint64_t>(field::space)).put_sized(bytes_view{space});
+  }
   if (message.tags.empty()) return;
   header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
   for (const std::uint64_t each : message.tags) header.put(each);
@@ -126,6 +140,7 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::disks: result.disks = take_disks(value, is_sound); break;
       case field::effects_max: result.effects_max = take_number(value, is_sound); break;
       case field::tags: result.tags = take_tags(value, is_sound); break;
+      case field::space: result.space = take_space(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }

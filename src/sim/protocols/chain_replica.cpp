@@ -44,6 +44,7 @@ public:
     if (replica_.callers_.seat) replica_.callers_.seat->ask(question);
   }
   void keep(const kept_item& what) override { replica_.keep(what, asked_at_); }
+  void measure_disk() override { replica_.measured_at_ = asked_at_ + std::chrono::microseconds{1}; }
   void sync_engine(copy_id which) override {
     replica_.engine_->queue().sync(replica_.core_.committed(),
                                    [&replica = replica_, which] { replica.engine_syncs_.push_back(which); });
@@ -98,7 +99,8 @@ replica_program::replica_program(const replica_config& config, const view& chain
                                                driving.copy_takes_max,
                                                [this](const kept_item& what) { callers_.disk->write(what, kept_at_); });
   }
-  is_direct_ = !doubtful_ && !engine_ && !driving.is_older && detail::random{seed}.fork("direct").chance(3, 4);
+  is_direct_ = !doubtful_ && !engine_ && !driving.is_older &&
+               (driving.is_always_direct || detail::random{seed}.fork("direct").chance(3, 4));
 }
 
 replica_program::~replica_program() {
@@ -239,11 +241,17 @@ void replica_program::disk_hangs(time_point now, network_effects& out) {
 }
 
 void replica_program::step_disk(time_point now, network_effects& out) {
+  if (measured_at_ && *measured_at_ <= now) {
+    measured_at_.reset();
+    core_.measured(callers_.disk->capacity().usage().value());
+    after_input(now, out);
+  }
   const auto ends = callers_.disk->next_end();
   if (!ends || *ends > now) return;
   const std::uint64_t items = callers_.disk->synced(now);
   step(now, out, [&](const step_context& at) {
     core_.synced(items, at);
+    if (const auto usage = callers_.disk->capacity().usage()) core_.measured(*usage);
     if (callers_.disk->wants_copy()) static_cast<void>(core_.copy_to_disk(at));
   });
   after_input(now, out);
@@ -405,7 +413,7 @@ void replica_program::after_input(time_point now, network_effects& out) {
 
 std::optional<time_point> replica_program::next_deadline() const {
   std::optional<time_point> next = core_.next_deadline();
-  for (const auto& other : {adopt_at_, read_at_, flush_at_, local_reads_.next_deadline()}) {
+  for (const auto& other : {adopt_at_, read_at_, measured_at_, flush_at_, local_reads_.next_deadline()}) {
     if (other) next = next ? std::min(*next, *other) : other;
   }
   if (!log_reads_.empty()) next = earlier_of(next, log_reads_.begin()->first);

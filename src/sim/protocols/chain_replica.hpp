@@ -37,6 +37,7 @@ struct replica_driving {
   bool gathers_writes = false;    ///< the head sometimes waits for more writes before it passes them on
   bool is_older = false;          ///< behaves like a release whose streams support version 1 only
   duration reading_takes{};       ///< at a restart from its disk, if views change
+  bool is_always_direct = false;  ///< otherwise the seed decides whether the store is a `direct_store`
 };
 
 /// Connects a replica to its authority, if views change.
@@ -173,7 +174,8 @@ private:
   local_reads local_reads_;
   std::multimap<time_point, replication::log_request> log_reads_;  // in progress, by their ends
   std::optional<time_point> adopt_at_;
-  std::optional<time_point> read_at_;  ///< when the disk is read
+  std::optional<time_point> read_at_;      ///< when the disk is read
+  std::optional<time_point> measured_at_;  ///< when the disk is measured
   std::optional<replication::reading_replica> reading_;
   std::optional<time_point> flush_at_;
   bool is_direct_ = false;     // the core uses `objects_` as a direct store

@@ -104,6 +104,14 @@ chain_store::found_version chain_store::find(std::string_view key, std::uint64_t
   return {object.version, object.value.has_value(), has_deadline ? found->second.at(object.version.seq) : duration{0}};
 }
 
+std::size_t chain_store::payload_bytes() const noexcept {
+  std::size_t sum = 0;
+  for (const auto& [key, kept] : objects_) {
+    for (const replication::stored& each : kept) sum += key.size() + (each.value ? each.value->size() : 0);
+  }
+  return sum;
+}
+
 bool chain_store::same_as(const chain_store& other) const {
   return std::equal(objects_.begin(), objects_.end(), other.objects_.begin(), other.objects_.end(),
                     [](const auto& a, const auto& b) {

@@ -37,6 +37,7 @@ public:
   found_version write(const new_version& next, bool commits) override;
   void commit_version(std::string_view key, std::uint64_t seq) override;
   [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
+  [[nodiscard]] std::size_t payload_bytes() const noexcept override;
 
   [[nodiscard]] const journal& applied() const noexcept { return journal_; }
   /// Number of calls of `commit`.

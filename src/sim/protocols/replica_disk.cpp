@@ -66,6 +66,7 @@ std::uint64_t replica_disk::synced(time_point now) {
   if (ended == of_process_) return 0;  // items found at the start are durable once a later one is
   for (; certain_ < ended; ++certain_) {
     save(certain_);
+    capacity_.add(items_[certain_].what);
     settle(items_[certain_].what);
   }
   return ended - of_process_;

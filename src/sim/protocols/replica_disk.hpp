@@ -13,6 +13,7 @@
 #include "base/random.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/storage/log_batch.hpp"
+#include "sim/protocols/disk_capacity.hpp"
 #include "sim/protocols/simulated_engine.hpp"
 
 namespace artillery::sim {
@@ -44,12 +45,14 @@ public:
   /// While this is set, nothing becomes durable.
   void hold_back(bool holds) noexcept { holds_back_ = holds; }
   /// Delays each item that is written from now on by `delay`, but not beyond `until`.
-  void delay_syncs(duration delay, time_point until) noexcept {
+  void delay_syncs(duration delay, time_point until = time_point::max()) noexcept {
     sync_delay_ = delay;
     delayed_until_ = until;
   }
-  /// Returns whether the process should copy its data to the disk now, so that earlier items can be dropped.
-  [[nodiscard]] bool wants_copy() const noexcept { return items_.size() >= copy_at_; }
+  /// Returns whether the process should copy its data to the disk now, so that earlier items can be dropped. If the
+  /// disk has a size, the core decides that.
+  [[nodiscard]] bool wants_copy() const noexcept { return items_.size() >= copy_at_ && !capacity_.usage(); }
+  [[nodiscard]] disk_capacity& capacity() noexcept { return capacity_; }
   /// Returns how many items of this process are durable by now.
   std::uint64_t synced(time_point now);
   /// The process begins no further copy.
@@ -116,6 +119,7 @@ private:
   time_point delayed_until_{};
   detail::random random_;
   own_engine engine_;
+  disk_capacity capacity_;
   std::size_t copy_at_;  // number of items at which the next copy begins
   duration sync_takes_max_;
 

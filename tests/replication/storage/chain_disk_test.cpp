@@ -317,6 +317,40 @@ TEST_CASE("a full disk is reported once, and writes go on when there is space ag
   CHECK(restarted.records() == 20);
 }
 
+TEST_CASE("a log continues in its reserve, also after a restart, and renews it later", "[replication][storage]") {
+  simulated_disk disk;
+  disk.reports_space = GENERATE(true, false);
+  {
+    process first{disk, [] {}};
+    first.put(1, 1);
+    first.run();
+  }
+  const std::uint64_t whole = disk.reserve;
+  CHECK(whole == disk_usage{}.unit);
+  disk.space = disk.used();
+  process at{disk, [] {}};
+  at.put(2, 20);
+  at.run();
+  CHECK(at.synced == 19);
+  CHECK(at.full.empty());
+  CHECK(at.log.usage().free == 0);
+  CHECK(disk.reserve > whole / 2);  // what is not needed yet stays safe from other programs
+
+  at.keep({kept_record{put(21, "large", std::string(2 * whole, 'x'))}});
+  while (at.full.empty()) at.context.run_one();
+  CHECK(at.log.usage().is_blocked);
+
+  disk.space += 2 * whole;
+  at.run();
+  CHECK(at.synced == 20);
+  CHECK(at.log.usage().free == 0);
+  disk.space += 100 * whole;
+  at.log.measure();
+  at.run();
+  CHECK(at.log.usage().free > 90 * whole);
+  CHECK(disk.reserve == 2 * whole);
+}
+
 TEST_CASE("a disk that reports only at a sync that it is full is full like any other", "[replication][storage]") {
   simulated_disk disk = with_records(1);
   disk.fails_to_sync = true;

@@ -3,8 +3,10 @@
 #include <asio/io_context.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
@@ -23,11 +25,12 @@ inline constexpr chain_disk::meaning meant{7, {1, 2}};
 
 /// One process that uses a simulated disk. Nothing is written until `run`.
 struct process {
-  explicit process(simulated_disk& disk)
+  explicit process(simulated_disk& disk, std::function<void()> measured = {})
       : log{{.synced = [this](std::uint64_t items) { synced = items; },
              .failed = [this](const disk_problem& what) { failures.push_back(what); },
              .full = [this](const disk_problem& what) { full.push_back(what); },
-             .free_again = [this] { ++freed; }},
+             .free_again = [this] { ++freed; },
+             .measured = std::move(measured)},
             context.get_executor(),
             std::chrono::milliseconds{1}},
         problem{log.open(std::make_unique<tests::simulated_files>(disk), "DIR", meant, objects)} {}

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -50,6 +51,8 @@ public:
   std::map<std::string, file> files;
   std::map<std::string, file> removed;  // since the directory was synced: a power failure may bring them back
   std::uint64_t space = static_cast<std::uint64_t>(-1);
+  std::uint64_t reserve = 0;
+  bool reports_space = true;  // false: `space` is a quota
   std::error_code write_error;
   std::error_code read_error;
   bool fails_to_sync = false;
@@ -74,7 +77,7 @@ public:
   }
 
   [[nodiscard]] std::uint64_t used() const {
-    std::uint64_t sum = 0;
+    std::uint64_t sum = reserve;
     for (const auto& [name, each] : files) sum += each.seen.size();
     return sum;
   }
@@ -164,6 +167,15 @@ public:
     used_ = before;
     return error;
   }
+  std::optional<std::uint64_t> free_space() override {
+    return disk_.reports_space ? std::optional{disk_.space - std::min(disk_.space, disk_.used())} : std::nullopt;
+  }
+  std::error_code reserve(std::uint64_t size) override {
+    const std::error_code error = size > disk_.reserve ? error_of_write(size - disk_.reserve) : std::error_code{};
+    if (!error) disk_.reserve = size;
+    return error;
+  }
+  std::uint64_t reserved() override { return disk_.reserve; }
 
 private:
   [[nodiscard]] std::error_code error_of_write(std::uint64_t more) const {

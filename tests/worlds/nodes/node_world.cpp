@@ -56,7 +56,11 @@ public:
   run_result run() {
     start_all();
     world_.run_for(3s);
+    fill_disks();
     const std::uint64_t choices = stage_events();
+    for (machine& each : cluster_.machines()) {
+      if (each.directory.log != nullptr) each.directory.log->capacity().make_room();
+    }
     cluster_.heal();
     start_all();
     if (cluster_.checks().violations().empty()) check_service();
@@ -69,6 +73,16 @@ public:
 private:
   void start_all() {
     for (machine& each : cluster_.machines()) cluster_.start(each);
+  }
+
+  /// In a quarter of the runs, about half of the disks are full or nearly full until the faults end.
+  void fill_disks() {
+    detail::random random{world_.seed_for("full disks")};
+    if (!options_.has(fault_family::disk) || !random.chance(1, 4)) return;
+    for (machine& each : cluster_.machines()) {
+      if (each.directory.log != nullptr && random.chance(1, 2))
+        each.directory.log->capacity().fill(random.below(8) * disk_capacity::unit);
+    }
   }
 
   /// Returns how many events there were to choose from.

@@ -20,6 +20,16 @@ void view_disks::crash(std::size_t index, bool is_lost) {
   if (is_lost) disk.reset();
 }
 
+void view_disks::fill(std::size_t index, std::uint64_t left) {
+  if (const auto& disk = disks_.at(index)) disk->capacity().fill(left);
+}
+
+void view_disks::make_room() {
+  for (const auto& disk : disks_) {
+    if (disk != nullptr) disk->capacity().make_room();
+  }
+}
+
 replication::replica_id view_disks::name_at(std::size_t index) const {
   const auto& disk = disks_.at(index);
   return disk == nullptr ? replication::replica_id{} : replication::replica_id{{1, index + 1}, disk->incarnation()};

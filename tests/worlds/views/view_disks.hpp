@@ -29,6 +29,10 @@ public:
   void begin_anew(std::size_t index, std::uint64_t incarnation);
   /// To be called when the host's process has ended. `is_lost`: its disk is lost, too.
   void crash(std::size_t index, bool is_lost);
+  /// Another program fills the host's disk, if it has one, except for this many bytes.
+  void fill(std::size_t index, std::uint64_t left);
+  /// All disks have space again.
+  void make_room();
   /// Returns the id of the replica on the disk of a host that is down.
   [[nodiscard]] replication::replica_id name_at(std::size_t index) const;
   /// Returns the disk of exactly this replica; null if it has none or lost it.

@@ -274,6 +274,7 @@ view_swarm draw_view_swarm(std::uint64_t seed, const run_options& options) {
   draw_forcing(s, streams.fork("forcing"));
   if (!options.has(fault_family::crash)) s.forcing.reset();
   draw_disks(s, streams.fork("disks"));
+  s.has_full_disks = options.has(fault_family::disk) && streams.fork("full disks").chance(1, 3);
   draw_lost_writes(s, streams.fork("lost writes"));
   s.same_names = streams.fork("names").chance(1, 4) && !s.sync_takes_max && !s.forcing;
   draw_copying(s.chain, streams.fork("copying"));

@@ -72,6 +72,7 @@ struct view_swarm {
   std::optional<std::uint64_t> stays_down;  ///< a draw: selects the host that stays down after healing
   std::optional<duration> sync_takes_max;   ///< if set, replicas have disks, and restart with their contents
   bool same_names = false;                  ///< a host starts all its processes with the same incarnation
+  bool has_full_disks = false;
 
   [[nodiscard]] std::size_t hosts() const noexcept { return chain.replicas + spares; }
 };

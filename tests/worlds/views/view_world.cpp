@@ -61,6 +61,7 @@ public:
     build();
     load_->begin(hosts_, clients_);
     schedule_faults();
+    schedule_full_disks();
     go(swarm_.chain.fault_phase, [] { return false; });
     force_chain();
     heal();
@@ -323,6 +324,17 @@ private:
     replica_is_gone(index, length, !disks_.there_are());
   }
 
+  /// About half of the disks become full or nearly full.
+  void schedule_full_disks() {
+    detail::random random{world_.seed_for("full disks")};
+    if (!disks_.there_are() || !swarm_.has_full_disks) return;
+    for (std::size_t i = 0; i < hosts_.size(); ++i) {
+      const duration after = swarm_.chain.fault_phase * static_cast<int>(random.below(100)) / 100;
+      const std::uint64_t left = random.below(8) * disk_capacity::unit;
+      if (random.chance(1, 2)) world_.schedule(world_.now() + after, [this, i, left] { disks_.fill(i, left); });
+    }
+  }
+
   void power_cut(duration length, std::uint64_t draw) {
     ++power_cuts_;
     for (std::size_t i = 0; i < hosts_.size(); ++i) {
@@ -425,6 +437,7 @@ private:
 
   void heal() {
     plots_.end();
+    disks_.make_room();
     if (forcing_) forcing_->end();
     world_.heal();
     authority_.mend();

@@ -20,7 +20,7 @@ struct known_error {
   exit_code exit = exit_code::failed;
 };
 
-constexpr std::array<known_error, 46> known_errors{{
+constexpr std::array<known_error, 47> known_errors{{
     {errc::invalid_configuration, "invalid_configuration"},
     {errc::invalid_argument, "invalid_argument"},
     {errc::too_large, "too_large"},
@@ -66,6 +66,7 @@ constexpr std::array<known_error, 46> known_errors{{
     {errc::session_ended, "session_ended"},
     {errc::value_replaced, "value_replaced"},
     {errc::store_full, "store_full"},
+    {errc::disk_full, "disk_full"},
     {errc::too_many_watches, "too_many_watches"},
 }};
 

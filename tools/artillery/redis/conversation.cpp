@@ -161,7 +161,7 @@ void explain(std::error_code why, reply_writer to, std::string_view problem) {
   if (why == errc::unsupported_version)
     return static_cast<void>(
         to.error("ERR a replica of the chain runs an older release, which lacks this command: upgrade all replicas"));
-  if (why == errc::store_full) return static_cast<void>(to.error("OOM " + why.message()));
+  if (why == errc::store_full || why == errc::disk_full) return static_cast<void>(to.error("OOM " + why.message()));
   if (!problem.empty()) return static_cast<void>(to.error(std::string{"ERR "} += problem));
   if (why == errc::invalid_argument) return static_cast<void>(to.error(invalid_key_error()));
   if (why == std::errc::message_size)

@@ -263,6 +263,15 @@ std::uint64_t chain_disk::bytes_waiting() const noexcept {
   return log_->queue.bytes_waiting();
 }
 
+disk_usage chain_disk::usage() const {
+  return log_->queue.usage();
+}
+
+void chain_disk::measure() {
+  log_->queue.ask_usage();
+  log_->wake();
+}
+
 disk_problem chain_disk::set_aside(const std::string& path, std::string& where) {
   std::unique_ptr<net::log_files> files;
   if (const auto error = net::open_log_files(path, files)) return cannot_open(path, error);

@@ -9,6 +9,7 @@
 #include "artillery/clock.hpp"
 #include "artillery/node_id.hpp"
 #include "net/file/log_files.hpp"
+#include "replication/chain/disk_usage.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/storage/disk_problem.hpp"
 
@@ -20,8 +21,8 @@ namespace artillery::replication {
 /// Create the object, `open` the directory once, then pass every item that the core keeps. The items that were passed
 /// while the disk was busy are written and synced together.
 ///
-/// Thread safety: one call at a time, except for `close`, `is_closing`, `bytes_since_copy`, `copy_bytes` and
-/// `bytes_waiting`.
+/// Thread safety: one call at a time, except for `close`, `is_closing`, `bytes_since_copy`, `copy_bytes`,
+/// `bytes_waiting` and `usage`.
 class chain_disk {
 public:
   /// Called from `open` on the calling thread.
@@ -44,6 +45,9 @@ public:
     std::function<void(const std::string& name)> saved_log = {};
     /// The records of a `kept_unconfirmed` were saved in the file with this name.
     std::function<void(const std::string& name)> saved_records = {};
+    /// `usage` has news, and `synced` does not follow. Only a log with this function measures the disk and has a
+    /// reserve.
+    std::function<void()> measured = {};
   };
 
   struct meaning {
@@ -98,13 +102,16 @@ public:
   /// disk.
   void flush();
 
-  /// Size of the log from the beginning of the last complete copy, checkpoint or empty state on. The next copy should
-  /// begin when this exceeds `copy_bytes` by a fixed amount and a factor.
+  /// Size of the log from the beginning of the last complete copy, checkpoint or empty state on.
   [[nodiscard]] std::uint64_t bytes_since_copy() const noexcept;
   /// Size of the parts of the last complete copy or checkpoint, in the log. 0 if there is none.
   [[nodiscard]] std::uint64_t copy_bytes() const noexcept;
   /// Bytes that were passed to `keep` and are not on disk yet. A copy should pause while there are many.
   [[nodiscard]] std::uint64_t bytes_waiting() const noexcept;
+  /// Returns the last measurement. It includes all items that were reported as synced.
+  [[nodiscard]] disk_usage usage() const;
+  /// Starts a measurement. `events::measured` follows.
+  void measure();
 
   /// Moves the log in the directory at `path` into a new folder there, so that `open` finds an empty log. Sets `where`
   /// to the folder's path. Fails if the directory is in use.

@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "net/file/durable_file.hpp"
 #include "replication/register/io/voter_directory.hpp"
 
 namespace artillery::replication {
@@ -11,6 +12,7 @@ void log_queue::open(std::unique_ptr<net::log_files> files, std::string path, co
   files_ = std::move(files);
   path_ = std::move(path);
   writer_.emplace(*files_, meant.chain, meant.node, std::move(from));
+  if (on_.measured) space_.emplace(*files_);
   measure();
 }
 
@@ -55,7 +57,29 @@ void log_queue::flush() {
 
 bool log_queue::has_work() const {
   const std::lock_guard guard{mutex_};
-  return is_flushed_;
+  return is_flushed_ || (is_usage_asked_ && !has_failed_);
+}
+
+void log_queue::ask_usage() {
+  is_usage_asked_ = true;
+}
+
+disk_usage log_queue::usage() const {
+  const std::lock_guard guard{mutex_};
+  return usage_;
+}
+
+void log_queue::publish(const disk_usage& usage) {
+  const std::lock_guard guard{mutex_};
+  usage_ = usage;
+}
+
+/// While a group waits for space, the reserve must not take any.
+void log_queue::answer_usage() {
+  is_usage_asked_ = false;
+  if (!space_) return;
+  if (!current_) publish(space_->measure(writer_->needed()));
+  on_.measured();
 }
 
 /// Takes all that waits, up to the limit of a group.
@@ -97,22 +121,20 @@ log_writer::result log_queue::save() {
 
 log_queue::next log_queue::write_next() {
   if (!writer_) return next::wait;
+  if (is_usage_asked_) answer_usage();
   if (!current_ && !take_group()) {
     writer_->prove();
     return writer_->remove_unneeded() ? next::step : next::wait;
   }
   log_writer::result written = save();
   if (!written.error) written = writer_->write(current_->items, current_->summary);
-  if (written.error && written.can_repeat) {
-    if (!is_full_ && on_.full) on_.full(describe(written.error, "waits; writes go on when there is room again"));
-    is_full_ = true;
-    return next::retry;
-  }
+  if (written.error && written.can_repeat) return wait_for_room(written.error);
   if (written.error) {
     fail(written.error);
     return next::wait;
   }
   measure();
+  if (space_) publish(space_->wrote(current_->items.size(), writer_->needed()));
   synced_ += current_->items.items();
   waiting_bytes_.fetch_sub(current_->items.size() - group_header_size, std::memory_order_relaxed);
   drop_group();
@@ -121,6 +143,18 @@ log_queue::next log_queue::write_next() {
   if (on_.synced) on_.synced(synced_);
   writer_->remove_unneeded();  // also if there is always something to write
   return next::step;
+}
+
+/// The current group could not be written, since something is used up.
+log_queue::next log_queue::wait_for_room(std::error_code error) {
+  if (space_ && net::is_disk_full(error)) {
+    if (writer_->remove_unneeded() || space_->release(current_->items.size())) return next::step;
+    publish({.log = bytes_since_copy(), .copy = copy_bytes(), .free = 0, .is_blocked = true});
+    on_.measured();
+  }
+  if (!is_full_ && on_.full) on_.full(describe(error, "waits; writes go on when there is room again"));
+  is_full_ = true;
+  return next::retry;
 }
 
 void log_queue::fail(std::error_code error) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "replication/storage/io/chain_disk.hpp"
+#include "replication/storage/io/log_space.hpp"
 #include "replication/storage/io/log_writer.hpp"
 
 namespace artillery::replication {
@@ -28,12 +29,14 @@ public:
   /// Unlocks the directory. Nothing may be called afterwards.
   void close() noexcept {
     writer_.reset();
+    space_.reset();
     files_.reset();
   }
 
   // --- on the thread that adds items ---
   void keep(const kept_item& what);
   void flush();
+  void ask_usage();
 
   // --- on the thread that writes ---
   enum class next : std::uint8_t {
@@ -43,13 +46,14 @@ public:
   };
   /// Writes what waits, up to the size of a group. If nothing waits, removes a file that is no longer needed.
   [[nodiscard]] next step() noexcept;
-  /// Whether items wait that were flushed.
+  /// Whether items wait that were flushed, or a measurement was asked for.
   [[nodiscard]] bool has_work() const;
 
   // --- on any thread ---
   [[nodiscard]] std::uint64_t bytes_since_copy() const noexcept { return since_copy_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t copy_bytes() const noexcept { return copied_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t bytes_waiting() const noexcept { return waiting_bytes_.load(std::memory_order_relaxed); }
+  [[nodiscard]] disk_usage usage() const;
 
 private:
   struct waiting_group {
@@ -59,6 +63,9 @@ private:
   };
 
   [[nodiscard]] next write_next();
+  [[nodiscard]] next wait_for_room(std::error_code error);
+  void publish(const disk_usage& usage);
+  void answer_usage();
   [[nodiscard]] bool take_group();
   [[nodiscard]] log_writer::result save();
   [[nodiscard]] log_group new_group();
@@ -77,9 +84,11 @@ private:
   std::optional<log_group> spare_;     // its memory is used again
   bool is_flushed_ = false;
   bool has_failed_ = false;
+  disk_usage usage_;
 
   // Only for the thread that writes.
   std::optional<log_writer> writer_;
+  std::optional<log_space> space_;
   std::optional<waiting_group> current_;
   std::uint64_t synced_ = 0;
   bool is_full_ = false;
@@ -87,6 +96,7 @@ private:
   std::atomic<std::uint64_t> since_copy_{0};
   std::atomic<std::uint64_t> copied_{0};
   std::atomic<std::uint64_t> waiting_bytes_{0};
+  std::atomic<bool> is_usage_asked_{false};
 };
 
 }  // namespace artillery::replication

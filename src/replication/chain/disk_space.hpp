@@ -1,0 +1,91 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "artillery/clock.hpp"
+#include "base/state_hash.hpp"
+#include "replication/chain/disk_usage.hpp"
+
+namespace artillery::replication {
+
+/// What a replica holds, by the bytes that it takes on disk.
+struct held_data {
+  std::optional<std::uint64_t> committed{};  ///< size of a copy; nothing if the store cannot tell
+  std::uint64_t uncommitted = 0;             ///< weight of the records above the watermark
+};
+
+/// The space on one replica's disk. Decides when the disk is full, and when a copy replaces the log.
+///
+/// Only a copy frees space, and a copy needs space first. So the disk counts as full while it still has space for a
+/// copy and a *margin*. The margin is for erasures, sessions and the last admitted write. Without a measurement, the
+/// disk is never full, and no copy is due.
+class disk_space {
+public:
+  // --- inputs; call `update` afterwards ---
+  void measured(const disk_usage& usage) noexcept;
+  void note_record(bool erases) noexcept {
+    has_grown_ = true;
+    has_erased_ = has_erased_ || erases;
+  }
+  /// The log is discarded.
+  void cleared() noexcept;
+  void copy_begins() noexcept;
+  void copy_grows(std::uint64_t weight) noexcept { copied_ += weight; }
+  /// Call it when a complete copy is on disk and measured, or when a copy is abandoned.
+  void copy_ends(bool is_complete) noexcept;
+  void update(const held_data& held, time_point now) noexcept;
+
+  // --- decisions ---
+  [[nodiscard]] bool is_measured() const noexcept { return is_measured_; }
+  [[nodiscard]] bool wants_copy() const noexcept;
+  /// Whether the rest of the copy in progress, or a whole new one, fits on the disk.
+  [[nodiscard]] bool copy_fits() const noexcept;
+  /// Whether no data may be added, and no copy would change that.
+  [[nodiscard]] bool is_full() const noexcept { return is_full_; }
+  /// Whether the disk is full or nearly full.
+  [[nodiscard]] bool is_tight() const noexcept;
+  /// Bytes that the disk can spare now. A write needs its size twice: in the log, and in the next copy.
+  [[nodiscard]] std::uint64_t room() const noexcept;
+  /// Whether the disk could hold this much data in place of its log, and would be far from full.
+  [[nodiscard]] bool suits(std::uint64_t data) const noexcept;
+  /// Whether it could hold this much data at all.
+  [[nodiscard]] bool bears(std::uint64_t data) const noexcept;
+
+  [[nodiscard]] const disk_usage& usage() const noexcept { return usage_; }
+  /// Expected size of a copy.
+  [[nodiscard]] std::uint64_t data_bytes() const noexcept;
+
+  /// Time at which `update` should be called.
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
+    return is_shrink_due_ ? std::nullopt : shrinks_at_;
+  }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  [[nodiscard]] std::uint64_t margin() const noexcept;
+  [[nodiscard]] std::uint64_t counted() const noexcept { return held_.committed.value_or(usage_.copy); }
+  [[nodiscard]] std::uint64_t garbage() const noexcept;
+  [[nodiscard]] std::uint64_t still_to_copy() const noexcept;
+  [[nodiscard]] std::uint64_t headroom() const noexcept;
+  [[nodiscard]] std::uint64_t headroom_with(std::uint64_t data) const noexcept;
+  [[nodiscard]] bool has_shrunk() const noexcept;
+
+  disk_usage usage_;
+  held_data held_;
+  bool is_measured_ = false;
+  bool is_full_ = false;
+
+  bool is_copying_ = false;
+  std::uint64_t copied_ = 0;           // of the copy in progress
+  std::uint64_t uncounted_ = 0;        // by which the last copy exceeded the store's count, as with many sessions
+  std::uint64_t counted_at_copy_ = 0;  // that count
+
+  std::uint64_t peak_ = 0;  // highest count since the last copy began
+  bool has_erased_ = true;  // since then
+  bool has_grown_ = true;   // by any record; otherwise another copy would end as the last one did
+  std::optional<time_point> shrinks_at_;
+  bool is_shrink_due_ = false;
+};
+
+}  // namespace artillery::replication

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "base/state_hash.hpp"
+#include "replication/chain/persistence.hpp"
+#include "replication/replica_step.hpp"
+#include "replication/wire/peer_settings.hpp"
+
+namespace artillery::replication {
+
+/// What the chain does about full disks: which writes the head refuses, which replica it drops, and when a node
+/// returns. All of it is advisory: a mistake costs a view or a refusal, and no data. See "Full disks" in
+/// docs/internals/replication.md.
+class space_policy {
+public:
+  void begin_epoch(const placement& place) noexcept;
+
+  // --- at each replica ---
+  [[nodiscard]] static space_report report(const persistence& own, const placement& place) noexcept;
+  /// Whether this node's disk is full, or keeps the node out of the chain.
+  [[nodiscard]] bool lacks_space(const persistence& own, const placement& place,
+                                 const replica_config& config) const noexcept;
+  /// Has the disk measured at intervals while space is short, since no write may show that there is more.
+  void poll(const persistence& own, const replica_step& step);
+
+  // --- at the head; `chain` describes all replicas ---
+  /// Judges a write while the room is less than `space_report::plenty`. Returns `ok`, `busy` or `disk_full`.
+  /// `in_flight`: weight of the uncommitted records.
+  [[nodiscard]] static reply_status admit(const record& next, std::size_t in_flight, const rear_report& chain,
+                                          const persistence& own, const replica_step& step) noexcept;
+  /// Returns a view without a replica whose disk is full, if it is time to propose one.
+  [[nodiscard]] std::optional<view> next_step(const rear_report& chain, const replica_step& step);
+
+  // --- joining ---
+  /// Returns what the tail adds to its welcome.
+  [[nodiscard]] static std::optional<space_demand> demand(const persistence& own, const ledger& data,
+                                                          const replica_step& step);
+  void note_demand(const welcome& of_tail) noexcept { demand_ = of_tail.space.value_or(space_demand{}); }
+  [[nodiscard]] bool may_join(const persistence& own, const placement& place,
+                              const replica_config& config) const noexcept;
+  /// Asks the tail for a checkpoint if the log must make space. Call it before a learner reports its position.
+  void begin_learning(std::uint64_t stream, const persistence& own, const replica_step& step);
+  /// Returns whether a learner has space for records of this size. Otherwise it must connect again.
+  [[nodiscard]] bool takes(std::size_t size, const persistence& own, const replica_step& step) noexcept;
+
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return measures_at_; }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  [[nodiscard]] std::uint64_t data_to_hold(const persistence& own) const noexcept;
+  [[nodiscard]] bool needs_checkpoint(const persistence& own) const noexcept;
+
+  std::optional<time_point> measures_at_;
+  std::optional<time_point> drops_at_;
+  space_demand demand_;          // of the last tail that answered
+  bool has_overflowed_ = false;  // the records that this learner lacks do not fit behind its log
+};
+
+}  // namespace artillery::replication
