@@ -449,6 +449,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
 
   settings_.spread(links_, feeds_, step);
   for (learner_feed& feed : feeds_) {
+    probes_.describe(feed, step);
     if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, step))
       expel(feed, copy_failure::store_failed, step);
   }
@@ -736,8 +737,8 @@ void core::poll_repair(const replica_step& step) {
   if (step.now < authority_.propose_at()) return;
   if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), step);
   if (auto next = place_.step_after_move()) return propose(std::move(*next), step);
-  auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, probes_,
-                                           links_, settings_, step);
+  auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, links_,
+                                           settings_, step);
   if (!next) {
     health_.stop_suspecting(links_, step);
     // Every replica has adopted the first epoch. There may be data from the next one on.
@@ -1115,7 +1116,7 @@ outgoing_link* core::opened(std::uint64_t number) noexcept {
 void core::link(const connection& which, link_state state, const step_context& given) {
   const replica_step step = make_step(given);
   outgoing_link* link = which.outgoing() ? opened(which.number) : nullptr;
-  if (state == link_state::down) breaks_.on_down(which.number, authority_.beat(step.now), links_, step);
+  if (state == link_state::down) breaks_.on_down(which.number, authority_.detection_beat(step), links_, step);
   if (link == nullptr) {
     if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now);
     if (state == link_state::down) forget_accepted(which.number, step);
@@ -1176,7 +1177,7 @@ void core::poll_link(outgoing_link& link, const replica_step& step) {
 /// Writes wait for a link between replicas. So during its first beat, it is opened again almost at once.
 void core::retry_soon(outgoing_link& link, const replica_step& step) {
   if (!place_.follows_views() || !place_.has_successor()) return;
-  const duration beat = authority_.beat(step.now);
+  const duration beat = std::min(authority_.detection_beat(step), config_.failed_after);
   if (link.down_since() > step.now - beat)
     link.retry_without_backoff(step.now + std::min(beat / 16, config_.reconnect_min));
 }

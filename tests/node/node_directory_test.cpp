@@ -126,6 +126,6 @@ TEST_CASE("a directory keeps the genesis and the cluster of its chain", "[node][
   const node_directory opened{at.path, {}};
   CHECK(opened.joined() == artillery::detail::joined_chain{});
   const artillery::detail::joined_chain chain{7, GENERATE(std::string{"shop"}, std::string(255, 'x'), "a\ncluster b")};
-  REQUIRE_FALSE(opened.store(chain));
+  REQUIRE_FALSE(opened.writer_of(chain)());
   CHECK(opened.joined() == chain);
 }

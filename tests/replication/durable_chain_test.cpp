@@ -58,7 +58,9 @@ TEST_CASE("after a power failure, replicas that lack the last records receive on
 }
 
 TEST_CASE("a write is acknowledged only when it is on the disk of every replica", "[replication][durable]") {
-  simulated_healing_chain chain{with_disks(3)};
+  healing_chain_setup keeps_all = with_disks(3);
+  keeps_all.replicas_min = 3;
+  simulated_healing_chain chain{keeps_all};
   chain.put("k", "1");
   for (const std::size_t each : {0U, 1U, 2U}) CHECK(chain.disk(each).knows(last_of(chain, 0)));
 

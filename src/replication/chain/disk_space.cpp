@@ -28,6 +28,7 @@ void disk_space::cleared() noexcept {
   usage_.copy = 0;
   uncounted_ = 0;
   peak_ = 0;
+  has_grown_ = true;
   is_full_ = usage_.is_blocked;
 }
 
@@ -69,8 +70,8 @@ bool disk_space::wants_copy() const noexcept {
   if (!is_measured_ || is_copying_ || !has_grown_ || !copy_fits()) return false;
   const bool is_log_long = usage_.log > usage_.copy + usage_.copy / 4 + 64 * usage_.unit;
   if (is_log_long || is_shrink_due_) return true;
-  // Space is short. A copy must be worth its cost, unless it would soon not fit any more.
-  const bool is_last_chance = usage_.free < data_bytes() + margin() / 2;
+  // Space is short. A copy must be worth its cost, unless it may soon not fit any more.
+  const bool is_last_chance = !held_.committed || usage_.free < data_bytes() + margin() / 2;
   return garbage() >= std::max({headroom(), margin() / 4, is_last_chance ? 0 : data_bytes() / 16});
 }
 

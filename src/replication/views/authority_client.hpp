@@ -75,6 +75,10 @@ public:
 
   /// Returns the beat: from `beat_min` to the view's lease. Without timed leases, it is `beat_min`.
   [[nodiscard]] duration beat(time_point now) const { return beat_.length(lease_.pending(now), now); }
+  /// The beat by which failures are detected. Very short leases do not shorten it.
+  [[nodiscard]] duration detection_beat(const replica_step& step) const {
+    return std::max({beat(step.now), step.config.beat_min, step.config.failed_after / 20});
+  }
   /// Whether this node has taken many records lately.
   [[nodiscard]] bool is_busy(time_point now) const { return beat_.is_busy(now); }
   void note_record(time_point now) noexcept { beat_.note_record(now); }

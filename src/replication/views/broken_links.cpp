@@ -1,7 +1,5 @@
 #include "replication/views/broken_links.hpp"
 
-#include <algorithm>
-
 #include "replication/deadline.hpp"
 #include "replication/views/repair.hpp"
 
@@ -9,7 +7,6 @@ namespace artillery::replication {
 
 void broken_links::on_down(std::uint64_t stream, duration beat, const link_table& links, const replica_step& step) {
   if (!step.place.is_replica() || !can_spare_replica(step.place, step.config)) return;
-  beat = std::max(beat, step.config.beat_min);  // a lease may be shorter
   if (links.is_successor(stream, step.place)) below_ = link_break{step.now, step.now + beat / 2};
   // A middle replica has two accusers. Its successor waits longer, so that their ballots do not collide.
   if (stream == links.predecessor())

@@ -78,6 +78,8 @@ struct learner_feed {
 
   // its speed
   bool is_saturated = false;     // records wait for room on its stream
+  duration probation{};          // for which it must answer promptly before its promotion
+  bool stays_slow = false;       // it was dropped for being slow, and still is
   bool has_fast_disk = false;    // as reported on this stream
   lag_meter delay{};             // of its records
   time_point near_at{};          // when it was last near, or received a checkpoint

@@ -169,10 +169,11 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
                         .position = feed.position,
                         .parts = feed.parts_taken,
                         .is_awaited = feed.sent > feed.position,
-                        .is_healthy = feed.has_fast_disk && feed.is_reached,
+                        .is_healthy = feed.has_fast_disk && feed.is_reached && !feed.stays_slow,
                         .falls_behind = stagnates || kept > step.config.backlog_bytes_max / 2,
                         .has_recovered = !feed.is_fed() && kept < step.config.backlog_bytes_max / 4,
-                        .is_near = is_near},
+                        .is_near = is_near,
+                        .probation = feed.probation},
                        step.config.freeze_max, step.now);
 }
 

@@ -53,7 +53,7 @@ void probe_rounds::poll(const probe_step& step) {
   const bool is_wanted = step.authority.is_busy(step.now) || has_doubts(step);
   const log& records = step.data.log();
   if (!is_wanted && records.empty()) return;
-  beat_ = std::max(step.authority.beat(step.now), step.config.beat_min);  // a lease may be shorter
+  beat_ = step.authority.detection_beat(step);
   due_at_ = step.now + beat_;
   if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
 }
@@ -166,16 +166,18 @@ bool probe_rounds::holds_back(const learner_feed& feed, const replica_step& step
   return !learner->prompt_since || learner->times.alive_at() < *learner->prompt_since + length;
 }
 
-bool probe_rounds::stays_slow(const replica_id& learner) const {
-  const peer* const found = find(learner);
-  return found != nullptr && found->is_slow && probation_.length_of(learner.node) != duration{0};
-}
-
-duration probe_rounds::sync_allowance(const replica_id& learner, time_point now) const {
+duration probe_rounds::sync_allowance(const replica_id& learner, const replica_step& step) const {
   const peer* const found = find(learner);
   if (found == nullptr) return {};
   const duration allowance = 2 * found->times.longest();
-  return now - found->times.open_since().value_or(now) > allowance ? duration{0} : allowance;
+  if (step.now - found->times.open_since().value_or(step.now) > allowance) return {};
+  const bool is_needed = !are_enough_copies(step.place.view().replicas.size(), step.config);
+  return is_needed ? allowance : std::min(allowance, 2 * slower_max * own_.longest());
+}
+
+void probe_rounds::describe(learner_feed& into, const replica_step& step) const {
+  into.probation = holds_back(into, step) ? probation_.length_of(into.id.node) : duration{0};
+  into.stays_slow = into.probation != duration{0} && find(into.id)->is_slow;
 }
 
 void probe_rounds::describe(replica_status& into) const {

@@ -45,11 +45,10 @@ public:
   void report(const replica_id& who, const replica_step& step);
   /// Whether a learner must not be promoted yet. A chain that lacks copies takes a slow one, too.
   [[nodiscard]] bool holds_back(const learner_feed& feed, const replica_step& step) const;
-  /// Whether a learner was dropped for being slow, and still is.
-  [[nodiscard]] bool stays_slow(const replica_id& learner) const;
-  /// How long a learner's disk may need for the last records. 0 if it seems to hang.
-  [[nodiscard]] duration sync_allowance(const replica_id& learner, time_point now) const;
+  /// How long a freeze may wait for a learner's disk. 0 if it seems to hang.
+  [[nodiscard]] duration sync_allowance(const replica_id& learner, const replica_step& step) const;
 
+  void describe(learner_feed& into, const replica_step& step) const;
   void describe(replica_status& into) const;
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return due_at_; }
   void hash(detail::state_hash& into, time_point now) const;

@@ -121,15 +121,14 @@ bool reconfiguration::takes_look(const replica_step& step) noexcept {
 }
 
 std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed, const join_requests& joins,
-                                                 const learner_feeds& feeds, const probe_rounds& probes,
-                                                 const link_table& links, const settings_exchange& settings,
-                                                 const replica_step& step) const {
+                                                 const learner_feeds& feeds, const link_table& links,
+                                                 const settings_exchange& settings, const replica_step& step) const {
   chain_health seen{.self = step.place.self(),
                     .failed = std::move(failed),
                     .candidates = {},
                     .tail_opened = step.place.tail_opened()};
   for (const learner_feed& feed : feeds) {
-    const bool is_in_the_way = (learner_feeds::seems_unreachable(feed, links, step) || probes.stays_slow(feed.id)) &&
+    const bool is_in_the_way = (learner_feeds::seems_unreachable(feed, links, step) || feed.stays_slow) &&
                                is_wanted_by_others(feed, joins, step);
     const bool is_away = feed.stream == 0 && feed.since + step.config.failed_after <= step.now;
     if (feed.lags || is_in_the_way || is_away || settings.cannot_store(feed.id.node, step.place))

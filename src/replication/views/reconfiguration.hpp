@@ -12,7 +12,6 @@
 #include "replication/views/join_requests.hpp"
 #include "replication/views/learner_feed.hpp"
 #include "replication/views/learner_feeds.hpp"
-#include "replication/views/probe_rounds.hpp"
 #include "replication/views/repair.hpp"
 
 namespace artillery::replication {
@@ -56,9 +55,8 @@ public:
   [[nodiscard]] bool takes_look(const replica_step& step) noexcept;
   /// Returns a view without the `failed` members and the learners that make no progress, or one with a new learner.
   [[nodiscard]] std::optional<view> repair_step(std::vector<replica_id> failed, const join_requests& joins,
-                                                const learner_feeds& feeds, const probe_rounds& probes,
-                                                const link_table& links, const settings_exchange& settings,
-                                                const replica_step& step) const;
+                                                const learner_feeds& feeds, const link_table& links,
+                                                const settings_exchange& settings, const replica_step& step) const;
   /// The head ends the first epoch. A head of the first release does not: it writes in that epoch. Then the tail ends
   /// it, once it can tell that it holds what the others hold. It can tell because its predecessor keeps the link to it.
   [[nodiscard]] static bool may_end_first_epoch(const link_table& links, const replica_step& step) noexcept;

@@ -72,7 +72,7 @@ bool tail_role::begin_promotion(const learner_feeds& feeds, const probe_rounds& 
   if (best == nullptr) return false;
   opening_.freeze(data.log().last_seq(), step.now);
   promoting_ = best->id;
-  freeze_max_ = std::max(step.config.freeze_max, probes.sync_allowance(best->id, step.now));
+  freeze_max_ = std::max(step.config.freeze_max, probes.sync_allowance(best->id, step));
   ++step.counters.freezes;
   return true;
 }

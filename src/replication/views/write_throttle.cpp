@@ -14,7 +14,7 @@ void write_throttle::update(const facts& seen, duration stall_after, time_point 
   deadline_.reset();
 
   is_needed_ = seen.falls_behind || (is_needed_ && !seen.has_recovered);
-  if (limit_ && seen.is_near && !ends_at_) ends_at_ = now + promoted_within;
+  if (limit_ && seen.is_near && !ends_at_) ends_at_ = now + promoted_within + seen.probation;
   if (!is_needed_ || !seen.is_healthy || has_stalled(now) || (ends_at_ && *ends_at_ <= now)) return limit_.reset();
   if (!limit_) limit_ = seen.commit;
   if (*limit_ >= seen.commit) return;

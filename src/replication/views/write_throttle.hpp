@@ -22,6 +22,7 @@ public:
     bool falls_behind = false;   ///< begins the throttling
     bool has_recovered = false;  ///< ends it
     bool is_near = false;        ///< near enough for a promotion
+    duration probation{};        ///< which then takes at least this long
   };
 
   /// `stall_after`: the longest time for which writers wait for a learner that confirms nothing.
