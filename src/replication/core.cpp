@@ -753,7 +753,8 @@ void core::poll_repair(const replica_step& step) {
 bool core::drop_early(const replica_step& step) {
   const auto lost = breaks_.lost_neighbour(health_, links_, step);
   const auto failed = lost ? lost : probes_.straggler(persistence_.disk(), place_);
-  if (!failed || health_.has_suspects() || !can_spare_replica(place_, config_) || step.now < authority_.propose_at())
+  if (!failed || health_.suspects_replica(place_) || !can_spare_replica(place_, config_) ||
+      step.now < authority_.propose_at())
     return false;
   auto next = without(place_.view(), {&*failed, 1}, place_.tail_opened());
   if (!next) return false;
@@ -1123,12 +1124,14 @@ void core::link(const connection& which, link_state state, const step_context& g
     if (accepted_link* const peer = links_.find(which.number)) peer->is_congested = state == link_state::congested;
     return feeds_.link_changed(which.number, state);
   }
+  const bool was_open = link->open();
   switch (state) {
     case link_state::up: return links_.send_hello(*link, space_.may_join(persistence_, place_, config_), step);
     case link_state::down:
       forget_opened(*link, step);
       link->lost(step.now, random_);
-      return retry_soon(*link, step);
+      if (was_open) retry_soon(*link, step);
+      return;
     case link_state::congested: return link->set_congested(true);
     case link_state::writable: return link->set_congested(false);
   }
@@ -1174,7 +1177,7 @@ void core::poll_link(outgoing_link& link, const replica_step& step) {
   }
 }
 
-/// Writes wait for a link between replicas. So during its first beat, it is opened again almost at once.
+/// Opens a link between replicas again almost at once, since writes wait for it. Not if it has been down for a beat.
 void core::retry_soon(outgoing_link& link, const replica_step& step) {
   if (!place_.follows_views() || !place_.has_successor()) return;
   const duration beat = std::min(authority_.detection_beat(step), config_.failed_after);

@@ -191,6 +191,18 @@ TEST_CASE("a forced chain begins at the time of its node, or above the known epo
   all.step(2, first);
 }
 
+TEST_CASE("a force waits for a vote that is being written, unless the disk hangs", "[replication][register][force]") {
+  const bool hangs = GENERATE(false, true);
+  served_quorum all;
+  all.stop_all_but(2);
+  all.at(2).disk_hangs = true;
+  all.start(2);  // it writes its vote anew
+  all.core(2).force(9, all.known, small_quorum::replica(2).id, small_quorum::place(2), noon, all.now, all.at(2));
+  all.pass(std::chrono::seconds{4});
+  all.at(2).disk_hangs = hangs;
+  CHECK(all.end_of_force(2).error == (hangs ? make_error_code(errc::busy) : std::error_code{}));
+}
+
 TEST_CASE("a force from any copy is refused while a majority answers, even if the node never used the voters",
           "[replication][register][force]") {
   served_quorum all;

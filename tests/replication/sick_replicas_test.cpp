@@ -96,6 +96,21 @@ TEST_CASE("disks that all become slow cost no replica", "[replication]") {
   CHECK(chain.new_views() == 0);
 }
 
+TEST_CASE("two slow disks of three cost no replica", "[replication]") {
+  const std::size_t fast = GENERATE(0U, 1U, 2U);
+  steady_chain chain;
+  for (const std::size_t i : {1U, 2U}) chain.disk((fast + i) % 3).delay_syncs(600ms);
+  chain.write_for(10s);
+  CHECK(chain.new_views() == 0);
+}
+
+TEST_CASE("a node outside the chain that leaves does not slow the next failover", "[replication][failover]") {
+  steady_chain chain;
+  for (std::size_t i = 0; i < 3; ++i) chain.hint(i, 9, artillery::replication::peer_hint::left);
+  chain.crash(1);
+  CHECK(chain.write_for(1s) <= 2 * steady_chain::beat);
+}
+
 TEST_CASE("machines that stall together cost no replica", "[replication]") {
   steady_chain chain;
   for (const auto stall : {100ms, 300ms, 900ms}) {

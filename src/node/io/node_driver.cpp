@@ -158,7 +158,10 @@ void node_impl::relay_votes() {
 
 /// The thread that changes a key must never own the node: it may outlive the node's executor.
 void node_impl::watch_keys() {
-  key_listener_->notify = [changed = on_strand_([this] { on_change(); })]() mutable { asio::post(changed); };
+  key_listener_->notify = [changed = on_strand_([this] { on_change(); })] {
+    auto copy = changed;  // Asio may move from a handler, even if it is an lvalue
+    asio::post(std::move(copy));
+  };
   modules_.config.keys->on_change([listener = key_listener_] {
     const std::lock_guard lock{listener->mutex};
     if (listener->notify) listener->notify();

@@ -6,7 +6,8 @@ namespace artillery::replication {
 
 bool held_writes::must_wait(time_point lease_until, const replica_step& step) noexcept {
   // A head that had no lease in this epoch has only just adopted it, or needs none.
-  const bool has_lapsed = lease_until != time_point::min() && lease_until < step.now - step.config.beat_min;
+  if (lease_until > step.now) leased_in_ = step.place.epoch();
+  const bool has_lapsed = leased_in_ == step.place.epoch() && lease_until < step.now - step.config.beat_min;
   const bool doubts = step.place.is_head() && step.place.has_successor() && step.place.follows_views() &&
                       (has_lapsed || step.place.listens_at().is_none());
   if (doubts && !in_doubt_) until_ = step.now + step.config.authority_timeout;

@@ -33,6 +33,7 @@ public:
   }
 
 private:
+  std::uint64_t leased_in_ = 0;  // the last epoch with a lease
   bool in_doubt_ = false;
   std::optional<time_point> until_;
   std::vector<held_write> writes_;

@@ -37,6 +37,7 @@ std::error_code force_procedure::decide(std::error_code read, const register_cor
   const force_findings found{.read = read, .voter = here.voter(), .genesis = lost_genesis(here), .told = &told};
   const std::error_code objection =
       request_.takes_any_copy ? objection_to_any_force(found) : objection_to_force(found, copy.basis, copy.survivor.id);
+  awaits_vote_ = objection == errc::busy && !awaits_vote_;
   if (objection) return objection;
 
   const auto waited = std::chrono::duration_cast<std::chrono::microseconds>(now - asked_at_);

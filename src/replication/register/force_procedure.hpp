@@ -34,6 +34,9 @@ public:
                                        detail::random& random);
 
   [[nodiscard]] question_id call() const noexcept { return call_; }
+  /// Whether the first decision found a vote on its way to the disk. Decide again when it is there, or after another
+  /// read.
+  [[nodiscard]] bool awaits_vote() const noexcept { return awaits_vote_; }
   /// First view of the new register, once it is decided.
   [[nodiscard]] const std::optional<view>& first() const noexcept { return first_; }
 
@@ -41,6 +44,7 @@ private:
   question_id call_;
   force_request request_;
   time_point asked_at_;
+  bool awaits_vote_ = false;
   std::optional<view> first_;
 };
 

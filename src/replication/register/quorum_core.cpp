@@ -243,7 +243,9 @@ void quorum_core::begin_force(question_id id, force_request request, time_point 
 }
 
 void quorum_core::decide_force(std::error_code read, time_point now, sink& out) {
-  if (const auto error = forcing_->decide(read, register_, now, random_)) return end_force(error, {}, out);
+  const std::error_code error = forcing_->decide(read, register_, now, random_);
+  if (forcing_->awaits_vote()) return ask_for_procedure(authority_read{}, now, out);
+  if (error) return end_force(error, {}, out);
   out.deliver(vote_exchange{register_.voter()->state(), first_vote(*forcing_->first())});
 }
 
@@ -283,6 +285,9 @@ void quorum_core::receive(const connection& from, bytes_view datagram, time_poin
 
 void quorum_core::completed(operation op, std::error_code error, time_point now, sink& out) {
   run(now, out, [&](register_collector& inner) { register_.completed(op, error, now, inner); });
+  if (!forcing_ || !forcing_->awaits_vote() || !register_.voter()->is_settled()) return;
+  ++own_question_;  // the second read no longer counts
+  decide_force(errc::timed_out, now, out);
 }
 
 void quorum_core::expire(time_point now, sink& out) {

@@ -14,13 +14,18 @@ namespace artillery::replication {
 class answer_times {
 public:
   void asked(time_point now) noexcept {
+    sent_at_ = now;
+    wait_anew(now);
+  }
+  /// The open probe counts as late only from now on.
+  void wait_anew(time_point now) noexcept {
     open_since_ = now;
     missed_ = 0;
   }
   void answered(time_point now) noexcept {
     if (!open_since_) return;
-    newer_ = std::max(newer_, now - *open_since_);
-    alive_at_ = *open_since_;
+    newer_ = std::max(newer_, now - sent_at_);
+    alive_at_ = sent_at_;
     cancel();
   }
   void cancel() noexcept {
@@ -44,12 +49,18 @@ public:
   [[nodiscard]] duration longest() const noexcept { return std::max(newer_, older_); }
 
   void hash(detail::state_hash& into, time_point now) const {
-    into.add(open_since_, now).add(missed_).add(alive_at_, now).add(longest().count()).add_name(answers_);
+    into.add(sent_at_, now)
+        .add(open_since_, now)
+        .add(missed_)
+        .add(alive_at_, now)
+        .add(longest().count())
+        .add_name(answers_);
   }
 
 private:
   static constexpr std::uint32_t answers_kept = 20;  // and up to as many before them
 
+  time_point sent_at_ = time_point::min();
   std::optional<time_point> open_since_;
   std::uint32_t missed_ = 0;
   time_point alive_at_ = time_point::min();

@@ -7,10 +7,12 @@ namespace artillery::replication {
 
 void broken_links::on_down(std::uint64_t stream, duration beat, const link_table& links, const replica_step& step) {
   if (!step.place.is_replica() || !can_spare_replica(step.place, step.config)) return;
-  if (links.is_successor(stream, step.place)) below_ = link_break{step.now, step.now + beat / 2};
+  // A stretched beat counts in full: on a slow network, a new link takes several round trips.
+  const time_point limit = step.now + beat - step.config.beat_min / 2;
+  if (links.is_successor(stream, step.place)) below_ = link_break{step.now, limit};
   // A middle replica has two accusers. Its successor waits longer, so that their ballots do not collide.
   if (stream == links.predecessor())
-    above_ = link_break{step.now, step.now + (step.place.position() == 1 ? beat / 2 : beat)};
+    above_ = link_break{step.now, step.place.position() == 1 ? limit : limit + beat / 2};
 }
 
 void broken_links::expire(const link_table& links, const replica_step& step) {

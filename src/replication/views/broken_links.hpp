@@ -10,7 +10,7 @@
 namespace artillery::replication {
 
 /// S2: finds a neighbour whose process has ended. Its link was open in this epoch, broke, and is not open again after
-/// half a beat, while a witness answers. That is only a hint: it ends no lease.
+/// about half a beat, while a witness answers. That is only a hint: it ends no lease.
 class broken_links {
 public:
   void begin_epoch() noexcept { *this = {}; }

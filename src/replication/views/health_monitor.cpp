@@ -52,6 +52,11 @@ void health_monitor::judge_missed(const link_table& links, const replica_step& s
   });
 }
 
+bool health_monitor::suspects_replica(const placement& place) const noexcept {
+  const auto is_listed = [&](const node_id& who) { return includes_node(place.view().replicas, who); };
+  return evidence_.suspects_since || std::ranges::any_of(evidence_.reported_failed, is_listed);
+}
+
 std::vector<replica_id> health_monitor::failed_members(const link_table& links, const join_requests& joins,
                                                        const replica_step& step) const {
   std::vector<replica_id> failed;
@@ -128,7 +133,9 @@ std::optional<time_point> health_monitor::lapse_told_at(const lease& own, const 
                                                         const replica_config& config) const {
   const bool is_leased = place.follows_views() && place.is_replica() && place.view().leases == lease_mode::timed;
   if (!is_leased || place.has_one_replica()) return std::nullopt;
-  return std::max(std::max(own.until(), place.adopted_at()) + config.failed_after, send_lapse_at_);
+  // Counted like a lease of full length, which a neighbour may hold.
+  const time_point until = std::max(own.until(), own.requested_at() + place.view().lease);
+  return std::max(std::max(until, place.adopted_at()) + config.failed_after, send_lapse_at_);
 }
 
 void health_monitor::send_lapse(const lease& own, bool blocks, const link_table& links, const replica_step& step) {

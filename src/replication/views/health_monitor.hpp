@@ -35,6 +35,8 @@ public:
   [[nodiscard]] bool has_suspects() const noexcept {
     return !evidence_.reported_failed.empty() || evidence_.suspects_since;
   }
+  /// Likewise, without the reports about nodes that are no replicas.
+  [[nodiscard]] bool suspects_replica(const placement& place) const noexcept;
   [[nodiscard]] std::vector<replica_id> failed_members(const link_table& links, const join_requests& joins,
                                                        const replica_step& step) const;
   /// Whether a replica other than the accused has answered after this time.

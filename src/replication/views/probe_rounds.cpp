@@ -90,7 +90,7 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   }
   whom.times.next_round();
   // Behind records, a probe or its answer may wait long on a slow network. So only silence counts there.
-  if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) whom.times.asked(step.now);
+  if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) whom.times.wait_anew(step.now);
   judge(whom, step.now);
   if (whom.stream == 0 || whom.times.open_since()) return;
   whom.times.asked(step.now);

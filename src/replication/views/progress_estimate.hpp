@@ -25,9 +25,10 @@ public:
   /// Nothing if the work does not shrink.
   [[nodiscard]] std::optional<duration> remaining() const noexcept {
     if (!older_ || latest_.left >= older_->left) return std::nullopt;
-    const double factor = static_cast<double>(latest_.left) / static_cast<double>(older_->left - latest_.left);
-    const double ticks = factor * static_cast<double>((latest_.at - older_->at).count());
-    return duration{static_cast<duration::rep>(std::min(ticks, static_cast<double>(remaining_max.count())))};
+    const auto took = static_cast<std::uint64_t>((latest_.at - older_->at).count());
+    const std::uint64_t for_each = std::max<std::uint64_t>(took / (older_->left - latest_.left), 1);
+    if (latest_.left > static_cast<std::uint64_t>(remaining_max.count()) / for_each) return remaining_max;
+    return duration{static_cast<duration::rep>(latest_.left * for_each)};
   }
 
 private:

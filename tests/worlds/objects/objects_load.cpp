@@ -12,6 +12,7 @@ objects_load::objects_load(world& in, const chain_swarm& swarm, const objects_mi
                            std::uint64_t first_block, std::uint64_t seed)
     : world_{in},
       swarm_{swarm},
+      has_full_disks_{mix.has_full_disks},
       options_{options},
       first_block_{first_block},
       users_(swarm.clients),
@@ -152,7 +153,8 @@ objects_call* objects_load::complete(replication::request_id request, std::error
   --users_[index].open;
   if (std::exchange(users_[index].waits, false)) tick(index);
   if (error == errc::outcome_unknown) return nullptr;
-  if (error && error != errc::timed_out) fault_ = "call " + std::to_string(request) + " fails: " + error.message();
+  const bool may_fail = error == errc::timed_out || (error == errc::disk_full && has_full_disks_);
+  if (error && !may_fail) fault_ = "call " + std::to_string(request) + " fails: " + error.message();
   objects_call& call = seen_.calls.at(static_cast<std::size_t>(request));
   call.completed_at = world_.now();
   call.came_to = error ? objects_call::outcome::failed : objects_call::outcome::answered;

@@ -67,6 +67,7 @@ private:
 
   world& world_;
   const chain_swarm& swarm_;
+  bool has_full_disks_;
   const run_options& options_;
   std::uint64_t first_block_;
   std::vector<user> users_;

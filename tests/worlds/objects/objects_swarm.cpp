@@ -54,6 +54,7 @@ objects_swarm draw_objects_swarm(std::uint64_t seed, const run_options& options)
   s.mix.has_sessions = random.chance(2, 3) && s.mix.lifetime_max > 0ms;
   // Few runs have uploads, since the chain keeps abandoned pieces for half a minute.
   s.mix.has_uploads = random.chance(1, 16);
+  s.mix.has_full_disks = s.views.has_full_disks;
   return s;
 }
 

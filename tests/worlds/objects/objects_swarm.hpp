@@ -19,6 +19,7 @@ struct objects_mix {
   bool has_uploads = false;
   /// The watches follow all keys from the beginning of the log, and must never find their changes compacted.
   bool watches_keep_up = false;
+  bool has_full_disks = false;
 };
 
 struct objects_swarm {
