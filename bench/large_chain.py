@@ -17,7 +17,8 @@ from typing import Any
 from clusters.chain import ARTILLERY, REDIS_PORT, Chain, command
 from clusters.site import ADDRESSES, Site, executable, new_site, positive, run_program, wait_until
 
-BATCH = 1000  # objects in flight
+CLIENTS = 4
+BATCH = 1000  # objects in flight for each client
 VALUE = b"v" * 100
 KEYS = [b"k#######%03d" % number for number in range(BATCH)]
 # One replacement of the marks makes a batch, so that this client needs little processor time.
@@ -53,9 +54,19 @@ class Writer:
             if over.wait(max(0, self.written / rate - self.seconds)):
                 return
 
-    def __str__(self) -> str:
-        return (f"{self.written / self.seconds:,.0f} objects/s for {self.seconds:.1f} s, {self.failed} failed, "
-                f"slowest batch {1000 * self.longest:.0f} ms")
+    def insert(self, batches: range) -> None:
+        for batch in batches:
+            self.send(INSERTS, batch, 1)
+
+
+def rate_of(writers: list[Writer]) -> float:
+    return sum(writer.written for writer in writers) / max(writer.seconds for writer in writers)
+
+
+def summary(writers: list[Writer]) -> str:
+    return (f"{rate_of(writers):,.0f} objects/s for {max(writer.seconds for writer in writers):.1f} s, "
+            f"{sum(writer.failed for writer in writers)} failed, "
+            f"slowest batch {1000 * max(writer.longest for writer in writers):.0f} ms")
 
 
 class Trial:
@@ -65,47 +76,50 @@ class Trial:
         self._empty = self._megabytes()
 
     def fill(self) -> bool:
-        writer = Writer(self._chain.members()[0])
-        writer.send(INSERTS, 0, 1)
+        writers = self._writers()
+        writers[0].insert(range(1))
         views = len(self._chain.views())
-        for batch in range(1, self._batches):
-            writer.send(INSERTS, batch, 1)
+        with ThreadPoolExecutor(CLIENTS) as threads:
+            list(threads.map(Writer.insert, writers, (range(1 + i, self._batches, CLIENTS) for i in range(CLIENTS))))
         changes = len(self._chain.views()) - views
-        return report(f"fill: {writer}, {changes} view changes", "no failure or change", writer.failed + changes == 0)
+        return report(f"fill: {summary(writers)}, {changes} view changes", "no failure or change",
+                      changes == 0 and not any(writer.failed for writer in writers))
 
     def highest_rate(self) -> float:
-        """Four clients update single objects for five seconds."""
-        writers, over = [Writer(self._chain.members()[0]) for _ in range(4)], threading.Event()
+        """The clients update single objects for five seconds."""
+        writers, over = self._writers(), threading.Event()
         threading.Timer(5, over.set).start()
         with ThreadPoolExecutor(len(writers)) as threads:
             for writing in [threads.submit(writer.update, self._batches, float("inf"), over) for writer in writers]:
                 writing.result()
-        rate = sum(writer.written / writer.seconds for writer in writers)
+        rate = rate_of(writers)
         print(f"highest rate: {rate:,.0f} writes/s", flush=True)
         return rate
 
     def join(self, rate: float) -> bool:
         """The tail loses its objects, and keeps its vote."""
         self._wait_for_chain()
-        head, _, tail = self._chain.members()
+        tail = self._chain.members()[-1]
         self._kill(tail)
         shutil.rmtree(self._site.folder / tail / "chain")
         wait_until(lambda: tail not in self._chain.members(), "a view without the tail")
-        epoch, writer, over = max(self._chain.views()), Writer(head), threading.Event()
+        epoch, writers, over = max(self._chain.views()), self._writers(), threading.Event()
 
         def has_joined() -> bool:
             return any(number > epoch and tail in view for number, view in self._chain.views().items())
 
-        with ThreadPoolExecutor() as threads:
-            writing = threads.submit(writer.update, self._batches, rate, over)
+        with ThreadPoolExecutor(CLIENTS) as threads:
+            writing = [threads.submit(writer.update, self._batches, rate / CLIENTS, over) for writer in writers]
             try:
                 self._chain.start(tail)
-                while not (joined := has_joined()) and writer.seconds < STEP_SECONDS_MAX and not writing.done():
+                while not (joined := has_joined()) and writers[0].seconds < STEP_SECONDS_MAX and not writing[0].done():
                     time.sleep(0.1)
             finally:
                 over.set()
-            writing.result()
-        return report(f"join with {rate:,.0f} writes/s offered: {writer}", "it joins", joined and writer.failed == 0)
+            for each in writing:
+                each.result()
+        return report(f"join with {rate:,.0f} writes/s offered: {summary(writers)}", "it joins",
+                      joined and not any(writer.failed for writer in writers))
 
     def restart(self) -> bool:
         self._wait_for_chain()
@@ -132,7 +146,9 @@ class Trial:
     def erase(self) -> bool:
         memory, disk = self._above_empty()
         began, views = time.monotonic(), len(self._chain.views())
-        erased = self._chain.ask(self._chain.members()[0], "del", "--prefix", "k", "--timeout", "20m")["erased"]
+        bounds = [f"k{self._batches * i // CLIENTS:07d}" for i in range(CLIENTS + 1)]
+        with ThreadPoolExecutor(CLIENTS) as threads:
+            erased = sum(threads.map(self._erase_range, bounds, bounds[1:]))
         ended = time.monotonic()
         has_all = report(f"erase: {erased:,} objects with {memory:.0f} MB of memory and {disk:.0f} MB of disk in "
                          f"{ended - began:.1f} s", "all objects", erased == self._batches * BATCH)
@@ -141,6 +157,13 @@ class Trial:
         return report(f"{time.monotonic() - ended:.0f} s later: {left[0]:.0f} MB of memory and {left[1]:.0f} MB of "
                       f"disk above an empty node's, {len(self._chain.views()) - views} view changes",
                       "200 MB within 60 s", max(left) <= 200) and has_all
+
+    def _writers(self) -> list[Writer]:
+        return [Writer(self._chain.members()[0]) for _ in range(CLIENTS)]
+
+    def _erase_range(self, first: str, end: str) -> int:
+        head = self._chain.members()[0]
+        return int(self._chain.ask(head, "del", "--from", first, "--to", end, "--timeout", "20m")["erased"])
 
     def _ask(self, name: str, **request: object) -> Any:
         """Returns an empty reply if the agent does not listen yet."""
