@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
+#include <new>
 #include <utility>
 
 #include "net/detached_calls.hpp"
@@ -58,7 +59,10 @@ void disk_calls::run(std::function<std::error_code()> work, std::function<void(s
   const std::function<void()> perform = [all = queue_, next] { all->perform(*next); };
   std::function<void()> report = [next, then = std::move(done)] { then(next->result); };
   next->number = queue_->add();
-  if (!detached_calls::run_alone(strand_, perform, report)) return;
+  try {
+    if (!detached_calls::run_alone(strand_, perform, report)) return;
+  } catch (const std::bad_alloc&) {  // NOLINT(bugprone-empty-catch): it runs here, since later calls wait for it
+  }
   perform();
   asio::post(strand_, std::move(report));
 }

@@ -54,8 +54,11 @@ std::string to_string(const member_keys& keys) {
 
 member_keys keys_here(const cluster_keys& keys) {
   member_keys here;
-  for (const key_status& one : keys.list()) here.ids.push_back(one.id);
-  here.choice = {keys.choice().number, here.ids.front()};
+  here.choice = keys.choice();  // in one call, since another thread may change it
+  here.ids.push_back(here.choice.id);
+  for (const key_status& one : keys.list()) {
+    if (one.id != here.choice.id) here.ids.push_back(one.id);
+  }
   here.is_stored = keys.file_problem().empty();
   return here;
 }

@@ -39,6 +39,13 @@ TEST_CASE("free memory returns in steps, and then nothing wakes the replica", "[
     trims.observe({step, trim_schedule::few_objects}, 3000, now);
     CHECK(trims.expire(now));
   }
+  SECTION("a slow trim is not repeated for small erases while the chain is busy") {
+    trims.observe({step, 10}, 3000, now);
+    CHECK(trims.expire(now));
+    trims.trimmed(2 * trim_schedule::cost_max);
+    trims.observe({step / 2, 5}, 4000, now);
+    CHECK_FALSE(trims_at_deadline());
+  }
   CHECK(trims_at_deadline());
   CHECK_FALSE(trims.next_deadline());
 }

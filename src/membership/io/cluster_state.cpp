@@ -126,6 +126,8 @@ void cluster::state::after_input(time_point now) {
   if (!changes) return;
   if (changed.present() > 0) joining.complete_all({});
   if (changed.has_left()) {
+    // The caller may end the process at once.
+    if (snapshot_ != nullptr && options.snapshot_after_leave && !leaving.empty()) snapshot_->stop();
     leaving.complete_all({});
     joining.complete_all(errc::has_left);
     if (snapshot_ != nullptr && !options.snapshot_after_leave) snapshot_->stop_and_remove();
@@ -170,8 +172,9 @@ void cluster::state::leave(std::uint64_t number, std::string reason, done waitin
   if (!ran) return waiting(ended());
   if (error) return waiting(error);
   if (snapshot_ != nullptr && options.snapshot_after_leave) snapshot_->finish(last_contacts);
-  if (core().has_left()) return waiting({});
-  leaving.add(number, std::move(waiting));
+  if (!core().has_left()) return leaving.add(number, std::move(waiting));
+  if (snapshot_ != nullptr) snapshot_->stop();
+  waiting({});
 }
 
 std::error_code cluster::state::try_broadcast(const waiting_broadcast& what) {

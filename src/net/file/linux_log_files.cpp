@@ -292,9 +292,10 @@ std::error_code linux_log_files::reserve(std::uint64_t size) {
   };
   const std::uint64_t before = reserved();
   if (size <= before) return cut_to(size);
-  const int error = ::posix_fallocate(kept.handle(), 0, static_cast<off_t>(size));
-  if (error != 0) static_cast<void>(cut_to(before));
-  return {error, std::system_category()};
+  // Not `posix_fallocate`, which writes every block if the file system cannot allocate.
+  const std::error_code error = call_whole([&] { return ::fallocate(kept.handle(), 0, 0, static_cast<off_t>(size)); });
+  if (error) static_cast<void>(cut_to(before));
+  return error;
 }
 
 /// In a directory that was copied, the file may have a size but no blocks.

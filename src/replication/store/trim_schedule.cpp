@@ -15,12 +15,14 @@ void trim_schedule::observe(const store_usage& usage, std::uint64_t last, time_p
 }
 
 bool trim_schedule::expire(time_point now) noexcept {
+  // With few objects, the rest of the program's heap makes a trim slow. Small erases do not justify that.
+  const bool can_wait = usage_.objects > few_objects || peak_ - usage_.bytes >= freed_bytes_min;
   if (step_at_) {
     step_at_.reset();
     begin_settling(now);
   } else if (!settled_at_ || now < *settled_at_) {
     return false;
-  } else if (is_slow_ && usage_.objects > few_objects && last_ - last_before_settling_ >= quiet_records) {
+  } else if (is_slow_ && can_wait && last_ - last_before_settling_ >= quiet_records) {
     begin_settling(now);
     return false;
   } else {

@@ -51,6 +51,10 @@ std::vector<std::uint8_t> kept_keys::install(std::string_view contents) {
       throw key_error{"there would be " + std::to_string(count) + " keys, and at most " + std::to_string(keys_max) +
                       " are possible, so nothing was installed. Remove one that is not used any more: artillery key "
                       "retire KEY"};
+    if (!path_.empty() && count > present->size()) {  // other nodes must not rely on a new key yet
+      const std::lock_guard problem{mutex_};
+      file_problem_ = name_of_file(path_) + " is being written. If this lasts, check its disk";
+    }
     for (const cluster_key& key : added.keys) {
       (void)ring_->install(key);
       ids.push_back(key.id());

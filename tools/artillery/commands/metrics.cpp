@@ -51,7 +51,8 @@ std::string prometheus_page(const json& reply) {
 
 exit_code run_metrics(const metrics_options& options) {
   control::client client{options.common.socket_path()};
-  const json reply = client.request({{"op", "metrics"}, {"survey", true}}, options.common.timeout).head;
+  const bool has_time = options.common.timeout >= std::chrono::seconds{1};  // to wait for a silent replica
+  const json reply = client.request({{"op", "metrics"}, {"survey", has_time}}, options.common.timeout).head;
   const json metrics = reply.value("metrics", json::array());
   const bool is_page = options.common.format == output_format::prometheus;
   output::print_rows(options.common.format, metrics, is_page ? prometheus_page(reply) : metrics_text(metrics));
