@@ -272,6 +272,7 @@ void views_setup::run(state& at, std::size_t node, outcome& came_to, Call call) 
   call(here->core, step_context);
   if (came_to.removed) {
     at.ended.insert_or_assign(here->core.self(), here->core.log());
+    if (!scope_.comes_back) here->core.retire();
     here->core.begin_anew(here->core.self().incarnation + 1, step_context);
   }
   here->core.flush(step_context);
@@ -305,7 +306,6 @@ void views_setup::start(state& at, std::size_t node) const {
   outcome came_to;
   run(at, node, came_to, [&](core& replica, const step_context& step_context) {
     replica.start(explore_network::address_of(node), step_context);
-    if (!scope_.comes_back) replica.retire();
   });
 }
 
