@@ -14,6 +14,7 @@
 
 #include "artillery/replication/quorum_authority.hpp"
 #include "loopback_chain.hpp"
+#include "replication/register/voter_state.hpp"
 #include "support/scratch_directory.hpp"
 
 namespace artillery::replication {
@@ -97,6 +98,21 @@ public:
   [[nodiscard]] std::string file(std::size_t number) const {
     std::ifstream in{directory(number) + "/voter", std::ios::binary};
     return {std::istreambuf_iterator<char>{in}, {}};
+  }
+  /// A call ends when a majority has written its votes. This waits for the other voters.
+  void await_all_votes() {
+    const auto ballots = [this](std::size_t number) {
+      const std::string contents = file(number);
+      const voter_state vote = decode_voter(artillery::as_bytes(contents)).state;
+      return std::pair{vote.promised, vote.accepted};
+    };
+    const auto are_equal = [&] {
+      for (std::size_t i = 1; i < places_.size(); ++i) {
+        if (ballots(i) != ballots(0)) return false;
+      }
+      return true;
+    };
+    REQUIRE(until(are_equal));
   }
   void overwrite(std::size_t number, const std::string& contents) const {
     std::ofstream{directory(number) + "/voter", std::ios::binary} << contents;

@@ -20,6 +20,7 @@ struct losing_register {
     REQUIRE_FALSE(founded.error());
     known = founded.result();
     for (const std::size_t each : {0U, 1U, 2U}) REQUIRE_FALSE(voters.read(each).error());
+    voters.await_all_votes();
   }
   forced_outcome force(std::size_t at) {
     forced_outcome done;

@@ -171,6 +171,7 @@ TEST_CASE("reading an unchanged register does not write to disk", "[replication]
   loopback_register voters{3};
   REQUIRE_FALSE(voters.found(0, loopback_register::first({0, 1, 2})).error());
   for (const std::size_t each : {0U, 1U, 2U}) REQUIRE_FALSE(voters.read(each).error());
+  voters.await_all_votes();
   std::vector<std::string> files;
   for (const std::size_t each : {0U, 1U, 2U}) files.push_back(voters.file(each));
   for (int times = 0; times < 10; ++times) {
