@@ -85,7 +85,7 @@ void core::dispatch(const frame_header& header, const connection& from, const by
       encode_view(scratch_, place_.view().epoch, place_.view());
       return step.send_encoded(from.number);
     case frame_kind::ping: return step.send_bare(from.number, frame_kind::pong);
-    case frame_kind::pong: return health_.note_pong(from, links_, step);
+    case frame_kind::pong: feeds_.on_pong(from.number, step.now); return health_.note_pong(from, links_, step);
     case frame_kind::settings: return handle_settings(from, frame, step);
     default: break;
   }
@@ -838,7 +838,7 @@ void core::handle_lapsed(const connection& from, const replica_step& step) {
 
 void core::handle_position(const connection& from, const bytes& frame, const replica_step& step) {
   const auto position = decode_position(frame);
-  if (!position || !feeds_.on_position(from.number, *position, ledger_)) malformed(from, step);
+  if (!position || !feeds_.on_position(from.number, *position, ledger_, step.now)) malformed(from, step);
 }
 
 /// Makes the next view leave out the learner. It begins anew after a pause that grows each time.

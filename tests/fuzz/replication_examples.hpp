@@ -146,7 +146,8 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
   all.push_back(encoded_frame(epoch, learner_position{.last = {epoch, seq}, .parts = 4, .synced = seq}));
   part.progress = checkpoint_progress{40, std::chrono::seconds{3}};
   all.push_back(encoded_frame(epoch, part));
-  all.push_back(encoded_frame(epoch, learner_position{.last = {epoch, seq}, .has_fast_disk = true}));
+  all.push_back(
+      encoded_frame(epoch, learner_position{.last = {epoch, seq}, .sync_time = std::chrono::milliseconds{3}}));
   all.push_back(
       encoded_frame(epoch, peer_settings{.value_size_max = 300, .takes = {300, {{3, 4}, 5}}, .replicas_wanted = 3}));
   replication::frame out;

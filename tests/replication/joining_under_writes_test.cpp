@@ -31,14 +31,19 @@ public:
     world.set_faults(host(learner - 1), host(learner), {.stream_bytes_per_ms = 500, .stream_frames_take_time = true});
   }
 
+  void slow_down_disk(std::size_t i, artillery::duration sync_time) {
+    hold_back(i, true);
+    slow_disks_.push_back({i, sync_time, world.now() + sync_time});
+  }
   void add_learner() { REQUIRE(change(learner - 1, view_change::add(node(learner)), 5s) == std::error_code{}); }
-  /// Writes 1 KB after each pause, unless 8 writes are open.
+  /// Writes 1 KB after each pause, unless all writers wait.
   template <class Condition>
   [[nodiscard]] bool writes_until(artillery::duration pause, Condition is_done) {
-    for (artillery::duration passed{0}; passed < 10s && !is_done(); passed += pause) {
+    for (artillery::duration passed{0}; passed < time_max && !is_done(); passed += pause) {
       while (!open_.empty() && has_ended(open_.front())) open_.pop_front();
-      if (open_.size() < 8) open_.push_back(begin_next());
+      if (open_.size() < writers) open_.push_back(begin_next());
       world.run_for(pause);
+      sync_slow_disks();
       if (progress().slows_writes) slowed_for += pause;
     }
     return is_done();
@@ -66,11 +71,28 @@ public:
   }
 
   const std::size_t learner;
+  std::size_t writers = 8;
+  artillery::duration time_max = 10s;
   artillery::duration slowed_for{0};
 
 private:
+  struct slow_disk {
+    std::size_t node = 0;
+    artillery::duration sync_time{};
+    artillery::time_point syncs_at;
+  };
+
   static constexpr std::size_t keys = 400;
 
+  void sync_slow_disks() {
+    for (slow_disk& each : slow_disks_) {
+      if (world.now() < each.syncs_at) continue;
+      hold_back(each.node, false);
+      world.run_for(1us);
+      hold_back(each.node, true);
+      each.syncs_at += each.sync_time;
+    }
+  }
   static void with_small_limits(std::size_t /*node*/, replica_config& config,
                                 artillery::sim::replica_driving& /*how*/) {
     config.backlog_bytes_max = 100'000;
@@ -89,6 +111,7 @@ private:
     return begin_put(key_of(write), value_of(write));
   }
 
+  std::vector<slow_disk> slow_disks_;
   std::size_t writes_ = 0;
   std::deque<request_id> open_;
 };
@@ -127,21 +150,42 @@ TEST_CASE("writers that outrun a learner are slowed until it has joined", "[repl
   chain.check_disk_of_learner();
 }
 
+TEST_CASE("a learner joins under writes that outrun it, although each of its steps is longer than a freeze",
+          "[replication][learners]") {
+  const auto joins = [](busy_chain& chain) {
+    chain.time_max = 10min;
+    chain.add_learner();
+    REQUIRE(
+        chain.writes_until(10ms, [&] { return chain.order().size() > chain.learner || !chain.abandoned().empty(); }));
+    CHECK(chain.abandoned().empty());
+    CHECK(chain.slowed_for > 0s);
+  };
+  SECTION("its link takes 250 ms for a value") {
+    busy_chain chain{2};
+    chain.writers = 1;
+    chain.world.set_faults(chain.host(1), chain.host(2), {.stream_bytes_per_ms = 4, .stream_frames_take_time = true});
+    joins(chain);
+  }
+  SECTION("all disks take 600 ms for a sync") {
+    busy_chain chain{2};
+    chain.writers = 16;
+    chain.world.set_faults(chain.host(1), chain.host(2), {.stream_bytes_per_ms = 25, .stream_frames_take_time = true});
+    for (std::size_t i = 0; i < 3; ++i) chain.slow_down_disk(i, 600ms);
+    joins(chain);
+  }
+  SECTION("only its disk does, and the chain has one copy") {
+    busy_chain chain{1};
+    chain.slow_down_disk(1, 600ms);
+    joins(chain);
+  }
+}
+
 TEST_CASE("a learner whose disk is slow or hangs slows no writer, and the tail names the disk",
           "[replication][learners]") {
-  const bool hangs = GENERATE(false, true);
   busy_chain chain{2};
-  chain.hold_back(2, true);
+  chain.slow_down_disk(2, GENERATE(1s, 1000s));
   chain.add_learner();
-  std::size_t step = 0;
-  REQUIRE(chain.writes_until(20ms, [&] {
-    if (!hangs && ++step % 50 == 0) {  // one sync a second
-      chain.hold_back(2, false);
-      chain.world.run_for(1us);
-      chain.hold_back(2, true);
-    }
-    return !chain.abandoned().empty();
-  }));
+  REQUIRE(chain.writes_until(20ms, [&] { return !chain.abandoned().empty(); }));
   CHECK(chain.slowed_for == 0s);
   CHECK(explain(chain.abandoned().front()).find("Check that disk") != std::string::npos);
 }

@@ -48,3 +48,21 @@ TEST_CASE("a learner that has caught up and is not promoted stops slowing the wr
   learner.confirms(1, 100ms);
   CHECK_FALSE(learner.throttle.limit());
 }
+
+TEST_CASE("writers wait for a frame that arrives slowly, but no write times out", "[replication][learners]") {
+  throttled_learner learner;
+  learner.seen.is_awaited = true;
+  const auto receives_for = [&](artillery::duration time) {
+    for (const auto until = learner.now + time; learner.now < until; learner.confirms(0, 10ms))
+      learner.seen.receiving_at = learner.now;
+  };
+  learner.seen.commit = 1001;
+  receives_for(100ms);
+  learner.seen.commit = 1064;
+  receives_for(1s);
+  CHECK(learner.throttle.limit() == 1000U);
+  receives_for(2s);
+  CHECK(learner.throttle.limit() == 1064U);
+  receives_for(3s);
+  CHECK_FALSE(learner.throttle.limit());
+}

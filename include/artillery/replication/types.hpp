@@ -359,8 +359,8 @@ enum class copy_failure : std::uint8_t {
   link_lost,      ///< the learner's connection ended, or the view changed
   store_failed,   ///< the tail's store threw an exception
   older_release,  ///< the learner's release takes no records during a snapshot
-  slow_disk,      ///< the learner's disk has not synced within `freeze_max` lately
-  stalled,        ///< the learner confirmed nothing for `freeze_max`
+  slow_disk,      ///< the learner's disk is much slower than the tail's, or hangs
+  stalled,        ///< the learner stopped receiving
   outrun          ///< the writes were too fast for another reason
 };
 

@@ -1,7 +1,6 @@
 #include "replication/views/catch_up.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -27,7 +26,6 @@ void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable,
   parts_taken_ = 0;
   tail_speaks_ = of_tail.speaks;
   disk_lag_ = lag_meter{durable.disk().items()};  // earlier items have waited for an unknown time
-  disk_fast_until_ = time_point::min();
   // Unlike any position, so that the first one on this stream is always reported.
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};
 }
@@ -84,7 +82,8 @@ void catch_up::follow_tail(persistence& durable, const replica_step& step) {
 
 void catch_up::report_position(const outgoing_link& to_tail, const ledger& data, const durability& disk,
                                const replica_step& step) {
-  watch_disk(disk, step);
+  // Only an item that still waits may begin a round.
+  disk_lag_.update(disk.has(disk_lag_.target()), disk.is_settled() ? disk_lag_.target() : disk.items(), step.now);
   if (!to_tail.can_send()) return;
   // Without reports the tail soon sends no more. Otherwise this process would hold in memory what a slow disk has not
   // written yet.
@@ -92,22 +91,13 @@ void catch_up::report_position(const outgoing_link& to_tail, const ledger& data,
   const version last = data.is_whole() ? data.log().last() : version{};
   // Nobody waits for the disk of a learner that has none.
   const std::uint64_t synced = disk.on_disk() ? std::min(disk.synced(), last.seq) : last.seq;
-  const bool is_fast = !disk.on_disk() || step.now < disk_fast_until_;
-  const learner_position now{.last = data.is_whole() ? last : base_,
-                             .parts = parts_taken_,
-                             .synced = synced,
-                             .has_fast_disk = is_fast && tail_speaks_ >= stream_version_with_interleaving};
-  if (now.last == reported_.last && now.parts == reported_.parts && now.synced == reported_.synced) return;
+  learner_position now{.last = data.is_whole() ? last : base_, .parts = parts_taken_, .synced = synced};
+  if (tail_speaks_ >= stream_version_with_interleaving)
+    now.sync_time = disk.on_disk() ? disk_lag_.lag(step.now) : duration{0};
+  const bool has_moved = now.last != reported_.last || now.parts != reported_.parts || now.synced != reported_.synced;
+  if (!has_moved && now.sync_time.has_value() == reported_.sync_time.has_value()) return;
   reported_ = now;
   step.send(to_tail.number(), now);
-}
-
-/// A disk is fast if it has lately synced within the time of a freeze. Some slow syncs are normal during a copy.
-void catch_up::watch_disk(const durability& disk, const replica_step& step) noexcept {
-  constexpr duration lately = std::chrono::seconds{2};
-  // Only an item that still waits may begin a round.
-  disk_lag_.update(disk.has(disk_lag_.target()), disk.is_settled() ? disk_lag_.target() : disk.items(), step.now);
-  if (disk_lag_.is_below(step.config.freeze_max, step.now)) disk_fast_until_ = step.now + lately;
 }
 
 void catch_up::describe(replica_status& into) const noexcept {

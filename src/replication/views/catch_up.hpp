@@ -54,8 +54,6 @@ public:
   void hash(detail::state_hash& into) const;
 
 private:
-  void watch_disk(const durability& disk, const replica_step& step) noexcept;
-
   std::optional<branch_history> offered_;  // by the tail: they apply once this log follows the tail's
   version base_;                           // of the checkpoint; each record between its parts advances it
   std::uint64_t parts_taken_ = 0;
@@ -64,7 +62,6 @@ private:
   checkpoint_progress progress_;
   std::uint8_t tail_speaks_ = 0;
   lag_meter disk_lag_;
-  time_point disk_fast_until_ = time_point::min();
 };
 
 }  // namespace artillery::replication

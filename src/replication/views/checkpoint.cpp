@@ -1,5 +1,6 @@
 #include "replication/views/checkpoint.hpp"
 
+#include <algorithm>
 #include <chrono>
 
 #include "replication/wire/frame_parts.hpp"
@@ -159,7 +160,9 @@ std::optional<checkpoint_part> decode_checkpoint(const bytes& in, std::size_t va
 void encode(frame& out, std::uint64_t epoch, const learner_position& message) {
   writer header = begin(out, frame_kind::position, epoch);
   header.put(message.last.epoch).put(message.last.seq).put(message.parts).put(message.synced);
-  if (message.has_fast_disk) header.put(std::uint8_t{1});
+  if (!message.sync_time) return;
+  const std::int64_t milliseconds = *message.sync_time / std::chrono::milliseconds{1};
+  header.put(static_cast<std::uint16_t>(std::min<std::int64_t>(milliseconds, UINT16_MAX)));
 }
 
 std::optional<learner_position> decode_position(bytes_view in) noexcept {
@@ -169,8 +172,7 @@ std::optional<learner_position> decode_position(bytes_view in) noexcept {
   result.last.seq = body.take<std::uint64_t>();
   result.parts = body.take<std::uint64_t>();
   result.synced = body.take<std::uint64_t>();
-  result.has_fast_disk = !body.complete();
-  if (result.has_fast_disk && body.take<std::uint8_t>() != 1) body.fail();
+  if (!body.complete()) result.sync_time = std::chrono::milliseconds{body.take<std::uint16_t>()};
   if (result.synced > result.last.seq) body.fail();
   if (!body.complete()) return std::nullopt;
   return result;

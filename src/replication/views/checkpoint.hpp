@@ -41,10 +41,11 @@ struct checkpoint_part {
 
 /// Progress of a learner.
 struct learner_position {
-  version last;                // newest record held; older releases report none during a checkpoint
-  std::uint64_t parts = 0;     // parts of a checkpoint received over this stream
-  std::uint64_t synced = 0;    // in a durable chain: newest record on the learner's disk
-  bool has_fast_disk = false;  // or none; since `stream_version_with_interleaving`
+  version last;              // newest record held; older releases report none during a checkpoint
+  std::uint64_t parts = 0;   // parts of a checkpoint received over this stream
+  std::uint64_t synced = 0;  // in a durable chain: newest record on the learner's disk
+  /// How long an item waits for its disk, once that is known; 0 without one. Since `stream_version_with_interleaving`.
+  std::optional<duration> sync_time{};
 };
 
 /// Maximum number of sessions or objects in one part.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -26,9 +27,12 @@ public:
     target_ = leading;
   }
   [[nodiscard]] std::uint64_t target() const noexcept { return target_; }
-  /// Whether the last round and the current one are shorter than `limit`. False until a round has ended.
+  /// Returns the length of the last round, or of the current one if that is longer. Nothing until a round has ended.
+  [[nodiscard]] std::optional<duration> lag(time_point now) const noexcept {
+    return round_ ? std::optional{std::max(*round_, now - began_.value_or(now))} : std::nullopt;
+  }
   [[nodiscard]] bool is_below(duration limit, time_point now) const noexcept {
-    return round_ && *round_ < limit && (!began_ || now - *began_ < limit);
+    return lag(now).value_or(limit) < limit;
   }
 
 private:

@@ -14,6 +14,7 @@
 #include "replication/views/disk_feed.hpp"
 #include "replication/views/erased_keys.hpp"
 #include "replication/views/lag_meter.hpp"
+#include "replication/views/learner_disk.hpp"
 #include "replication/views/progress_estimate.hpp"
 #include "replication/views/write_throttle.hpp"
 #include "replication/wire/peer_settings.hpp"
@@ -80,7 +81,8 @@ struct learner_feed {
   bool is_saturated = false;     // records wait for room on its stream
   duration probation{};          // for which it must answer promptly before its promotion
   bool stays_slow = false;       // it was dropped for being slow, and still is
-  bool has_fast_disk = false;    // as reported on this stream
+  learner_disk its_disk{};       // as reported on this stream
+  time_point receiving_at{};     // when it last reported that a long frame is arriving
   lag_meter delay{};             // of its records
   time_point near_at{};          // when it was last near, or received a checkpoint
   progress_estimate progress{};  // of the checkpoint, then of the records

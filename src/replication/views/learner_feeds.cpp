@@ -168,13 +168,14 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
   feed.throttle.update({.commit = data.commit(),
                         .position = feed.position,
                         .parts = feed.parts_taken,
+                        .receiving_at = feed.receiving_at,
                         .is_awaited = feed.sent > feed.position,
-                        .is_healthy = feed.has_fast_disk && feed.is_reached && !feed.stays_slow,
+                        .is_healthy = feed.its_disk.is_fast() && feed.is_reached && !feed.stays_slow,
                         .falls_behind = stagnates || kept > step.config.backlog_bytes_max / 2,
                         .has_recovered = !feed.is_fed() && kept < step.config.backlog_bytes_max / 4,
                         .is_near = is_near,
                         .probation = feed.probation},
-                       step.config.freeze_max, step.now);
+                       step.config.freeze_max + 2 * feed.its_disk.sync_time(), step.now);
 }
 
 }  // namespace
@@ -252,12 +253,13 @@ void learner_feeds::send_refusals(const replica_step& step) {
   }
 }
 
-bool learner_feeds::on_position(std::uint64_t stream, const learner_position& position, const ledger& data) {
+bool learner_feeds::on_position(std::uint64_t stream, const learner_position& position, const ledger& data,
+                                time_point now) {
   const auto feed =
       std::find_if(feeds_.begin(), feeds_.end(), [&](const learner_feed& f) { return f.stream == stream; });
   if (feed == feeds_.end() || position.parts > feed->parts_sent) return false;
   feed->parts_taken = position.parts;
-  feed->has_fast_disk = position.has_fast_disk;
+  feed->its_disk.report(position.sync_time, now);
   if (feed->state == learner_feed::phase::from_disk) return feed->disk.confirm(position.last.seq);
   if (feed->state == learner_feed::phase::away) {
     place_learner(*feed, position, data);
@@ -269,6 +271,13 @@ bool learner_feeds::on_position(std::uint64_t stream, const learner_position& po
   feed->confirmed(position.last.seq);
   feed->synced = std::max(feed->synced, position.synced);
   return true;
+}
+
+void learner_feeds::on_pong(std::uint64_t stream, time_point now) noexcept {
+  for (learner_feed& feed : feeds_) {
+    // Nobody waits for the slow link of a node that was dropped for being slow.
+    if (feed.stream == stream && feed.probation == duration{0}) feed.receiving_at = now;
+  }
 }
 
 bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
@@ -295,7 +304,7 @@ void learner_feeds::measure(const ledger& data, const replica_step& step) {
 copy_failure learner_feeds::cause_of_lag(const learner_feed& feed, time_point now) noexcept {
   if (feed.stream == 0) return copy_failure::link_lost;
   if (!feed.interleaves()) return copy_failure::older_release;
-  if (!feed.has_fast_disk) return copy_failure::slow_disk;
+  if (!feed.its_disk.is_fast()) return copy_failure::slow_disk;
   return feed.throttle.has_stalled(now) ? copy_failure::stalled : copy_failure::outrun;
 }
 

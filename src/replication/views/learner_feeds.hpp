@@ -42,7 +42,10 @@ public:
   // --- synchronisation ---
 
   /// Returns false if the report breaks the protocol.
-  [[nodiscard]] bool on_position(std::uint64_t stream, const learner_position& position, const ledger& data);
+  [[nodiscard]] bool on_position(std::uint64_t stream, const learner_position& position, const ledger& data,
+                                 time_point now);
+  /// A learner sends these while it receives a long frame.
+  void on_pong(std::uint64_t stream, time_point now) noexcept;
   /// Sends what the learner lacks and has room for. Returns false if the store failed, so that it must be expelled.
   [[nodiscard]] static bool synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
                                         const replica_step& step);

@@ -178,6 +178,12 @@ duration probe_rounds::sync_allowance(const replica_id& learner, const replica_s
 void probe_rounds::describe(learner_feed& into, const replica_step& step) const {
   into.probation = holds_back(into, step) ? probation_.length_of(into.id.node) : duration{0};
   into.stays_slow = into.probation != duration{0} && find(into.id)->is_slow;
+  // Writers wait for any disk that the chain would accept. A copy makes large syncs, which take longer.
+  const duration like_own = std::max(step.config.freeze_max, slower_max * own_.longest());
+  const duration for_bytes =
+      into.probation == duration{0} ? transfer_time(2 * step.config.link_bytes_max) : duration{0};
+  const bool is_needed = !are_enough_copies(step.place.view().replicas.size(), step.config);
+  into.its_disk.set_limit(is_needed ? duration::max() : like_own + for_bytes);
 }
 
 void probe_rounds::describe(replica_status& into) const {

@@ -17,24 +17,37 @@ void write_throttle::update(const facts& seen, duration stall_after, time_point 
   if (limit_ && seen.is_near && !ends_at_) ends_at_ = now + promoted_within + seen.probation;
   if (!is_needed_ || !seen.is_healthy || has_stalled(now) || (ends_at_ && *ends_at_ <= now)) return limit_.reset();
   if (!limit_) limit_ = seen.commit;
-  if (*limit_ >= seen.commit) return;
+  release_overdue(seen.commit, now);
+  if (limit() >= seen.commit) return;
   if (seen.position >= seen.commit) return release_to_idle_learner(seen.commit, now);
-  deadline_ = progress_at_ + stall_after;
+  deadline_ = std::min(progress_at_ + stall_after, timed_until_);
 }
 
 /// A stall suspends the throttling for as long again. So a learner that stalls by turns slows nobody in between.
 void write_throttle::watch_progress(const facts& seen, duration stall_after, time_point now) noexcept {
-  if (before_.position >= before_.commit) progress_at_ = now;  // it had nothing to confirm
+  if (before_.position >= before_.commit) progress_at_ = confirmed_at_ = now;  // it had nothing to confirm
   const duration overdue = now - progress_at_ - stall_after;
   if (overdue >= duration{0}) suspended_until_ = std::max(suspended_until_, now + overdue + duration{1});
   // Parts count only while records follow them. Otherwise the writers would wait for the whole checkpoint.
-  if (seen.position > before_.position || (seen.is_awaited && seen.parts > before_.parts)) progress_at_ = now;
+  if (seen.position > before_.position || (seen.is_awaited && seen.parts > before_.parts))
+    progress_at_ = confirmed_at_ = now;
+  if (seen.is_awaited)
+    progress_at_ = std::max(progress_at_, std::min(seen.receiving_at, confirmed_at_ + frame_time_max));
+}
+
+/// The learner's later progress pays for these records, so that it still gains on the writers.
+void write_throttle::release_overdue(std::uint64_t commit, time_point now) noexcept {
+  if (timed_until_ <= now) overdue_ = timed_;
+  if (limit() < timed_) return;
+  timed_ = commit;
+  timed_until_ = now + hold_period;
 }
 
 /// Releases the held records in small steps. All at once would bring a burst, and put the learner far behind again.
 void write_throttle::release_to_idle_learner(std::uint64_t commit, time_point now) noexcept {
   constexpr std::uint64_t share = 16;
   if (release_at_ <= now) {
+    limit_ = limit();
     *limit_ += (commit - *limit_) / share + 1;
     release_at_ = now + std::chrono::milliseconds{1};
   }
@@ -46,6 +59,7 @@ void write_throttle::hash(detail::state_hash& into, time_point now) const {
   into.add(is_needed_);
   if (!is_needed_) return;
   into.add(limit_.value_or(0)).add(deadline_, now).add(ends_at_, now).add(progress_at_, now);
+  into.add(overdue_).add(timed_).add(timed_until_, now).add(confirmed_at_, now);
   into.add(std::max(suspended_until_, now), now).add(std::max(release_at_, now), now);
 }
 

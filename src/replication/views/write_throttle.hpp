@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 
@@ -12,11 +14,17 @@ namespace artillery::replication {
 /// every four that the learner confirms. A late acknowledgement is always safe. Nobody waits for a learner that stalls.
 class write_throttle {
 public:
+  /// A record is held for at most twice this time, which is less than the default timeout of a write.
+  static constexpr duration hold_period = std::chrono::milliseconds{1500};
+  /// A learner that still receives a frame after this time has stalled.
+  static constexpr duration frame_time_max = std::chrono::seconds{5};
+
   /// The state of the learner and the tail.
   struct facts {
     std::uint64_t commit = 0;    ///< of the tail
     std::uint64_t position = 0;  ///< newest record that the learner has confirmed
     std::uint64_t parts = 0;     ///< parts of a checkpoint that it has confirmed
+    time_point receiving_at{};   ///< when it last reported that a long frame is arriving
     bool is_awaited = false;     ///< records are in flight to it
     bool is_healthy = false;     ///< its disk is fast, and it accepts connections
     bool falls_behind = false;   ///< begins the throttling
@@ -25,25 +33,32 @@ public:
     duration probation{};        ///< which then takes at least this long
   };
 
-  /// `stall_after`: the longest time for which writers wait for a learner that confirms nothing.
+  /// `stall_after`: the longest time for which writers wait for a learner that reports nothing.
   void update(const facts& seen, duration stall_after, time_point now) noexcept;
 
   /// Returns the newest record that may be acknowledged. Nothing if there is no limit.
-  [[nodiscard]] std::optional<std::uint64_t> limit() const noexcept { return limit_; }
+  [[nodiscard]] std::optional<std::uint64_t> limit() const noexcept {
+    return limit_ ? std::optional{std::max(*limit_, overdue_)} : std::nullopt;
+  }
   [[nodiscard]] bool has_stalled(time_point now) const noexcept { return now < suspended_until_; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
   void watch_progress(const facts& seen, duration stall_after, time_point now) noexcept;
+  void release_overdue(std::uint64_t commit, time_point now) noexcept;
   void release_to_idle_learner(std::uint64_t commit, time_point now) noexcept;
 
   facts before_;
   bool is_needed_ = false;
-  std::optional<std::uint64_t> limit_;
+  std::optional<std::uint64_t> limit_;  // that the learner's progress allows
+  std::uint64_t overdue_ = 0;           // newest record that was released for its age
+  std::uint64_t timed_ = 0;             // a held record
+  time_point timed_until_{};            // when it becomes overdue
   std::optional<time_point> deadline_;
   std::optional<time_point> ends_at_;  // for good, since the learner is near and still not promoted
-  time_point progress_at_{};
+  time_point confirmed_at_{};
+  time_point progress_at_{};  // likewise, or a part of a frame has arrived
   time_point suspended_until_ = time_point::min();
   time_point release_at_ = time_point::min();
 };

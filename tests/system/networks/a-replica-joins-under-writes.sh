@@ -1,26 +1,22 @@
 #!/usr/bin/env bash
-# An agent with an empty disk replaces a failed one. Its link carries 12 MB a second, and 80 MB are written during its
-# copy, which is more than a tail keeps. The copy is never given up, and ends while the writes go on.
+# An agent with an empty disk replaces a failed one. Its link is slower than the writes, until 80 MB are written or the
+# writer has been slowed for a while. Its copy is never given up, and ends while the writes go on.
 # shellcheck source=tests/system/networks/lab.sh
 . "$(dirname "$0")/lab.sh"
 needs tc
 host old 10.9.0.1/24
 host new 10.9.0.2/24
-at old tc qdisc add dev eth0 root tbf rate 96mbit burst 256k latency 20ms || skip "cannot limit the rate of a link"
+at old tc qdisc add dev eth0 root tbf rate 16mbit burst 256k latency 20ms || skip "cannot limit the rate of a link"
 for i in 1 2 3; do agent old "n$i" --expect 3 --dir "$lab/n$i" --bind "10.9.0.1:700$i"; done
 within 30 call can-stop --name n1 --timeout 2s >/dev/null 2>&1 || wrong "no chain forms"
 end "$last"
 head -c 1000000 /dev/urandom >"$lab/value"
 write() { call put "$1" --file "$lab/value" --name n1 --timeout 30s >/dev/null || wrong "a write fails"; }
-for i in {1..150}; do write "k$i"; done
+for i in {1..30}; do write "k$i"; done
 agent new n4 --expect 3 --dir "$lab/n4" --bind 10.9.0.2:7001 --seed 10.9.0.1:7001
 within 30 grep -q replica_learning "$lab/n4.events" || wrong "the new agent is not admitted"
-for i in {1..80}; do
-  sleep 0.14 & # at most 7 MB a second
-  pace=$!
-  write hot
-  wait "$pace"
-done
+deadline=$((SECONDS + 12))
+for ((i = 0; i < 80 && SECONDS < deadline; ++i)); do write hot; done
 at old tc qdisc del dev eth0 root
 deadline=$((SECONDS + 60))
 until grep -q '"role":"tail"' "$lab/n4.events"; do
@@ -31,7 +27,7 @@ for name in n1 n2; do
   call metrics -o prometheus --name "$name" | grep -q '^artillery_replication_learners_expelled.* 0$' ||
     wrong "$name has given up a copy"
 done
-for key in k1 k150 hot; do
+for key in k1 k30 hot; do
   call get "$key" --raw --name n4 | cmp -s - "$lab/value" || wrong "the new replica lacks $key"
 done
 right "the new agent became a replica under writes"
