@@ -5,6 +5,7 @@ import argparse
 import contextlib
 import itertools
 import json
+import random
 import shutil
 import signal
 import socket
@@ -25,6 +26,7 @@ KEYS = [b"k#######%03d" % number for number in range(BATCH)]
 INSERTS = command(b"MSET", *(word for key in KEYS for word in (key, VALUE)))
 UPDATES = b"".join(command(b"SET", key, VALUE) for key in KEYS)
 STEP_SECONDS_MAX = 300
+RATE_ROUNDS = 4
 
 
 def report(figures: str, target: str, is_met: bool) -> bool:
@@ -49,7 +51,7 @@ class Writer:
         self.seconds = time.monotonic() - self._began
 
     def update(self, batches: int, rate: float, over: threading.Event) -> None:
-        for number in itertools.count():
+        for number in itertools.count(random.randrange(batches)):
             self.send(UPDATES, number * 7919 % batches, BATCH)
             if over.wait(max(0, self.written / rate - self.seconds)):
                 return
@@ -86,15 +88,19 @@ class Trial:
                       changes == 0 and not any(writer.failed for writer in writers))
 
     def highest_rate(self) -> float:
+        """Returns the best of several rounds, since the replicas may still compact their logs after the fill."""
+        rates = [self._unlimited_rate() for _ in range(RATE_ROUNDS)]
+        print(f"highest rate: {max(rates):,.0f} writes/s (slowest round: {min(rates):,.0f})", flush=True)
+        return max(rates)
+
+    def _unlimited_rate(self) -> float:
         """The clients update single objects for five seconds."""
         writers, over = self._writers(), threading.Event()
         threading.Timer(5, over.set).start()
         with ThreadPoolExecutor(len(writers)) as threads:
             for writing in [threads.submit(writer.update, self._batches, float("inf"), over) for writer in writers]:
                 writing.result()
-        rate = rate_of(writers)
-        print(f"highest rate: {rate:,.0f} writes/s", flush=True)
-        return rate
+        return rate_of(writers)
 
     def join(self, rate: float) -> bool:
         """The tail loses its objects, and keeps its vote."""
@@ -159,7 +165,8 @@ class Trial:
                       "200 MB within 60 s", max(left) <= 200) and has_all
 
     def _writers(self) -> list[Writer]:
-        return [Writer(self._chain.members()[0]) for _ in range(CLIENTS)]
+        """Uses both agents that stay, since each has at most 256 writes in flight."""
+        return [Writer(name) for name in itertools.islice(itertools.cycle(self._chain.members()[:2]), CLIENTS)]
 
     def _erase_range(self, first: str, end: str) -> int:
         head = self._chain.members()[0]
