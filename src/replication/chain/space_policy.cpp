@@ -47,7 +47,7 @@ space_report space_policy::report(const persistence& own, const placement& place
 
 bool space_policy::lacks_space(const persistence& own, const placement& place,
                                const replica_config& config) const noexcept {
-  return own.space().is_full() || (place.wants_feed() && !may_join(own, place, config));
+  return own.space().is_full() || (place.wants_feed() && (has_overflowed_ || !may_join(own, place, config)));
 }
 
 void space_policy::poll(const persistence& own, const replica_step& step) {

@@ -152,7 +152,8 @@ std::optional<event::kind> disk_session::note_space(bool is_lacking) {
     text = "the disk of " + directory_ + " is full: " + std::to_string(usage().free >> 20U) +
            " MiB were left, and a replica keeps room for a second copy of its objects, to compact its log. Erase "
            "objects, free space there (df), or enlarge the disk. Until then, the chain goes on without this replica "
-           "if it can, or refuses writes that add data";
+           "if it can, or refuses writes that add data. A replica that joins also needs room for the writes during its "
+           "copy. Otherwise the copy starts over: make room, or write less until it has joined";
   }
   {
     const std::lock_guard guard{mutex_};
