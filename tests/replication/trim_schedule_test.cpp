@@ -34,9 +34,17 @@ TEST_CASE("free memory returns in steps, and then nothing wakes the replica", "[
     trims.observe({8 * step, many}, 3000, now);
     CHECK_FALSE(trims_at_deadline());
   }
-  SECTION("a slow trim is repeated when few objects remain") {
+  SECTION("a slow trim is repeated when few objects remain, and their erases have had time to end") {
     trims.trimmed(2 * trim_schedule::cost_max);
+    now += trim_schedule::settling / 2;
     trims.observe({step, trim_schedule::few_objects}, 3000, now);
+    trims.observe({0, 0}, 4000, now);
+    CHECK(trims.next_deadline() == now + trim_schedule::settling);
+  }
+  SECTION("a slow trim is repeated in steps for a few large objects") {
+    trims.observe({9 * step, 100}, 3000, now);
+    trims.trimmed(2 * trim_schedule::cost_max);
+    trims.observe({8 * step, 90}, 4000, now);
     CHECK(trims.expire(now));
   }
   SECTION("a slow trim is not repeated for small erases while the chain is busy") {

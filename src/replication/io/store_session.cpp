@@ -32,11 +32,25 @@ store_session::store_session(store* given, const replica_config& config, asio::a
       worker_{std::move(copies_on)} {
   const auto most = config.store_bytes_max;
   if (own_ != nullptr) own_->limit(most, [this, most](bool is_full) { memory_changed(is_full, most); });
+  set_loading(false);
 }
 
 void store_session::load(std::function<void(store&)> fill) {
-  is_loading_ = true;
+  set_loading(true);
   worker_.run([into = behind_, fill = std::move(fill)] { fill(*into); });
+}
+
+/// The thread that loads frees at once. It blocks nobody, and would otherwise hold several copies.
+void store_session::set_loading(bool is_loading) noexcept {
+  is_loading_ = is_loading;
+  if (own_ != nullptr) direct_->defer_freeing(!is_loading);
+}
+
+bool store_session::free_cleared(time_point now) noexcept {
+  if (const auto due = next_freeing(); !due || now < *due) return false;
+  direct_->free_some();
+  frees_at_ = clock::now() + std::chrono::milliseconds{1};
+  return !next_freeing();
 }
 
 store_session::copy_result store_session::copy_now(const copy_request& what) const {

@@ -53,7 +53,14 @@ public:
 
   /// Runs `fill` on the other thread. Call `end_load` afterwards.
   void load(std::function<void(store&)> fill);
-  void end_load() noexcept { is_loading_ = false; }
+  void end_load() noexcept { set_loading(false); }
+
+  /// Time at which `free_cleared` should be called.
+  [[nodiscard]] std::optional<time_point> next_freeing() const noexcept {
+    return own_ == nullptr || is_loading_ || direct_->unfreed().objects == 0 ? std::nullopt : std::optional{frees_at_};
+  }
+  /// Frees a part of the objects that the store held before it was cleared. Returns whether it was the last.
+  [[nodiscard]] bool free_cleared(time_point now) noexcept;
 
   /// Copies on this thread, for a store with small parts.
   [[nodiscard]] copy_result copy_now(const copy_request& what) const;
@@ -72,12 +79,15 @@ public:
   [[nodiscard]] bool is_own() const noexcept { return own_ != nullptr; }
   /// Returns 0 for a user's store, and while the store is loaded.
   [[nodiscard]] store_usage usage() const noexcept {
-    return own_ == nullptr || is_loading_ ? store_usage{} : store_usage{direct_->footprint(), own_->size()};
+    if (own_ == nullptr || is_loading_) return {};
+    const store_usage unfreed = direct_->unfreed();
+    return {direct_->footprint() + unfreed.bytes, own_->size() + unfreed.objects};
   }
   [[nodiscard]] std::uint64_t failures() const noexcept { return failures_.load(std::memory_order_relaxed); }
   void add_to(replica_status& status) const;
 
 private:
+  void set_loading(bool is_loading) noexcept;
   void store_threw(std::string_view call, std::string_view key, std::string_view text) noexcept;
   void memory_changed(bool is_full, std::uint64_t bytes_max) noexcept;
 
@@ -91,6 +101,7 @@ private:
   store_claim claim_;
   std::deque<copy_request> copies_;  // waiting for the store
   bool is_loading_ = false;
+  time_point frees_at_{};
   copier worker_;  // last, since its work uses the other members
 };
 

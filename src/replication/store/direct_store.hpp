@@ -14,6 +14,11 @@ namespace artillery::replication {
 
 class memory_store;
 
+struct store_usage {
+  std::size_t bytes = 0;
+  std::size_t objects = 0;
+};
+
 /// The short way into a replica's own store. That store never refuses a write, and copies small keys and values. It
 /// keeps a deadline with its version of the object, and has the long form in its copies: see model/short_deadlines.hpp.
 ///
@@ -54,6 +59,14 @@ public:
   static constexpr std::size_t prefetched_max = 32;
   /// Returns the memory of the newest versions in bytes. Unlike that of all versions, it does not vary with the load.
   [[nodiscard]] virtual std::size_t footprint() const noexcept { return 0; }
+
+  /// Freeing millions of objects takes seconds. If this is set, `store::clear` leaves that to `free_some`, unless the
+  /// store has at most `freed_at_once_max` objects.
+  virtual void defer_freeing(bool /*defers*/) noexcept {}
+  static constexpr std::size_t freed_at_once_max = 10'000;
+  /// Returns what is cleared, but not freed yet.
+  [[nodiscard]] virtual store_usage unfreed() const noexcept { return {}; }
+  virtual void free_some() noexcept {}
 
 protected:
   direct_store() = default;

@@ -82,7 +82,9 @@ public:
   ~shard() {
     group* groups = groups_.load(std::memory_order_relaxed);
     for (std::size_t i = 0; i <= mask_.load(std::memory_order_relaxed); ++i) {
+      at(i + 2).prefetch_records();
       for (bytes_buffer& block : groups[i].slots) drop(std::move(block));
+      groups[i].tags = 0;  // the last prefetches wrap around
     }
     delete[] groups;
   }
@@ -152,22 +154,11 @@ public:
     }
   }
 
-  /// Removes all objects, and returns their versions as one list for `drop`. The groups stay.
-  [[nodiscard]] bytes_buffer clear() noexcept {
-    bytes_buffer taken;
-    group* groups = groups_.load(std::memory_order_relaxed);
-    for (std::size_t i = 0; i <= mask_.load(std::memory_order_relaxed); ++i) {
-      groups[i].tags = 0;
-      for (bytes_buffer& block : groups[i].slots) {
-        if (block.capacity() == 0) continue;
-        bytes_buffer* end = &block;
-        while (end->capacity() != 0) end = &head_of(*end).older;
-        std::swap(*end, taken);
-        std::swap(taken, block);
-      }
-    }
-    objects_ = 0;
-    return taken;
+  /// Exchanges the objects. The phases stay.
+  void swap(shard& other) noexcept {
+    groups_ = other.groups_.exchange(groups_);
+    mask_ = other.mask_.exchange(mask_);
+    std::swap(objects_, other.objects_);
   }
 
 private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <list>
 #include <new>
 #include <utility>
 
@@ -58,6 +59,9 @@ struct memory_store::table final : direct_store {
   sorted_records sorted;         // likewise
   std::size_t newest_bytes = 0;  // likewise; see `footprint`
   bool was_new = false;          // likewise; the last put had a new key, so the next one probably has, too
+  bool defers_freeing = false;   // likewise
+  std::list<shard> cleared;      // likewise; not freed yet
+  store_usage in_cleared;        // likewise; an estimate
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
@@ -110,6 +114,9 @@ struct memory_store::table final : direct_store {
   std::size_t prefetch(std::span<const replication::record> next) const noexcept override;
   void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
   [[nodiscard]] std::size_t footprint() const noexcept override { return newest_bytes; }
+  void defer_freeing(bool defers) noexcept override { defers_freeing = defers; }
+  [[nodiscard]] store_usage unfreed() const noexcept override { return in_cleared; }
+  void free_some() noexcept override;
 };
 
 // --- the writer ---
@@ -191,6 +198,13 @@ void memory_store::table::compact(std::size_t part) noexcept {
   } catch (const std::bad_alloc&) {  // the shard is valid, only larger than necessary
   }
   drop(std::move(originals));
+}
+
+void memory_store::table::free_some() noexcept {
+  if (cleared.empty()) return;
+  in_cleared.bytes -= in_cleared.bytes / cleared.size();
+  in_cleared.objects -= in_cleared.objects / cleared.size();
+  cleared.pop_front();
 }
 
 direct_store::found_version memory_store::table::find(std::string_view key, std::uint64_t watermark) const {
@@ -318,16 +332,20 @@ std::vector<object> memory_store::scan(const key_range& range, key_order order, 
 }
 
 void memory_store::clear() {
+  if (size() == 0) return;
+  std::list<shard> taken(shards_count);
   table_->sorted.clear();
-  for (std::size_t i = 0; i < shards_count; ++i) {
-    bytes_buffer ended;
-    {
-      const writing guard{table_->locks, i};
-      ended = table_->shards[i].clear();
-    }
-    table_->weigh(0, drop(std::move(ended)));
-    if (table_->shards[i].is_sparse()) table_->compact(i);
+  std::size_t part = 0;
+  for (shard& each : taken) {
+    const writing guard{table_->locks, part};
+    each.swap(table_->shards[part++]);
   }
+  if (table_->defers_freeing && table_->counted() > direct_store::freed_at_once_max) {
+    table_->cleared.splice(table_->cleared.end(), taken);
+    table_->in_cleared.bytes += table_->newest_bytes;
+    table_->in_cleared.objects += table_->counted();
+  }
+  table_->weigh(0, bytes_held());
   table_->newest_bytes = 0;
   table_->count(0);
   table_->deadlines.store(0, std::memory_order_relaxed);

@@ -6,17 +6,13 @@
 #include <optional>
 
 #include "artillery/clock.hpp"
+#include "replication/store/direct_store.hpp"
 
 namespace artillery::replication {
 
-struct store_usage {
-  std::size_t bytes = 0;
-  std::size_t objects = 0;
-};
-
 /// Decides when the allocator returns its free pages to the system (a trim). A trim blocks the replica, for a time that
 /// grows with the freed memory and with the holes in the heap. So trims follow the erases in small steps. If even a
-/// step is slow, the next trim waits until few objects remain, or until the chain is quiet.
+/// step is slow, the next trim waits until the chain is quiet, or until few objects have remained for a while.
 class trim_schedule {
 public:
   static constexpr std::size_t step_bytes = std::size_t{32} << 20U;
@@ -49,6 +45,7 @@ private:
   std::optional<time_point> step_at_;
   std::optional<time_point> settled_at_;
   bool is_slow_ = false;
+  bool is_overdue_ = false;  // the trim at `settled_at_` does not wait for a quiet chain
 };
 
 }  // namespace artillery::replication

@@ -361,3 +361,29 @@ TEST_CASE("objects keep their versions, deadlines and order when the store shrin
   CHECK(objects.bytes_held() == 0);
   CHECK(direct.footprint() == 0);
 }
+
+TEST_CASE("a large store is empty at once when it is cleared, and frees its objects in steps", "[replication][store]") {
+  constexpr std::size_t count = direct_store::freed_at_once_max + 1;
+  const std::string large(memory_store::inline_value_size_max + 1, 'l');
+  std::size_t freed = 0;
+  memory_store objects{1};
+  direct_store& direct = direct_store::of(objects);
+  direct.defer_freeing(true);
+  for (std::size_t i = 0; i < count; ++i)
+    objects.apply(std::to_string(i), {{1, 1}, bytes::over(artillery::as_bytes(large), [&] { ++freed; }), 0});
+
+  objects.clear();
+  CHECK(freed == 0);
+  CHECK(objects.bytes_held() == 0);
+  CHECK_FALSE(objects.fetch("7").value);
+  objects.apply_committed("7", put(2, "new"));
+  direct.free_some();
+  CHECK(freed > 0);
+  CHECK(freed < count / 100);
+
+  while (direct.unfreed().objects != 0) direct.free_some();
+  CHECK(freed == count);
+  CHECK(direct.unfreed().bytes == 0);
+  CHECK(objects.scan({}, key_order::ascending, count).size() == 1);
+  CHECK(objects.fetch("7").value == bytes{"new"});
+}
