@@ -228,10 +228,14 @@ void replica_driver::core_completed(operation /*op*/, std::error_code /*error*/,
 
 void replica_driver::core_expire(time_point now) {
   settle_store(now);
-  if (trims_.expire(now)) post_weak([this] { trims_.trimmed(trim_heap()); });
+  const auto trim = [this] { trims_.trimmed(trim_heap()); };
+  if (trims_.expire(now)) post_weak(trim);
   if (disk_.expire(now)) with_core(now, [](core& c, const step_context& /*at*/) { c.disk_hangs(); });
   check_alarms(now);
-  with_core(now, [](core& c, const step_context& at) { c.expire(at); });
+  with_core(now, [&](core& c, const step_context& at) {
+    c.expire(at);
+    if (store_.free_cleared(at.now)) post_weak(trim);  // new objects do not reuse the heap of the loading thread
+  });
   report_slowness(now);
 }
 
@@ -240,7 +244,7 @@ std::optional<time_point> replica_driver::core_deadline() const {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return std::nullopt;
   return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline(),
-                    trims_.next_deadline(), slow_.next_deadline());
+                    store_.next_freeing(), trims_.next_deadline(), slow_.next_deadline());
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.
