@@ -161,10 +161,15 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
   const std::uint64_t last = data.log().last_seq();
   feed.delay.update(feed.position >= feed.delay.target(), last, step.now);
   feed.progress.update(feed.is_fed() ? last - feed.position : million - feed.copied(million), step.now);
-  const bool is_near = feed.is_near(last, step.config.freeze_max, step.now);
+  // On a slow link, even a few records take longer than a freeze.
+  const bool is_near = feed.is_near(last, step.config.freeze_max, step.now) &&
+                       (feed.position >= last || feed.delay.is_below(step.config.freeze_max, step.now));
   if (is_near || !feed.is_fed()) feed.near_at = step.now;
   const bool stagnates = feed.near_at + progress_estimate::period <= step.now && !feed.progress.remaining();
   const std::size_t kept = feed.is_saturated ? data.log().weight_after(feed.position) : 0;
+  // TCP alone pauses for 200 ms after a lost packet, and free writers fill the backlog in less than a second.
+  const duration pause_max =
+      std::max(step.config.freeze_max, feed.probation == duration{0} ? step.config.failed_after : duration{0});
   feed.throttle.update({.commit = data.commit(),
                         .position = feed.position,
                         .parts = feed.parts_taken,
@@ -175,7 +180,7 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
                         .has_recovered = !feed.is_fed() && kept < step.config.backlog_bytes_max / 4,
                         .is_near = is_near,
                         .probation = feed.probation},
-                       step.config.freeze_max + 2 * feed.its_disk.sync_time(), step.now);
+                       pause_max + 2 * feed.its_disk.sync_time(), step.now);
 }
 
 }  // namespace
