@@ -164,7 +164,8 @@ std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, 
   const std::string wanting = lives.names_of(incomplete) + verb(incomplete, " needs", " need") + " a complete copy";
   const std::string tail = chain.replicas.empty() ? std::string{} : lives.name_of(chain.replicas.back().id.node);
   const std::string admission = " (it comes from the tail, " + tail + ", whose status names any problem" +
-                                (chain.learners.empty() ? "; a node that failed repeatedly is admitted after a pause "
+                                (chain.learners.empty() ? "; a node with a full disk waits for space; "
+                                                          "a node that failed repeatedly is admitted after a pause "
                                                           "of up to a minute, or by `artillery chain repair`)"
                                                         : ")");
   const std::string refusals = missing.empty() ? std::string{} : explain_refusals(chain, lives);

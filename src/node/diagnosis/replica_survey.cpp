@@ -115,7 +115,7 @@ void replica_survey::log_changes(node_step& step) {
   const bool is_of_chain = std::ranges::count(figures_, step.settings.id, &replica_figures::id) != 0;
   for (const replica_figures& each : figures_) {
     if (!is_of_chain || !each.is_slow() || (step.lives.is_own(each.id) && each.disk.is_slow)) continue;
-    const bool has_new_cause = each.disk.is_slow && slow_disks_.note(each.id, step.now);
+    const bool has_new_cause = has_slow_syncs(each) && slow_disks_.note(each.id, step.now);
     if (slow_nodes_.note(each.id, step.now) || has_new_cause)
       step.log(log_level::warning, explain_slow_machine(each, step.lives));
   }

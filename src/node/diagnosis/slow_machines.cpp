@@ -21,12 +21,11 @@ std::vector<replica_figures> with_own_disk(std::vector<replica_figures> rows, co
   return rows;
 }
 
-/// A few slow syncs are no problem by themselves, but they explain one.
+}  // namespace
+
 bool has_slow_syncs(const replica_figures& of) {
   return of.disk.sync_time >= replication::sync_meter::slow_sync;
 }
-
-}  // namespace
 
 std::string explain_slow_machine(const replica_figures& of, const chain_lives& lives) {
   if (!of.is_slow() && !of.disk.is_stalled && !of.is_disk_blocked) return {};

@@ -10,6 +10,9 @@
 
 namespace artillery::detail {
 
+/// A few slow syncs are no problem by themselves, but they explain one.
+[[nodiscard]] bool has_slow_syncs(const replica_figures& of);
+
 /// Names the machine, the cause and the remedy. Empty if the figures show no problem.
 [[nodiscard]] std::string explain_slow_machine(const replica_figures& of, const chain_lives& lives);
 
