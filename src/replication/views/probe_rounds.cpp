@@ -20,6 +20,8 @@ constexpr int slower_max = 3;
 /// The strain at which a member is named as slow. It keeps that name until the strain is gone.
 constexpr std::uint32_t strain_to_name = 20;
 constexpr std::uint32_t strain_max = 100;
+/// Bytes that make a probe fill a packet, also with jumbo frames. The receiver ignores them.
+constexpr std::size_t probe_padding = 9216;
 
 }  // namespace
 
@@ -44,6 +46,7 @@ void probe_rounds::begin_epoch(const replica_step& step) {
   }
   peers_ = std::move(next);
   own_.cancel();
+  stalled_rounds_ = 0;
   if (peers_.empty()) due_at_.reset();
 }
 
@@ -65,8 +68,19 @@ bool probe_rounds::has_doubts(const probe_step& step) const {
   });
 }
 
+/// A path with a wrong MTU passes probes, but no large records. So each replica gets one large probe when commits stop
+/// or an answer is late. Then the machine with that path falls behind, and finds no witness against another one.
+void probe_rounds::plan_padding(const ledger& data) {
+  const bool has_committed = std::exchange(commit_at_round_, data.commit()) != data.commit();
+  stalled_rounds_ = has_committed || data.log().empty() ? 0 : std::min(stalled_rounds_ + 1, rounds_to_fail);
+  const auto is_doubted = [](const peer& each) { return !each.is_learner && each.times.missed() == rounds_to_doubt; };
+  if (stalled_rounds_ != rounds_to_doubt && std::none_of(peers_.begin(), peers_.end(), is_doubted)) return;
+  for (peer& each : peers_) each.needs_padding = !each.is_learner && !is_doubted(each);
+}
+
 void probe_rounds::run_round(const probe_step& step) {
   round_at_ = step.now;
+  plan_padding(step.data);
   for (peer& each : peers_) probe(each, step);
   own_.next_round();
   if (own_.open_since()) return;
@@ -95,7 +109,9 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   if (whom.stream == 0 || whom.times.open_since()) return;
   whom.times.asked(step.now);
   whom.allowance = transfer_time(feed != nullptr ? feed->in_flight : step.data.log().weight());
-  step.send_bare(whom.stream, frame_kind::probe);
+  encode_bare(step.scratch, frame_kind::probe, step.place.epoch());
+  if (std::exchange(whom.needs_padding, false)) step.scratch.header.resize(step.scratch.header.size() + probe_padding);
+  step.send_encoded(whom.stream);
 }
 
 void probe_rounds::judge(peer& whom, time_point now) const {
@@ -198,10 +214,11 @@ void probe_rounds::describe(replica_status& into) const {
 }
 
 void probe_rounds::hash(detail::state_hash& into, time_point now) const {
-  into.add(due_at_, now);
+  into.add(due_at_, now).add(commit_at_round_).add(stalled_rounds_);
   own_.hash(into, now);
   for (const peer& each : peers_) {
     into.add_name(each.stream).add(each.is_late).add(each.prompt_since, now).add(each.strain).add(each.is_slow);
+    into.add(each.needs_padding);
     each.times.hash(into, now);
   }
   probation_.hash(into, now);

@@ -63,12 +63,14 @@ private:
     bool is_late = false;                      // a learner: with its open probe, or its last answer
     std::optional<time_point> prompt_since{};  // a learner: it has answered all probes since then in time
     time_point late_at = time_point::min();
-    std::uint32_t strain = 0;  // rises in a round in which it is behind, and falls in others
-    bool is_slow = false;      // the strain has lasted
+    std::uint32_t strain = 0;    // rises in a round in which it is behind, and falls in others
+    bool is_slow = false;        // the strain has lasted
+    bool needs_padding = false;  // in its next probe
   };
 
   [[nodiscard]] const peer* find(const replica_id& who) const noexcept;
   [[nodiscard]] bool has_doubts(const probe_step& step) const;
+  void plan_padding(const ledger& data);
   void run_round(const probe_step& step);
   void probe(peer& whom, const probe_step& step);
   void judge(peer& whom, time_point now) const;
@@ -79,6 +81,8 @@ private:
   std::uint64_t own_items_ = 0;  // that answer the own probe when they are on disk
   duration beat_{};              // at the last round
   time_point round_at_{};
+  std::uint64_t commit_at_round_ = 0;
+  std::uint32_t stalled_rounds_ = 0;  // in which records waited, and none was committed
   std::optional<time_point> due_at_;
   std::uint64_t reported_in_ = 0;  // an epoch
   probation probation_;
