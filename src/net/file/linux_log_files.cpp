@@ -22,6 +22,8 @@ namespace {
 constexpr mode_t folder_mode = 0700;
 constexpr mode_t reserve_mode = 0600;
 constexpr const char* reserve_name = "reserve";
+/// An empty file. It holds an inode for the file with which a compaction begins.
+constexpr const char* spare_name = "reserve-inode";
 constexpr std::size_t pieces_at_once_max = 64;
 
 /// Small writes go into space that was filled with zeroes before. The system then need not sync the size and the layout
@@ -67,6 +69,11 @@ private:
     file_ = -1;
     prepared_ = 0;
     written_ = 0;
+  }
+  /// An error is ignored: the next removal frees an inode, and tries again.
+  void keep_spare() const noexcept {
+    const open_file spare{
+        ::openat(directory_.handle(), spare_name, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, reserve_mode)};
   }
   void prepare();
   [[nodiscard]] std::error_code copy(const std::string& name, int folder);
@@ -136,8 +143,10 @@ std::error_code linux_log_files::read(const std::string& name, std::uint64_t off
 std::error_code linux_log_files::create(const std::string& name, std::span<const bytes> contents) {
   close();
   ARTILLERY_FAIL_POINT("log.create", return last_file_error());
-  if (const auto error = directory_.replace(name, contents)) return error;
-  return use(name);
+  std::error_code error = directory_.replace(name, contents);
+  if (is_disk_full(error) && ::unlinkat(directory_.handle(), spare_name, 0) == 0)
+    error = directory_.replace(name, contents);
+  return error ? error : use(name);
 }
 
 std::error_code linux_log_files::use(const std::string& name) {
@@ -204,8 +213,9 @@ std::error_code linux_log_files::sync() {
 
 std::error_code linux_log_files::remove(const std::string& name) {
   ARTILLERY_FAIL_POINT("log.remove", return last_file_error());
-  return ::unlinkat(directory_.handle(), name.c_str(), 0) == 0 || errno == ENOENT ? std::error_code{}
-                                                                                  : last_file_error();
+  if (::unlinkat(directory_.handle(), name.c_str(), 0) != 0 && errno != ENOENT) return last_file_error();
+  if (reserved() != 0) keep_spare();
+  return {};
 }
 
 std::error_code linux_log_files::set_aside(std::span<const std::string> names, const std::string& prefix,
@@ -287,6 +297,7 @@ std::error_code linux_log_files::reserve(std::uint64_t size) {
   const open_file kept{
       ::openat(directory_.handle(), reserve_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, reserve_mode)};
   if (kept.handle() < 0) return last_file_error();
+  keep_spare();
   const auto cut_to = [&](std::uint64_t end) {
     return call_whole([&] { return ::ftruncate(kept.handle(), static_cast<off_t>(end)); });
   };

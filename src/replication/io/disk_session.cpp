@@ -148,7 +148,11 @@ void disk_session::note_trouble(event::kind what, const std::string& explanation
 std::optional<event::kind> disk_session::note_space(bool is_lacking) {
   if (is_lacking != space_remark_.empty() || disk_ == nullptr) return std::nullopt;
   std::string text;
-  if (is_lacking) {
+  if (is_lacking && usage().is_blocked) {
+    text = "the disk of " + directory_ +
+           " is full, and the log's reserve is used up. Free space there (df), or inodes (df -i), or raise this "
+           "user's quota. Until then, the chain goes on without this replica if it can. Otherwise erasures wait, too";
+  } else if (is_lacking) {
     text = "the disk of " + directory_ + " is full: " + std::to_string(usage().free >> 20U) +
            " MiB were left, and a replica keeps room for a second copy of its objects, to compact its log. Erase "
            "objects, free space there (df), or enlarge the disk. Until then, the chain goes on without this replica "
