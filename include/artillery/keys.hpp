@@ -82,6 +82,8 @@ public:
   /// or if there is no file. The next change tries again to write the file.
   [[nodiscard]] virtual std::string file_problem() const = 0;
   /// Calls `changed` after each change of the keys, until it returns false. It must not change the keys.
+  /// It runs on the thread that calls `install`, `use` or `retire`, and on a node's executor when that node follows
+  /// the decision of another. So it must be thread-safe if these are several threads.
   virtual void on_change(std::function<bool()> changed) = 0;
 
   // The library calls these functions. Messages that are protected for one purpose do not open for another. `purpose`
@@ -89,6 +91,15 @@ public:
   [[nodiscard]] virtual std::unique_ptr<net::datagram_guard> guard_datagrams(std::string_view purpose) = 0;
   /// Each object of a module that opens or accepts streams calls this once.
   [[nodiscard]] virtual std::unique_ptr<net::stream_guards> guard_streams(std::string_view purpose) = 0;
+
+  // A node follows the decision of another in two steps, so that its executor does not wait for the key file's disk.
+  // Neither step may replace a greater decision. Both may throw like `use`.
+  /// Runs on a thread of the library, and calls no handler. Returns false if `chosen` is outdated.
+  [[nodiscard]] virtual bool begin_follow(const key_choice& chosen) { return choice() < chosen; }
+  /// Runs on the node's executor if `begin_follow` returned true. Calls the handlers of `on_change`.
+  virtual void end_follow(const key_choice& chosen) {
+    if (choice() < chosen) use(chosen);
+  }
 
 protected:
   cluster_keys() = default;

@@ -250,6 +250,22 @@ TEST_CASE("a fifth key is refused, and nothing is installed", "[tls]") {
   CHECK(keys->install(three).size() == 3);
 }
 
+TEST_CASE("a follow that waited does not replace a newer decision", "[tls]") {
+  const auto keys = make_keys(filled_with(1) + filled_with(2));
+  const std::uint8_t lower = std::min(id_of(filled_with(1)), id_of(filled_with(2)));
+  const std::uint8_t higher = std::max(id_of(filled_with(1)), id_of(filled_with(2)));
+  keys->use({2, higher});
+  for (const key_choice& outdated : {key_choice{1, lower}, key_choice{2, lower}, key_choice{2, higher}})
+    CHECK_FALSE(keys->begin_follow(outdated));
+  CHECK(keys->choice() == key_choice{2, higher});
+
+  REQUIRE(keys->begin_follow({3, lower}));
+  CHECK(keys->choice() == key_choice{3, lower});
+  keys->use({4, higher});
+  keys->end_follow({3, lower});
+  CHECK(keys->choice() == key_choice{4, higher});
+}
+
 TEST_CASE("those who wait for changes are called after each one, until they are gone", "[tls]") {
   const auto keys = make_keys(in_base64);
   int calls = 0;

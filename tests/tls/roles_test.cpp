@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "artillery/node/backup.hpp"
@@ -208,7 +209,14 @@ TEST_CASE("a node uses a new key only when all members have it, and then retires
 
   keys[1]->install(text);
   REQUIRE(all_publish([&](const member_keys& its) { return its.has(next); }));
+  const auto notified_on = std::make_shared<std::thread::id>();
+  keys[1]->on_change([notified_on] {
+    *notified_on = std::this_thread::get_id();
+    return false;
+  });
   one.use_key(next);
+  REQUIRE(world.until([&] { return *notified_on != std::thread::id{}; }));
+  CHECK(*notified_on == std::this_thread::get_id());  // a program with one thread needs no lock
   REQUIRE(all_publish([&](const member_keys& its) { return its.choice.id == next; }));
   one.retire_key(former);
   CHECK(keys[0]->list().size() == 1);

@@ -30,6 +30,8 @@ public:
   std::unique_ptr<net::stream_guards> guard_streams(std::string_view purpose) override {
     return tls::guard_streams(files_, purpose);
   }
+  bool begin_follow(const key_choice& chosen) override { return needed().begin_follow(chosen); }
+  void end_follow(const key_choice& chosen) override { needed().end_follow(chosen); }
 
 private:
   [[nodiscard]] cluster_keys& needed() const {

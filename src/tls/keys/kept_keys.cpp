@@ -68,15 +68,28 @@ std::vector<std::uint8_t> kept_keys::install(std::string_view contents) {
 void kept_keys::use(const key_choice& chosen) {
   {
     const std::lock_guard change{changing_};
-    std::unique_lock lock{mutex_};
+    switch_to(chosen);
+  }
+  report_change();
+}
+
+bool kept_keys::begin_follow(const key_choice& chosen) {
+  const std::lock_guard change{changing_};  // before the comparison: a change that waits, too, may be newer
+  if (choice() >= chosen) return false;
+  switch_to(chosen);
+  return true;
+}
+
+/// `changing_` is locked.
+void kept_keys::switch_to(const key_choice& chosen) {
+  {
+    const std::lock_guard lock{mutex_};
     if (ring_->use(chosen.id))
       throw key_error{"there is no key " + key_id_text(chosen.id) +
                       " here. Install it first: artillery key install FILE"};
     choice_ = chosen.number;
-    lock.unlock();
-    save();
   }
-  report_change();
+  save();
 }
 
 void kept_keys::retire(std::uint8_t id) {

@@ -28,10 +28,13 @@ public:
   void on_change(std::function<bool()> changed) override;
   [[nodiscard]] std::unique_ptr<net::datagram_guard> guard_datagrams(std::string_view purpose) override;
   [[nodiscard]] std::unique_ptr<net::stream_guards> guard_streams(std::string_view purpose) override;
+  [[nodiscard]] bool begin_follow(const key_choice& chosen) override;
+  void end_follow(const key_choice& /*chosen*/) override { report_change(); }
 
 private:
   using handler = std::shared_ptr<const std::function<bool()>>;
 
+  void switch_to(const key_choice& chosen);
   void save();
   void report_change();
 
