@@ -137,6 +137,7 @@ artillery_program(artillery
     agent/client_limits.cpp
     agent/config_check.cpp
     agent/configuration.cpp
+    agent/disk_thread.cpp
     agent/event_loops.cpp
     agent/events/agent_log.cpp
     agent/events/event_report.cpp

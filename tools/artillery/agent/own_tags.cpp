@@ -1,7 +1,8 @@
 #include "agent/own_tags.hpp"
 
-#include <asio/post.hpp>
 #include <exception>
+#include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -25,7 +26,10 @@ tag_record reconfigured(const tag_record& former, const own_tags::tag_map& confi
 }  // namespace
 
 own_tags::own_tags(const agent_options& options, bool has_keys, asio::any_io_executor executor, agent_log& log)
-    : directory_{options.directory}, executor_{std::move(executor)}, log_{log}, record_{options.tags, options.tags} {
+    : directory_{options.directory},
+      log_{log},
+      record_{options.tags, options.tags},
+      writer_{std::move(executor), [this] { report_abandoned(); }} {
   std::string problem;
   try {
     const auto former = directory_.empty() ? std::nullopt : read_tag_file(directory_);
@@ -50,10 +54,6 @@ own_tags::own_tags(const agent_options& options, bool has_keys, asio::any_io_exe
              "the file " + directory_ + "/tags cannot be used (" + problem +
                  "), so the agent has only the configured tags. Set the others again with `artillery tags`, or remove "
                  "the file");
-}
-
-own_tags::~own_tags() {
-  if (writer_) writer_->join();
 }
 
 void own_tags::node_started() {
@@ -85,15 +85,16 @@ void own_tags::store(stored done) {
     log_.write(artillery::log_level::warning, "agent", problem);
     done(problem);
   };
-  try {
-    if (!writer_) writer_.emplace(1);
-  } catch (const std::system_error& no_thread) {
-    return report(no_thread.code());
-  }
-  asio::post(*writer_, [this, record = record_, report = std::move(report)]() mutable {
-    const std::error_code error = write_tag_file(directory_, record);
-    asio::post(executor_, [error, finish = std::move(report)] { finish(error); });
-  });
+  // This error stays if writing throws.
+  const auto result = std::make_shared<std::error_code>(std::make_error_code(std::errc::not_enough_memory));
+  writer_.run([result, directory = directory_, record = record_] { *result = write_tag_file(directory, record); },
+              [result, finish = std::move(report)](const std::exception_ptr& /*thrown*/) { finish(*result); });
+}
+
+void own_tags::report_abandoned() const {
+  log_.write(artillery::log_level::warning, "agent",
+             "the disk hangs: " + directory_ +
+                 "/tags may lack the last changes. Check the disk, and repeat `artillery tags` after the next start");
 }
 
 }  // namespace tool::agent

@@ -1,12 +1,11 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
-#include <asio/thread_pool.hpp>
 #include <functional>
-#include <optional>
 #include <string>
 #include <system_error>
 
+#include "agent/disk_thread.hpp"
 #include "agent/events/agent_log.hpp"
 #include "agent/tag_file.hpp"
 #include "artillery/node.hpp"
@@ -26,8 +25,6 @@ public:
   own_tags(const agent_options& options, bool has_keys, asio::any_io_executor executor, agent_log& log);
   own_tags(const own_tags&) = delete;
   own_tags& operator=(const own_tags&) = delete;
-  /// Waits until the last change is stored.
-  ~own_tags();
 
   [[nodiscard]] const tag_map& current() const noexcept { return record_.current; }
   /// Call it before any change. The file is written only while the node has locked the directory.
@@ -40,13 +37,13 @@ public:
 
 private:
   void store(stored done);
+  void report_abandoned() const;
 
   const std::string directory_;  ///< empty: nothing is stored
-  asio::any_io_executor executor_;
   agent_log& log_;
   tag_record record_;
-  bool is_file_outdated_ = false;            ///< the configuration has changed while the agent was down
-  std::optional<asio::thread_pool> writer_;  ///< one thread, so that a slow disk does not block the node
+  bool is_file_outdated_ = false;  ///< the configuration has changed while the agent was down
+  disk_thread writer_;
 };
 
 }  // namespace tool::agent

@@ -12,6 +12,7 @@
 // The handlers of requests, by subject. Objects passed by non-const reference must outlive the dispatcher.
 namespace tool::agent {
 
+class agent_log;
 class feed;
 class own_tags;
 class question;
@@ -35,7 +36,8 @@ void add_object_handlers(dispatcher& to, artillery::node& node, std::size_t valu
 /// Requests that change the chain.
 void add_chain_handlers(dispatcher& to, artillery::node& node);
 /// Requests that show or change the keys of the cluster. `keys` is null if there are none.
-void add_key_handlers(dispatcher& to, artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys);
+void add_key_handlers(dispatcher& to, artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
+                      agent_log& log);
 
 // The following replies have several messages, so the session calls these handlers directly.
 

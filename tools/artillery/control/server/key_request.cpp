@@ -1,15 +1,14 @@
 #include <algorithm>
-#include <asio/post.hpp>
-#include <asio/thread_pool.hpp>
 #include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "agent/disk_thread.hpp"
+#include "agent/events/agent_log.hpp"
 #include "agent/events/report.hpp"
 #include "artillery/node/keys.hpp"
 #include "byte_json.hpp"
@@ -90,17 +89,18 @@ std::string next_step(const std::vector<std::uint8_t>& installed, const artiller
   return ". When all members have it, run at one of them: artillery key use " + key_id_text(installed.front());
 }
 
-/// Carries out a change. Returns what was done.
+/// Carries out a change. Returns what was done. It must not use the node after the key file: see `disk_thread::run`.
 std::string change_keys(artillery::node& node, artillery::cluster_keys& keys, const control::message& request) {
   const std::string change = text_field(request.head, "change");
   const auto force = request.head.find("force");
   const bool is_forced = force != request.head.end() && *force == true;
   const auto how = is_forced ? artillery::key_change::forced : artillery::key_change::checked;
   if (change == "install") {
+    const std::vector<member> members = node.members();
     const std::vector<std::uint8_t> ids = keys.install(request.body);
     std::string text;
     for (const std::uint8_t id : ids) text += (text.empty() ? "" : ", ") + key_id_text(id);
-    return "installed the key " + text + next_step(ids, keys, node.members());
+    return "installed the key " + text + next_step(ids, keys, members);
   }
   const std::uint8_t id = key_field(request.head);
   if (change == "use") {
@@ -116,67 +116,66 @@ std::string change_keys(artillery::node& node, artillery::cluster_keys& keys, co
   return "this agent does not accept the key " + key_id_text(id) + " any more. Run the same command at each agent";
 }
 
+json key_refusal(const std::exception_ptr& thrown, std::uint8_t used) {
+  try {
+    std::rethrow_exception(thrown);
+  } catch (const artillery::members_cut_off& refused) {
+    std::string text = "this would cut off members, so nothing was changed:";
+    for (const artillery::cut_off_member& one : refused.members())
+      text += "\n- " + output::printable(problem_of(one, used));
+    json refusal = control::error_reply("invalid_argument", text + "\nTo do it all the same, add --force");
+    refusal["error"]["has_lines"] = true;
+    return refusal;
+  } catch (const bad_field& wrong) {
+    return control::error_reply(control::bad_request, wrong.what());
+  } catch (const std::exception& refused) {
+    return control::error_reply("invalid_argument", refused.what());
+  }
+}
+
+json key_listing(const artillery::node& node, const artillery::cluster_keys& keys) {
+  json reply{{"ok", true}};
+  reply["file_problem"] = keys.file_problem();
+  reply["keys"] = json::array();
+  for (const artillery::key_status& one : keys.list())
+    reply["keys"].push_back({{"id", key_id_text(one.id)}, {"used", one.is_used}});
+  reply["members"] = json::array();
+  for (const member& one : node.members()) {
+    if (artillery::needs_keys(one)) reply["members"].push_back(member_row(one));
+  }
+  return reply;
+}
+
 void handle_key(artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
-                const control::message& request, const reply_handler& done) {
+                const std::shared_ptr<disk_thread>& writer, const control::message& request,
+                const reply_handler& done) {
   if (!keys)
     return done(
         control::error_reply("not_serving",
                              "this agent has no keys. Make one with `artillery key generate FILE`, and start all "
                              "agents of the cluster again with --key FILE"),
         std::nullopt);
-  json reply{{"ok", true}};
-  try {
-    if (request.head.contains("change")) reply["explanation"] = change_keys(node, *keys, request);
-  } catch (const artillery::members_cut_off& refused) {
-    std::string text = "this would cut off members, so nothing was changed:";
-    for (const artillery::cut_off_member& one : refused.members())
-      text += "\n- " + output::printable(problem_of(one, keys->choice().id));
-    json refusal = control::error_reply("invalid_argument", text + "\nTo do it all the same, add --force");
-    refusal["error"]["has_lines"] = true;
-    return done(std::move(refusal), std::nullopt);
-  } catch (const artillery::key_error& refused) {
-    return done(control::error_reply("invalid_argument", refused.what()), std::nullopt);
-  }
-  reply["file_problem"] = keys->file_problem();
-  reply["keys"] = json::array();
-  for (const artillery::key_status& one : keys->list())
-    reply["keys"].push_back({{"id", key_id_text(one.id)}, {"used", one.is_used}});
-  reply["members"] = json::array();
-  for (const member& one : node.members()) {
-    if (artillery::needs_keys(one)) reply["members"].push_back(member_row(one));
-  }
-  done(std::move(reply), std::nullopt);
-}
-
-/// Handles changes on another thread, since they wait for the key file's disk.
-void dispatch_key(artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
-                  const std::shared_ptr<std::optional<asio::thread_pool>>& thread, const control::message& request,
-                  const reply_handler& done) {
-  if (!keys || !request.head.contains("change")) return handle_key(node, keys, request, done);
-  try {
-    if (!*thread) thread->emplace(1);
-  } catch (const std::system_error& /*no_thread*/) {
-    return handle_key(node, keys, request, done);
-  }
-  asio::post(**thread, [&node, keys, request, then = done]() mutable {
-    json reply;
-    try {
-      handle_key(node, keys, request, [&reply](json head, const auto& /*no body*/) { reply = std::move(head); });
-    } catch (const bad_field& wrong) {
-      reply = control::error_reply(control::bad_request, wrong.what());
-    } catch (const std::exception& refused) {
-      reply = control::error_reply("invalid_argument", refused.what());
-    }
-    asio::post(node.get_executor(),
-               [finish = std::move(then), head = std::move(reply)] { finish(head, std::nullopt); });
-  });
+  if (!request.head.contains("change")) return done(key_listing(node, *keys), std::nullopt);
+  const auto explanation = std::make_shared<std::string>();
+  writer->run([&node, keys, request, explanation] { *explanation = change_keys(node, *keys, request); },
+              [&node, keys, done, explanation](const std::exception_ptr& thrown) {
+                if (thrown) return done(key_refusal(thrown, keys->choice().id), std::nullopt);
+                json reply = key_listing(node, *keys);
+                reply["explanation"] = *explanation;
+                done(std::move(reply), std::nullopt);
+              });
 }
 
 }  // namespace
 
-void add_key_handlers(dispatcher& to, artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys) {
-  to.add("key",
-         std::bind_front(dispatch_key, std::ref(node), keys, std::make_shared<std::optional<asio::thread_pool>>()));
+void add_key_handlers(dispatcher& to, artillery::node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
+                      agent_log& log) {
+  const auto writer = std::make_shared<disk_thread>(node.get_executor(), [&log] {
+    log.write(artillery::log_level::warning, "agent",
+              "the disk hangs: the key file may lack the last changes. Check the disk, and repeat `artillery key` "
+              "after the next start");
+  });
+  to.add("key", std::bind_front(handle_key, std::ref(node), keys, writer));
 }
 
 }  // namespace tool::agent
