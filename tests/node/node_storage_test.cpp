@@ -1,6 +1,8 @@
 // Tests that nodes with directories have the chain's data again after a restart.
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <future>
 #include <set>
 #include <string>
 #include <string_view>
@@ -9,6 +11,7 @@
 
 #include "artillery/node.hpp"
 #include "catch.hpp"
+#include "net/detached_calls.hpp"
 #include "node/storing_nodes.hpp"
 
 using namespace artillery;
@@ -74,6 +77,10 @@ TEST_CASE("a node that missed more than the others keep in memory gets it from a
   const std::string value(500'000, 'x');
   for (int i = 0; i < 30; ++i) of.put(*three[0], "k" + std::to_string(i), value);
   for (watched* one : {three[0], three[1]}) of.kill(*one);
+  std::promise<void> name_server;  // look-ups that hang until the end of the test do not delay the reads
+  const auto look_up = [answer = name_server.get_future().share()] { answer.wait(); };
+  for (std::size_t i = 0; i < net::detached_calls::threads_max; ++i)
+    REQUIRE_FALSE(net::detached_calls::run(net::strand{of.all.context.get_executor()}, look_up, [] {}));
   three = {&of.start("a", 3), &of.start("b", 3), &of.start("c", 3)};
   REQUIRE(of.all.until(
       [&] {

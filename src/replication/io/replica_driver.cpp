@@ -28,6 +28,8 @@ constexpr int busy_disk_max = 5;
 constexpr std::size_t records_at_once = 1000;
 /// Connections besides those of clients: of other replicas, and of peers that have not said yet what they are.
 constexpr std::size_t other_links_max = 124;
+/// Threads that read the log. A learner needs one, but leaves it behind if it connects again while the disk hangs.
+constexpr std::size_t log_reads_max = 16;
 
 net::driver_options driver_options_for(const replica_config& config, const replica_options& given) {
   net::driver_options options;
@@ -648,12 +650,20 @@ void replica_driver::has_data() {
   if (const auto error = listen()) stop(error);
 }
 
-/// Reads on another thread than the one that writes, so that no sync waits for it.
+/// Reads on a thread of its own, so that no sync waits for it, and it waits for no look-up of a name.
 bool replica_driver::read_log(const log_request& what) {
   if (!has_disk()) return false;
+  const auto refuse = [this](std::error_code why) {
+    post_weak([this, why] {  // not under the mutex
+      log(log_level::warning, explain_gap({.gap = log_gap::damaged, .error = why}, options_.directory));
+    });
+    return false;
+  };
+  if (log_reads_ == log_reads_max) return refuse(std::make_error_code(std::errc::device_or_resource_busy));
   const auto batch = std::make_shared<log_batch>(  // this stays if reading throws
       log_batch{.gap = log_gap::damaged, .error = std::make_error_code(std::errc::not_enough_memory)});
   const auto deliver = [batch, which = what.which](replica_driver& self) {
+    --self.log_reads_;
     if (batch->gap != log_gap::none) {
       self.log(batch->gap == log_gap::damaged ? log_level::warning : log_level::info,
                explain_gap(*batch, self.options_.directory));
@@ -661,9 +671,12 @@ bool replica_driver::read_log(const log_request& what) {
     batch->copy_bytes = self.store_.copy_bytes();
     self.step([&](core& c, const step_context& /*at*/) { c.log_read(which, std::move(*batch)); });
   };
-  return !net::detached_calls::run(
+  const auto error = net::detached_calls::run_alone(
       executor(), [batch, what, path = options_.directory] { *batch = read_live_log(path, what); },
       [weak = weak_from_this(), deliver] { post_while_in_use(weak, deliver); });
+  if (error) return refuse(error);
+  ++log_reads_;
+  return true;
 }
 
 void replica_driver::keep(const kept_item& what) {

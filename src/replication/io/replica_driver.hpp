@@ -220,6 +220,7 @@ private:
   // used only on the strand
   time_point reports_limit_at_{};  // the earliest time to log that `clients_max` is reached
   time_point reads_since_{};       // when it began to read its disk
+  std::size_t log_reads_ = 0;      // that have not ended yet
   sink sink_;
   trim_schedule trims_;
   net::event_queue<event> events_;
