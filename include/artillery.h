@@ -45,7 +45,8 @@ enum artillery_status {
   ARTILLERY_SYSTEM_ERROR = -14, /**< for example, a port is in use; a write may have taken effect */
   ARTILLERY_NO_MEMORY = -15,    /**< a write may have taken effect */
   ARTILLERY_FORKED = -16,       /**< the node belongs to the parent of this process */
-  ARTILLERY_OTHER_ERROR = -17   /**< see the message; a write may have taken effect */
+  ARTILLERY_OTHER_ERROR = -17,  /**< see the message; a write may have taken effect */
+  ARTILLERY_NO_SPACE = -18      /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
 };
 
 /** Any bytes. `data` may be NULL if `size` is 0. In a result, `data` is never NULL, and a zero byte follows the data.
@@ -211,9 +212,9 @@ typedef struct artillery_options {
 typedef struct artillery_node artillery_node;
 
 /** Creates a node and starts it in the background. `settings` is a list of "name=value" that ends with NULL, such as
- * `{"cluster=orders", "expect=3", NULL}`. docs/reference/other-languages.md lists the settings. NULL means the defaults.
- * Returns a status. After an error, `*node` is NULL, and `problem` has cause and remedy, cut to `problem_size` bytes.
- * `problem` may be NULL. `artillery_started` reports errors of ports and directories. */
+ * `{"cluster=orders", "expect=3", NULL}`. docs/reference/other-languages.md lists the settings. NULL means the
+ * defaults. Returns a status. After an error, `*node` is NULL, and `problem` has cause and remedy, cut to
+ * `problem_size` bytes. `problem` may be NULL. `artillery_started` reports errors of ports and directories. */
 int artillery_node_create(const char* const* settings, artillery_node** node, char* problem, size_t problem_size);
 
 /** Ends the node, and waits until its ports and its directory are free. Each open call gets `ARTILLERY_CANCELLED`, so
@@ -287,9 +288,9 @@ typedef struct artillery_step {
   int64_t number;
 } artillery_step;
 
-/** Changes several objects together: all or nothing, exactly once. There may be 10,000 conditions, and as many operations on
- * each side of `ARTILLERY_STEP_OTHERWISE`. Sets `applied`, `version`, and `numbers` for the operations that were
- * applied. */
+/** Changes several objects together: all or nothing, exactly once. There may be 10,000 conditions, and as many
+ * operations on each side of `ARTILLERY_STEP_OTHERWISE`. Sets `applied`, `version`, and `numbers` for the operations
+ * that were applied. */
 artillery_call artillery_transact(artillery_node* node, const artillery_step* steps, size_t count,
                                   const artillery_options* options);
 

@@ -169,7 +169,7 @@ artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, con
 // ---- fetching results ----
 
 const artillery_result* artillery_wait(artillery_node* host, artillery_call call, int timeout_ms) {
-  if (call < 0 && call >= ARTILLERY_OTHER_ERROR) return static_result(static_cast<int>(call));
+  if (call < 0 && call >= ARTILLERY_NO_SPACE) return static_result(static_cast<int>(call));
   return guarded_result(host, [&] { return host->calls().wait(call, timeout_ms); });
 }
 

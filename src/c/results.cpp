@@ -41,7 +41,8 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_SYSTEM_ERROR, "a system call failed: check the limits of threads and descriptors"),
     plain_result(ARTILLERY_NO_MEMORY, "there is not enough memory"),
     plain_result(ARTILLERY_FORKED, "the node belongs to the parent of this process: create nodes after the fork"),
-    plain_result(ARTILLERY_OTHER_ERROR, "an unexpected error occurred: see the node's log")};
+    plain_result(ARTILLERY_OTHER_ERROR, "an unexpected error occurred: see the node's log"),
+    plain_result(ARTILLERY_NO_SPACE, "the chain is full: erase objects, free disk space, or raise store_bytes_max")};
 static_assert(static_results.back().status == 1 - static_cast<int>(static_results.size()));
 
 artillery_version to_c(const replication::version& which) noexcept {
@@ -52,7 +53,7 @@ artillery_version to_c(const replication::version& which) noexcept {
 
 const artillery_result* static_result(int status) noexcept {
   const bool is_known = status <= 0 && status >= static_results.back().status;
-  return is_known ? &static_results[static_cast<std::size_t>(-status)] : &static_results.back();
+  return is_known ? &static_results[static_cast<std::size_t>(-status)] : &static_results[-ARTILLERY_OTHER_ERROR];
 }
 
 int status_of(std::error_code error) noexcept {
@@ -70,7 +71,7 @@ int status_of(std::error_code error) noexcept {
     case errc::directory_in_use:
     case errc::foreign_data: return ARTILLERY_INVALID_CONFIGURATION;
     case errc::store_full:
-    case errc::disk_full:
+    case errc::disk_full: return ARTILLERY_NO_SPACE;
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
     case errc::too_many_watches:

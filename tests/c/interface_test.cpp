@@ -136,6 +136,17 @@ TEST_CASE("a wrong setting is refused with its name and what is expected") {
   CHECK(std::string_view{problem.data(), 4} == std::string_view{"un\0a", 4});
 }
 
+TEST_CASE("a write to a full chain has a status of its own, and passes after an erasure") {
+  const test_node node{"store_bytes_max=1000000"};
+  const artillery_options options = defaults();
+  const std::string text(600'000, 'v');
+  const artillery_bytes value{text.data(), text.size()};
+  REQUIRE(node.wait(artillery_put(node.at, key, value, &options))->status == ARTILLERY_OK);
+  node.refuses(artillery_put(node.at, {"other", 5}, value, &options), "erase objects", ARTILLERY_NO_SPACE);
+  REQUIRE(node.wait(artillery_erase(node.at, key, &options))->status == ARTILLERY_OK);
+  CHECK(node.wait(artillery_put(node.at, {"other", 5}, value, &options))->status == ARTILLERY_OK);
+}
+
 TEST_CASE("an invalid argument gives a result that names it") {
   const test_node node;
   node.refuses(artillery_get(node.at, {nullptr, 0}, nullptr), "the key has 0 bytes");
