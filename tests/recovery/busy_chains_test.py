@@ -33,13 +33,14 @@ def firewall_before(node, both_ways):
         subprocess.run(["nft", "delete table ip wall"], check=True)
 
 
-def test_a_firewall_that_rejects_connections_causes_no_stale_read(cluster):
+def reject_connections(cluster, rounds, *options):
     enter_own_network()
     for number, node in enumerate(cluster.nodes):
         node.group = 1000 + number
+        node.options += options
     replicas = cluster.found_as_in_lan()
     with Traffic(replicas[0], replicas) as traffic:
-        for position, both_ways in (2, True), (1, True), (2, False):
+        for position, both_ways in rounds:
             traffic.wait_until_busy()
             replicas = cluster.wait_for_chain(traffic.writes_at)
             traffic.writes_at = replicas[0]
@@ -47,6 +48,15 @@ def test_a_firewall_that_rejects_connections_causes_no_stale_read(cluster):
                 cluster.wait_for_drop(replicas[position], replicas[0])
                 traffic.wait_for_writes(20)
             cluster.wait_for_chain(replicas[0])
+
+
+def test_a_firewall_that_rejects_connections_causes_no_stale_read(cluster):
+    reject_connections(cluster, [(2, True), (1, True), (2, False)])
+
+
+def test_writes_wait_for_the_lease_of_a_replica_behind_a_firewall(cluster):
+    """With the default beat, the lease ends about when the view changes. With this one, it outlasts many reads."""
+    reject_connections(cluster, [(2, True), (1, True)], "--beat-min", "400ms")
 
 
 def fail_each_release(cluster, released_count, fail, recover):
