@@ -83,24 +83,30 @@ void action_runner::perform(action::use_key& what) {
     return;
   }
   const auto change = [keys = modules_.config.keys, choice = what.choice]() -> std::error_code {
-    const key_choice present = keys->choice();
-    if (present.number > choice.number || (present.number == choice.number && present.id == choice.id))
-      return errc::invalid_argument;  // outdated meanwhile
     try {
-      keys->use(choice);
+      return keys->begin_follow(choice) ? std::error_code{} : errc::invalid_argument;
     } catch (const key_error&) {  // it was removed just now; the next update shows it as missing
       return errc::invalid_argument;
     }
-    return {};
   };
-  key_file_.run(change, on_strand_([this, id = what.choice.id](std::error_code error) {
-                  is_changing_key_ = false;
-                  if (auto next = std::exchange(next_key_, std::nullopt)) perform(*next);
-                  if (error) return;
-                  modules_.log(log_level::info, "uses the key " + key_id_text(id) + " now, as other nodes do");
-                  const std::string problem = modules_.config.keys->file_problem();
-                  if (!problem.empty()) modules_.log(log_level::warning, problem);
-                }));
+  auto report = on_strand_([this, id = what.choice.id](std::error_code error) {
+    is_changing_key_ = false;
+    if (auto next = std::exchange(next_key_, std::nullopt)) perform(*next);
+    if (error) return;
+    modules_.log(log_level::info, "uses the key " + key_id_text(id) + " now, as other nodes do");
+    const std::string problem = modules_.config.keys->file_problem();
+    if (!problem.empty()) modules_.log(log_level::warning, problem);
+  });
+  // The handlers run even if this node has stopped meanwhile, since other nodes may share the keys.
+  const std::weak_ptr<cluster_keys> weak = modules_.config.keys;
+  key_file_.run(change, [weak, choice = what.choice, report](std::error_code error) mutable {
+    try {
+      if (const auto keys = weak.lock(); keys && !error) keys->end_follow(choice);
+    } catch (const key_error&) {
+      error = errc::invalid_argument;
+    }
+    report(error);
+  });
 }
 
 void action_runner::perform(action::leave_cluster& what) {

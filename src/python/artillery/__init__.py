@@ -4,7 +4,7 @@
         await node.put("limit", "100")
 """
 
-from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, NotRunning, OutcomeUnknown, Status,
+from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, NoSpace, NotRunning, OutcomeUnknown, Status,
                       TimedOut)
 from ._library import library_version
 from ._node import Node, Watch
@@ -13,6 +13,7 @@ from ._values import (EVENTUAL, STRONG, Change, ChangeKind, Consistency, Data, E
 
 __all__ = [
     "EVENTUAL", "STRONG", "Change", "ChangeKind", "Compacted", "Consistency", "Data", "Error", "Event", "EventKind",
-    "InvalidArgument", "LibraryNotFound", "Member", "MemberState", "Node", "NotRunning", "Object", "OutcomeUnknown",
-    "Page", "Status", "TimedOut", "Transaction", "TransactionResult", "Version", "Watch", "library_version",
+    "InvalidArgument", "LibraryNotFound", "Member", "MemberState", "Node", "NoSpace", "NotRunning", "Object",
+    "OutcomeUnknown", "Page", "Status", "TimedOut", "Transaction", "TransactionResult", "Version", "Watch",
+    "library_version",
 ]

@@ -24,6 +24,7 @@ class Status(enum.IntEnum):
     NO_MEMORY = -15
     FORKED = -16
     OTHER_ERROR = -17
+    NO_SPACE = -18
 
 
 class Error(Exception):
@@ -61,6 +62,10 @@ class Compacted(Error):
     """The changes that a watch needs are no longer kept. Scan again, and watch from there."""
 
 
+class NoSpace(Error):
+    """The chain's disks are full, or `store_bytes_max` is reached. Nothing has changed. Erasing still works."""
+
+
 _CLASSES: dict[int, type[Error]] = {
     Status.INVALID_ARGUMENT: InvalidArgument,
     Status.INVALID_CONFIGURATION: InvalidArgument,
@@ -71,6 +76,7 @@ _CLASSES: dict[int, type[Error]] = {
     Status.NOT_RUNNING: NotRunning,
     Status.FORKED: NotRunning,
     Status.COMPACTED: Compacted,
+    Status.NO_SPACE: NoSpace,
 }
 
 
