@@ -158,6 +158,20 @@ TEST_CASE("a machine that is sick by turns does not make the chain flap", "[repl
   CHECK(chain.order() == std::vector<std::size_t>{0, 2});
 }
 
+TEST_CASE("after a restart of all, no spare node takes the place of a replica that has the log", "[replication]") {
+  steady_chain chain{3, 2};
+  for (std::size_t i = 0; i < 5; ++i) chain.crash(i);
+  for (const std::size_t i : {3U, 4U, 0U, 1U, 2U}) {
+    chain.restart(i);
+    chain.world.run_for(400ms);
+  }
+  chain.write_for(10s);
+  for (std::size_t i = 0; i < 3; ++i) {
+    CHECK(chain.is_replica(i));
+    CHECK(chain.replica(i).core().counters().checkpoints == 0);
+  }
+}
+
 TEST_CASE("a head that was stopped returns without a whole copy", "[replication]") {
   steady_chain chain;
   chain.world.pause(chain.host(0));

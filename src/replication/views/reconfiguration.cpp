@@ -109,6 +109,20 @@ std::optional<view> reconfiguration::asked_step(const join_requests& joins, cons
   return std::nullopt;
 }
 
+void reconfiguration::begin_epoch(const view& before, const replica_step& step) {
+  // Any restarted node may become the tail. One that took part in the election counts the time from its end.
+  const view& found = before.epoch == 0 ? step.place.view() : before;
+  if ((before.epoch == 0 || was_passive_) && found.storage == storage_mode::disk) {
+    std::vector<member> former = found.replicas;
+    // The view no longer lists replicas that have left. Most of them are voters.
+    const bool is_short = former.size() < step.config.replicas_wanted;
+    if (is_short) former.insert(former.end(), found.voters.begin(), found.voters.end());
+    if (!is_short || !found.voters.empty()) repair_.reserve_places(former, step.now + 3 * step.config.failed_after);
+  }
+  was_passive_ = step.place.is_passive();
+  repair_.followed(before, step.place.view(), step.now);
+}
+
 void reconfiguration::hint(const node_id& about, peer_hint what, time_point now) {
   if (what == peer_hint::left) repair_.leaves(about, now);
   if (what == peer_hint::present) repair_.returned(about);
@@ -157,6 +171,7 @@ std::optional<time_point> reconfiguration::next_deadline(const placement& place)
 
 void reconfiguration::hash(detail::state_hash& into, time_point now) const {
   into.add(changes_.size()).add(next_look_, now);
+  into.add(was_passive_);
   repair_.hash(into, now);
 }
 

@@ -47,9 +47,7 @@ public:
 
   // --- repair ---
 
-  void begin_epoch(const view& before, const replica_step& step) {
-    repair_.followed(before, step.place.view(), step.now);
-  }
+  void begin_epoch(const view& before, const replica_step& step);
   void hint(const node_id& about, peer_hint what, time_point now);
   /// Returns whether the regular look at the chain is due. If so, sets the time for the next one.
   [[nodiscard]] bool takes_look(const replica_step& step) noexcept;
@@ -70,6 +68,7 @@ private:
                                          const replica_step& step) const;
 
   std::vector<asked_change> changes_;  // oldest first
+  bool was_passive_ = false;           // at the start of this epoch
   repair repair_;
   time_point next_look_{};  // when to check again whether another view is needed
 };

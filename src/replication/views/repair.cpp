@@ -16,6 +16,7 @@ std::optional<view> repair::next_step(const view& now, const chain_health& seen,
   for (const member& each : seen.candidates) {
     const bool is_barred = std::find(now.kept_out.begin(), now.kept_out.end(), each.id.node) != now.kept_out.end();
     if (is_barred || is_leaving(each.id.node, at) || kept_out_until(each.id.node, at)) continue;
+    if (at < reserved_until_ && !reserved_for_.empty() && !includes_node(reserved_for_, each.id.node)) continue;
     if (auto next = with_learner(now, each, seen.tail_opened)) return next;
   }
   return std::nullopt;
@@ -33,6 +34,8 @@ bool repair::is_leaving(const node_id& who, time_point at) const noexcept {
 }
 
 void repair::followed(const view& before, const view& after, time_point at) {
+  const auto is_back = [&](const member& each) { return includes_node(after.replicas, each.id.node); };
+  if (std::ranges::all_of(reserved_for_, is_back)) reserved_for_.clear();
   // A node that failed longer ago than twice the longest exclusion has a clean record.
   std::erase_if(failures_, [&](const failures& of) { return at - of.last > 2 * readmit_max_; });
   for (const std::vector<member>* list : {&before.replicas, &before.learners}) {
@@ -85,6 +88,7 @@ void repair::hash(detail::state_hash& into, time_point now) const {
   for (const failures& each : failures_) into.add(each.who).add(each.times).add(each.last, now);
   into.add(leaving_.size());
   for (const departure& each : leaving_) into.add(each.who).add(each.since, now);
+  for (const member& each : reserved_for_) into.add(each.id.node).add(reserved_until_, now);
 }
 
 }  // namespace artillery::replication

@@ -43,8 +43,16 @@ public:
 
   /// Returns the view to propose, if any.
   [[nodiscard]] std::optional<view> next_step(const view& now, const chain_health& seen, time_point at) const;
-  /// Forgets all failures: every node may come back at once.
-  void forgive() noexcept { failures_.clear(); }
+  /// Forgets all failures and reserved places: every node may join at once.
+  void forgive() noexcept {
+    failures_.clear();
+    reserved_for_.clear();
+  }
+  /// Admits only these nodes until then. After a restart of all they have the log, and a spare node would need a copy.
+  void reserve_places(const std::vector<member>& former, time_point until) {
+    reserved_for_ = former;
+    reserved_until_ = until;
+  }
   /// A node leaves, or has left, at its own request. That is not a failure. It is not admitted again before it is back,
   /// since its process may still ask to join.
   void leaves(const node_id& who, time_point at);
@@ -86,6 +94,8 @@ private:
   duration readmit_max_;
   std::vector<failures> failures_;
   std::vector<departure> leaving_;  // nodes that leave at their own request
+  std::vector<member> reserved_for_;
+  time_point reserved_until_{};
 };
 
 }  // namespace artillery::replication
