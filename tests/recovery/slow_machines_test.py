@@ -125,3 +125,12 @@ def test_a_chain_of_two_keeps_its_slow_replica(cluster):
             tail.delay_syncs(1000)
             traffic.wait_for_writes(5)
             wait_until_named(tail, head)
+
+
+def test_a_chain_of_two_names_a_process_that_is_mostly_stopped(cluster):
+    head, tail = cluster.found_as_in_lan(2)
+    send = tail.process.send_signal
+    with Traffic(head, [tail]) as traffic:
+        traffic.wait_until_busy()
+        with stable_chain(head, 2), by_turns(lambda: send(signal.SIGSTOP), 0.9, lambda: send(signal.SIGCONT), 0.1):
+            wait_until_named(tail, head, cause="is slow")

@@ -222,7 +222,8 @@ std::string explain_relayed_votes(const node_id& voter, const node_step& step) {
   return "UDP does not pass between this node and " + name +
          ", so their votes on the chain go through the connections of membership. Let firewalls pass UDP to the "
          "replication port of both nodes (here: " +
-         std::to_string(step.facts.voter_at.port()) + ")";
+         std::to_string(step.facts.voter_at.port()) +
+         "). If they already do, one of the two machines stalls: check their load and memory";
 }
 
 std::string explain_unknown_key(std::uint8_t id) {

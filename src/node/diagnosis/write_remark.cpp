@@ -72,7 +72,7 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
   if (!since || facts.now - *since < usual_wait) return {};
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.now - *since).count();
   const std::string advice = slow.empty() ? "see the status at the head, " + lives.name_of(head.id.node) : slow;
-  return with_remark("no write of this node was answered for " + std::to_string(seconds) + " s: " + advice, node);
+  return with_remark("a write of this node has had no answer for " + std::to_string(seconds) + " s: " + advice, node);
 }
 
 }  // namespace artillery::detail

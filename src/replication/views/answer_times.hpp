@@ -25,6 +25,8 @@ public:
   void answered(time_point now) noexcept {
     if (!open_since_) return;
     newer_ = std::max(newer_, now - sent_at_);
+    shortest_ = std::min(shortest_, now - sent_at_);
+    last_wait_ = now - *open_since_;
     alive_at_ = sent_at_;
     cancel();
   }
@@ -47,6 +49,10 @@ public:
   [[nodiscard]] time_point alive_at() const noexcept { return alive_at_; }
   /// The longest time that one of the last answers took.
   [[nodiscard]] duration longest() const noexcept { return std::max(newer_, older_); }
+  /// The shortest time that any answer took: about a round trip.
+  [[nodiscard]] duration shortest() const noexcept { return shortest_; }
+  /// Returns for how long the newest answered probe was open, once. Otherwise 0.
+  [[nodiscard]] duration take_last_wait() noexcept { return std::exchange(last_wait_, {}); }
 
   void hash(detail::state_hash& into, time_point now) const {
     into.add(sent_at_, now)
@@ -54,6 +60,8 @@ public:
         .add(missed_)
         .add(alive_at_, now)
         .add(longest().count())
+        .add(shortest_.count())
+        .add(last_wait_.count())
         .add_name(answers_);
   }
 
@@ -67,6 +75,8 @@ private:
   std::uint32_t answers_ = 0;
   duration newer_{};
   duration older_{};
+  duration shortest_ = duration::max();
+  duration last_wait_{};
 };
 
 }  // namespace artillery::replication

@@ -18,7 +18,7 @@ std::string node_facts::why_not_ready() const {
   if (!chain.voters.empty() && 2 * present(chain.voters) <= chain.voters.size())
     return status.chain_remark.empty() ? "no majority of the chain's voters is available" : status.chain_remark;
   // This remark stays until another write is answered. A load balancer sends none to an agent that is not ready.
-  if (status.write_remark.starts_with("no write of this node was answered")) return {};
+  if (status.write_remark.starts_with("a write of this node has had no answer")) return {};
   return status.write_remark;
 }
 

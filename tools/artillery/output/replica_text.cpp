@@ -36,7 +36,13 @@ std::string figures_text(const nlohmann::json& figures) {
 
 std::string writes_text(const nlohmann::json& status) {
   const std::string why = status.value("write_remark", "");
-  return why.empty() ? "served" : "not served: " + why;
+  if (!why.empty()) return "not served: " + why;
+  for (const nlohmann::json& one : status.value("figures", nlohmann::json::array())) {
+    const std::string role = output::field_text(one, "role");
+    if (one.value("disk_blocked", false) && role != "none" && role != "learner")
+      return "limited: the disk of " + output::field_text(one, "name") + " is full or hangs, so no data can be added";
+  }
+  return "served";
 }
 
 std::string copy_progress(const nlohmann::json& replica) {

@@ -116,6 +116,7 @@ json figures_report(const std::vector<artillery::replica_figures>& all) {
       row["sync_us"] = one.disk.sync_time / unit;
       row["lag"] = one.lag;
       row["disk_bytes"] = one.disk.log_bytes;
+      row["disk_blocked"] = one.is_disk_blocked;
     }
     rows.push_back(std::move(row));
   }
