@@ -552,6 +552,10 @@ void driver_base::hold_streams() {
   if (state_->streams != nullptr) state_->streams->hold();
 }
 
+void driver_base::read_while_congested(std::uint64_t number) {
+  if (state_->streams != nullptr) state_->streams->read_while_congested(number);
+}
+
 void driver_base::send_held() {
   if (state_->streams != nullptr) state_->streams->send_held();
 }

@@ -218,6 +218,8 @@ protected:
   virtual void after_read(const connection& /*from*/) {
     input([](time_point) {});
   }
+  /// See `stream::read_while_congested`. The core must then limit what it sends on this stream.
+  void read_while_congested(std::uint64_t number);
 
 private:
   void hold_streams();

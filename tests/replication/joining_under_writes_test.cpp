@@ -31,6 +31,11 @@ public:
     world.set_faults(host(learner - 1), host(learner), {.stream_bytes_per_ms = 500, .stream_frames_take_time = true});
   }
 
+  /// One sync covers all that waited, as in the real log. `delay_syncs` would let syncs overlap.
+  void slow_down_disk(std::size_t i, artillery::duration sync_time) {
+    hold_back(i, true);
+    slow_disks_.push_back({i, sync_time, world.now() + sync_time});
+  }
   void add_learner() { REQUIRE(change(learner - 1, view_change::add(node(learner)), 5s) == std::error_code{}); }
   /// Writes 1 KB after each pause, unless all writers wait.
   template <class Condition>
@@ -39,6 +44,7 @@ public:
       while (!open_.empty() && has_ended(open_.front())) open_.pop_front();
       if (open_.size() < writers) open_.push_back(begin_next());
       world.run_for(pause);
+      sync_slow_disks();
       if (progress().slows_writes) slowed_for += pause;
     }
     return is_done();
@@ -71,8 +77,23 @@ public:
   artillery::duration slowed_for{0};
 
 private:
+  struct slow_disk {
+    std::size_t node = 0;
+    artillery::duration sync_time{};
+    artillery::time_point syncs_at;
+  };
+
   static constexpr std::size_t keys = 400;
 
+  void sync_slow_disks() {
+    for (slow_disk& each : slow_disks_) {
+      if (world.now() < each.syncs_at) continue;
+      hold_back(each.node, false);
+      world.run_for(1us);
+      hold_back(each.node, true);
+      each.syncs_at += each.sync_time;
+    }
+  }
   static void with_small_limits(std::size_t /*node*/, replica_config& config,
                                 artillery::sim::replica_driving& /*how*/) {
     config.backlog_bytes_max = 100'000;
@@ -91,6 +112,7 @@ private:
     return begin_put(key_of(write), value_of(write));
   }
 
+  std::vector<slow_disk> slow_disks_;
   std::size_t writes_ = 0;
   std::deque<request_id> open_;
 };
@@ -149,12 +171,12 @@ TEST_CASE("a learner joins under writes that outrun it, although each of its ste
     busy_chain chain{2};
     chain.writers = 16;
     chain.world.set_faults(chain.host(1), chain.host(2), {.stream_bytes_per_ms = 25, .stream_frames_take_time = true});
-    for (std::size_t i = 0; i < 3; ++i) chain.disk(i).delay_syncs(600ms);
+    for (std::size_t i = 0; i < 3; ++i) chain.slow_down_disk(i, 600ms);
     joins(chain);
   }
   SECTION("only its disk does, and the chain has one copy") {
     busy_chain chain{1};
-    chain.disk(1).delay_syncs(600ms);
+    chain.slow_down_disk(1, 600ms);
     joins(chain);
   }
 }
@@ -162,7 +184,7 @@ TEST_CASE("a learner joins under writes that outrun it, although each of its ste
 TEST_CASE("a learner whose disk is slow or hangs slows no writer, and the tail names the disk",
           "[replication][learners]") {
   busy_chain chain{2};
-  chain.disk(2).delay_syncs(GENERATE(1s, 1000s));
+  chain.slow_down_disk(2, GENERATE(1s, 1000s));
   chain.add_learner();
   REQUIRE(chain.writes_until(20ms, [&] { return !chain.abandoned().empty(); }));
   CHECK(chain.slowed_for == 0s);

@@ -254,8 +254,13 @@ void framed_stream::hold(bool is_held) {
   resume_reading();
 }
 
+void framed_stream::read_while_congested() {
+  reads_congested_ = true;
+  resume_reading();
+}
+
 void framed_stream::resume_reading() {
-  if (!is_paused_ || is_resume_posted_ || is_congested_ || is_held_) return;
+  if (!is_paused_ || is_resume_posted_ || (is_congested_ && !reads_congested_) || is_held_) return;
   is_resume_posted_ = true;
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
     self->is_resume_posted_ = false;
@@ -275,7 +280,7 @@ void framed_stream::read_ended(std::error_code why) {
 void framed_stream::take_frames() {
   bytes frame;
   for (;;) {
-    is_paused_ = phase_ == phase::up && (is_held_ || (is_congested_ && !identity_.outgoing()));
+    is_paused_ = phase_ == phase::up && (is_held_ || (is_congested_ && !identity_.outgoing() && !reads_congested_));
     if (is_paused_) return;
     switch (decoder_.next(frame)) {
       case frame_decoder::outcome::incomplete:

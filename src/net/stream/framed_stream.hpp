@@ -84,6 +84,7 @@ public:
   bool send(bytes_view header, std::span<const bytes> body) override;
   void flush() override;
   void hold(bool is_held) override;
+  void read_while_congested() override;
   void close() override;
   void abort() noexcept override;
 
@@ -132,7 +133,8 @@ private:
   bool is_held_up_ = false;           // the send buffer was full, and nothing has been written since
   bool is_flush_due_ = false;         // `flush` is posted, or follows when the current frames have been handed out
   bool is_in_turn_ = false;           // handing out received frames
-  bool is_paused_ = false;            // reads nothing until the queue has drained
+  bool reads_congested_ = false;
+  bool is_paused_ = false;  // reads nothing until the queue has drained
   bool is_held_ = false;
   bool is_busy_ = false;  // a read has filled `encrypted_`
   bool is_resume_posted_ = false;

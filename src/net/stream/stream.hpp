@@ -50,6 +50,8 @@ public:
   virtual void flush() = 0;
   /// While it is held, the stream passes on no frames.
   virtual void hold(bool is_held) = 0;
+  /// An accepted socket is not read while it is congested, so that a peer cannot pile up answers. This ends that rule.
+  virtual void read_while_congested() {}
   /// Ends the stream in an orderly way after sending what is queued. Only `stream_ended` is called after this.
   virtual void close() = 0;
   /// Ends the stream at once. The listener gets no further calls.

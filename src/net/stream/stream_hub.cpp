@@ -186,6 +186,10 @@ void stream_hub::close(std::uint64_t number) {
   at->end->close();
 }
 
+void stream_hub::read_while_congested(std::uint64_t number) {
+  if (const entry* const at = streams_.find(number)) at->end->read_while_congested();
+}
+
 void stream_hub::shut_down() noexcept {
   if (observer_ == nullptr) return;
   observer_ = nullptr;

@@ -81,6 +81,7 @@ public:
   void send_held();
   /// Ends a stream after sending what is queued. The observer receives nothing more about it.
   void close(std::uint64_t number);
+  void read_while_congested(std::uint64_t number);
   /// Ends everything at once. The observer gets no further calls.
   void shut_down() noexcept;
 

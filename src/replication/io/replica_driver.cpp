@@ -214,7 +214,12 @@ void replica_driver::core_receive(const connection& from, const bytes& message, 
 }
 
 void replica_driver::core_link(const connection& which, link_state became, time_point now) {
-  if (!reading_) with_core(now, [&](core& c, const step_context& at) { c.link(which, became, at); });
+  if (reading_) return;
+  with_core(now, [&](core& c, const step_context& at) {
+    // A copy congests the stream to a learner, whose progress the tail must still see.
+    if (became == link_state::congested && !c.is_client(which)) read_while_congested(which.number);
+    c.link(which, became, at);
+  });
 }
 
 void replica_driver::core_not_opened(const connection& which, std::error_code why, time_point now) {

@@ -174,7 +174,7 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
                         .position = feed.position,
                         .parts = feed.parts_taken,
                         .receiving_at = feed.receiving_at,
-                        .is_awaited = feed.sent > feed.position,
+                        .is_awaited = feed.sent > feed.position || feed.is_saturated,
                         .is_healthy = feed.its_disk.is_fast() && feed.is_reached && !feed.stays_slow,
                         .falls_behind = stagnates || kept > step.config.backlog_bytes_max / 2,
                         .has_recovered = !feed.is_fed() && kept < step.config.backlog_bytes_max / 4,
