@@ -21,6 +21,7 @@ dependencies:
   - catch2 >=2.13
   - cpp-httplib >=0.11
   - liburing >=2.0
+  - libsqlite >=3.35
   - lmdb
   - openssl >=3.0
   - rocksdb >=7.0

@@ -25,6 +25,7 @@ nav:
   - Guides:
       - guides/three-machines.md
       - guides/embed-a-node.md
+      - guides/state-machine.md
       - guides/your-engine.md
       - guides/home-network.md
       - guides/locks.md
@@ -63,6 +64,7 @@ nav:
       - internals/discovery.md
       - internals/membership.md
       - internals/replication.md
+      - internals/replicated-log.md
       - internals/register.md
       - internals/node.md
       - internals/wire-format.md

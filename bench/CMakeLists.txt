@@ -23,6 +23,8 @@ if(TARGET artillery_tls)
   artillery_bench(keys SOURCES keys.cpp LINKS tls membership replication base)
 endif()
 
+add_subdirectory(peers/state_machine)
+
 # These benchmarks run the artillery command, as the demo does.
 if(TARGET artillery_demo)
   add_subdirectory(peers/discovery)

@@ -5,8 +5,6 @@ import functools
 import itertools
 import json
 import multiprocessing
-import os
-import platform
 import shutil
 import signal
 import sys
@@ -18,13 +16,7 @@ from clusters.chain import ARTILLERY, Chain
 from clusters.etcd import ETCD, Etcd
 from clusters.failover_report import SHARES_OF_LEADER, STATES, columns_of, print_table, rows_of
 from clusters.failover_trial import FAULTS, Figures, Trial, run_trial
-from clusters.site import executable, positive, run_program
-
-
-def some_of(known: list[str], text: str) -> list[str]:
-    if not set(text.split(",")) <= set(known):
-        raise argparse.ArgumentTypeError(f"invalid list '{text}': expected some of {','.join(known)}")
-    return [name for name in known if name in text.split(",")]
+from clusters.site import executable, positive, run_facts, run_program, some_of
 
 
 def arguments() -> argparse.Namespace:
@@ -97,8 +89,7 @@ def main() -> bool:
     if columns:
         print(columns_of(results), end="", file=columns, flush=True)
     if given.format == "json":
-        machine = {"architecture": platform.machine(), "kernel": platform.release(), "processors": os.cpu_count()}
-        facts = {"commit": os.getenv("ARTILLERY_COMMIT"), "machine": machine, "jobs": given.jobs, "dir": given.dir}
+        facts = run_facts() | {"jobs": given.jobs, "dir": given.dir}
         print(json.dumps([row | facts for row in rows], indent=2))
     else:
         print(f"clusters side by side: {given.jobs}, data in {given.dir}")

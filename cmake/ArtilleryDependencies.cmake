@@ -115,6 +115,12 @@ if(ARTILLERY_EXAMPLES)
   artillery_check_dependency(lmdb TITLE LMDB TARGET artillery::lmdb VERSIONS 0.9.24 0.9.35 DEBIAN liblmdb-dev
     PROBE "#include <lmdb.h>\nint main() { return mdb_strerror(0) == nullptr; }"
     WITHOUT "the example lmdb_engine is left out")
+
+  artillery_find_library(sqlite TARGET artillery::sqlite PACKAGE SQLite3 PACKAGE_TARGETS SQLite::SQLite3
+    PKG_CONFIG sqlite3 PKG_CONFIG_FIRST)
+  artillery_check_dependency(sqlite TITLE SQLite TARGET artillery::sqlite VERSIONS 3.35 3.40 DEBIAN libsqlite3-dev
+    PROBE "#include <sqlite3.h>\nint main() { return sqlite3_threadsafe() == 0; }"
+    WITHOUT "the example sqlite is left out")
 endif()
 
 if(ARTILLERY_BENCH)

@@ -7,7 +7,8 @@ artillery_precompile(artillery_example_headers
     <asio/use_future.hpp> <iostream>)
 
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"
-    "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node")
+    "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node"
+    "counter node")
   separate_arguments(pair UNIX_COMMAND "${name_and_room}")
   list(GET pair 0 name)
   list(GET pair 1 room)
@@ -34,6 +35,10 @@ if(artillery_has_json)
 endif()
 if(artillery_has_lmdb)
   artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
+endif()
+if(artillery_has_sqlite)  # its limit is 150 lines; tests/system/sqlite runs it under faults
+  artillery_example(sqlite LINKS node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
+  set_tests_properties("example: sqlite" PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)(failed|refused) ")
 endif()
 
 # A C compiler cannot link the sanitizer's runtime of another compiler, and Python does not load any.

@@ -3,6 +3,7 @@ import argparse
 import contextlib
 import ctypes
 import os
+import platform
 import shutil
 import subprocess
 import sys
@@ -12,6 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 ADDRESSES = {"a": "10.77.0.1", "b": "10.77.0.2", "c": "10.77.0.3"}
+HUB = "10.77.0.254"  # of the processes outside these machines
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
 
@@ -43,6 +45,17 @@ def positive(text: str) -> int:
     return int(text)
 
 
+def some_of(known: list[str], text: str) -> list[str]:
+    if not set(text.split(",")) <= set(known):
+        raise argparse.ArgumentTypeError(f"invalid list '{text}': expected some of {','.join(known)}")
+    return [name for name in known if name in text.split(",")]
+
+
+def run_facts() -> dict[str, object]:
+    machine = {"architecture": platform.machine(), "kernel": platform.release(), "processors": os.cpu_count()}
+    return {"commit": os.getenv("ARTILLERY_COMMIT"), "machine": machine}
+
+
 def run_program(main: Callable[[], bool]) -> None:
     """Calls `main` with the right to create namespaces. Exits with 0 if it returns true."""
     try:
@@ -60,12 +73,13 @@ class Site:
         self.folder = folder
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
 
-    def start(self, name: str, *words: str) -> None:
+    def start(self, name: str, *words: str, piped: bool = False) -> None:
         """Starts a process that ends with this one. If `name` is that of a machine, the process runs there."""
         enter = ["nsenter", f"--net=/run/netns/{name}"] if name in ADDRESSES else []
         with open(self.folder / f"{name}.log", "a") as log:
             self.processes[name] = subprocess.Popen([*enter, "setpriv", "--pdeathsig", "KILL", *words],
-                                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                                                    stdin=subprocess.PIPE if piped else subprocess.DEVNULL,
+                                                    stdout=subprocess.PIPE if piped else log, stderr=log)
 
     def log(self, name: str) -> str:
         return (self.folder / f"{name}.log").read_text()
@@ -98,7 +112,7 @@ def new_site(directory: str) -> Iterator[Site]:
     run("mount", "-n", "-t", "tmpfs", "none", "/run")
     # Without an address of its own, a bridge takes that of a port, and changes it when that port is cut.
     run("ip", "-batch", "-", lines="link set lo up\nlink add hub address 02:00:00:00:00:01 up type bridge\n"
-        "addr add 10.77.0.254/24 dev hub\n")
+        f"addr add {HUB}/24 dev hub\n")
     for name, address in ADDRESSES.items():
         run("ip", "netns", "add", name)
         run("ip", "link", "add", f"to-{name}", "master", "hub", "up", "type", "veth", "peer", "eth0", "netns", name)

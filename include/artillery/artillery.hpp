@@ -20,5 +20,6 @@
 #include "artillery/replication.hpp"
 #include "artillery/replication/backup.hpp"
 #include "artillery/replication/quorum_authority.hpp"
+#include "artillery/replication/replicated_log.hpp"
 #include "artillery/sim.hpp"
 #include "artillery/version.hpp"

@@ -169,6 +169,8 @@ enum class errc {
   too_many_watches,
   /// The write adds data, and too many of the chain's disks are full. It changed nothing. Erase objects, or free space.
   disk_full,
+  /// A state machine has thrown an exception. `replication::log_status` names the entry and the cause.
+  machine_failed,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

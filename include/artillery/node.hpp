@@ -23,6 +23,10 @@
 
 namespace artillery {
 
+namespace replication {
+class replicated_log;
+}
+
 namespace detail {
 
 class node_impl;
@@ -104,6 +108,7 @@ public:
   /// `how.timeout()`. During this time, the node serves requests as before. If no other node is available to receive
   /// the data, the node does not wait, and the data is lost. The log and `node_status::leave_remark` explain what the
   /// node waits for. With `how.force()`, the node leaves at once.
+  /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
   /// Completes: when the other members have been notified, at the latest 6 s after the node has stopped waiting for
   /// another copy.
   /// Signature: void(std::error_code).
@@ -338,6 +343,20 @@ public:
   /// this node is not a replica of a chain in force.
   [[nodiscard]] replication::local_read try_read(std::string_view key) const;
 
+  /// Call this before a direct read of the engine in `node_config::objects`: see
+  /// `replication::replica::async_engine_barrier`. At a spare node, it ends with `errc::timed_out`.
+  /// Signature: void(std::error_code).
+  template <class Token>
+  auto async_engine_barrier(Token&& token) {
+    return async_engine_barrier(call_options{}.timeout(), std::forward<Token>(token));
+  }
+  template <class Token>
+  auto async_engine_barrier(duration timeout, Token&& token) {
+    return initiate<detail::done_signature, start_engine_barrier>(std::forward<Token>(token), timeout);
+  }
+  /// The same without waiting, on any thread. False means "not now": use `async_engine_barrier`.
+  [[nodiscard]] bool try_engine_barrier() const;
+
   // --- the chain ---
 
   /// Requests a change of the chain, in addition to the chain's own repairs. Send requests for `add` and `promote` to
@@ -362,9 +381,8 @@ public:
   /// Completes: when `by` votes, and `gone` was dropped. Stop `gone` only then.
   /// Signature: void(std::error_code).
   /// Errors: errc::unknown_member (`by` is not present, or takes no part in chains); errc::not_serving (no chain of
-  /// several nodes is in force here); and those of `replication::quorum_authority::async_change_voter` and
-  /// `async_change_chain`.
-  /// Cancellation: none.
+  /// several nodes is in force here); errc::last_copy (only `gone` has a complete copy of the replicated log); and
+  /// those of `replication::quorum_authority::async_change_voter` and `async_change_chain`. Cancellation: none.
   template <class Token>
   auto async_replace_node(const node_id& gone, const node_id& by, Token&& token) {
     return async_replace_node(gone, by, call_options{}, std::forward<Token>(token));
@@ -396,17 +414,17 @@ public:
   /// Errors, after which nothing has changed: errc::has_quorum (a majority of the voters answers, so the chain can
   /// recover by itself or with `async_change_chain`); errc::not_serving (this node is not a replica of a chain with
   /// `node_config::expect` of 2 or more); errc::stale_epoch (a voter knows a later view without this node, whose copy
-  /// may therefore be outdated); errc::unknown_key (see `force_options`); errc::genesis_mismatch, errc::busy,
-  /// errc::would_overflow, errc::already_running, errc::not_running, errc::invalid_argument and system errors of the
-  /// disk, as described for `replication::quorum_authority::async_force`.
-  /// Other errors: errc::outcome_unknown (the lost chain became available again during the call and dropped this node's
-  /// replica; the log says what to do).
-  /// Cancellation: none.
+  /// may therefore be outdated); errc::machine_failed (its copy of the replicated log is not complete);
+  /// errc::unknown_key (see `force_options`); errc::genesis_mismatch, errc::busy, errc::would_overflow,
+  /// errc::already_running, errc::not_running, errc::invalid_argument and system errors of the disk, as described for
+  /// `replication::quorum_authority::async_force`. Other errors: errc::outcome_unknown (the lost chain became available
+  /// again during the call and dropped this node's replica; the log says what to do). Cancellation: none.
   template <class Token>
   auto async_force_chain(Token&& token) {
     return async_force_chain(force_options{}, std::forward<Token>(token));
   }
-  /// With `how.older_copy()`, the call also accepts a copy that it would refuse with `not_serving` or `stale_epoch`.
+  /// With `how.older_copy()`, the call also accepts a copy that it would refuse with `not_serving`, `stale_epoch` or
+  /// `machine_failed`.
   template <class Token>
   auto async_force_chain(const force_options& how, Token&& token) {
     return initiate<detail::force_signature, start_force_chain>(std::forward<Token>(token), how);
@@ -492,6 +510,7 @@ protected:
   static void retire_key(node& at, std::uint8_t id, key_change how = key_change::checked) { at.retire_key(id, how); }
 
 private:
+  friend class replication::replicated_log;
   friend void disregard_other_keys(node& at);
 
   template <class Signature>
@@ -527,6 +546,7 @@ private:
                          completion<detail::read_signature> done);
   static void start_write(detail::node_impl& impl, replication::write what, call_options options,
                           completion<detail::write_signature> done);
+  static void start_engine_barrier(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done);
   static void start_change_chain(detail::node_impl& impl, replication::view_change what, call_options options,
                                  completion<detail::done_signature> done);
   static void start_replace_node(detail::node_impl& impl, const node_id& gone, const node_id& by, call_options options,

@@ -169,6 +169,28 @@ public:
   /// exact at some moment during the call. Different results may refer to different moments.
   void try_read(std::span<const std::string_view> keys, std::span<local_read> into) const;
 
+  /// Waits until the engine of this replica's `engine_store` has every write that was acknowledged anywhere before the
+  /// call. A direct read of the engine then sees them. The call also waits until this replica answers strong reads.
+  /// Under a lease, it sends no message while no write is in flight.
+  /// Signature: void(std::error_code).
+  /// Errors: `errc::timed_out`, `errc::invalid_configuration` (the store has no engine), `errc::invalid_argument` (the
+  /// timeout is not above 0), `errc::would_overflow`, `errc::not_running`.
+  /// Cancellation: all types.
+  template <class Token>
+  auto async_engine_barrier(Token&& token) {
+    return async_engine_barrier(default_timeout, std::forward<Token>(token));
+  }
+  template <class Token>
+  auto async_engine_barrier(duration timeout, Token&& token) {
+    return detail::initiate<void(std::error_code)>(
+        std::forward<Token>(token), get_executor(),
+        [self = binding_, timeout](detail::completion<void(std::error_code)> done) {
+          start_engine_barrier(self, timeout, std::move(done));
+        });
+  }
+  /// The same without waiting, on any thread. False means "not now": use `async_engine_barrier`.
+  [[nodiscard]] bool try_engine_barrier() const;
+
   /// Reads an object from this replica's memory, and asks the tail if necessary.
   /// Completes: with the result. An absent object is a valid result, not an error.
   /// Signature: void(std::error_code, read_result).
@@ -252,6 +274,8 @@ private:
   static void start_next_event(const std::shared_ptr<replica_driver>& self, detail::completion<event_signature> done);
   static void start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
                          const read_options& options, detail::completion<read_signature> done);
+  static void start_engine_barrier(const std::shared_ptr<replica_driver>& self, duration timeout,
+                                   detail::completion<void(std::error_code)> done);
   static void start_change(const std::shared_ptr<replica_driver>& self, view_change what, duration timeout,
                            detail::completion<change_signature> done);
 

@@ -3,7 +3,7 @@ set(core_sources backup_mark.cpp chain_lives.cpp chain_tags.cpp core.cpp keys_ta
   node_step.cpp types.cpp
   diagnosis/advice.cpp diagnosis/chain_health.cpp diagnosis/chain_keys.cpp diagnosis/diagnosis.cpp
   diagnosis/replica_answer.cpp diagnosis/replica_metrics.cpp diagnosis/replica_survey.cpp diagnosis/slow_machines.cpp
-  diagnosis/status_report.cpp diagnosis/write_remark.cpp
+  diagnosis/status_report.cpp diagnosis/write_remark.cpp diagnosis/log_copies.cpp procedures/machine_census.cpp
   procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
   procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp
   procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/keys_tag.hpp"
 #include "node/peer_hints.hpp"
@@ -102,6 +103,7 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::replace: return replace_.on_reply(reply);
     case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
+    case ticket::owner::census: leave_.on_census(reply); return replace_.on_census(reply);
   }
 }
 
@@ -153,7 +155,11 @@ void node_core::update(node_facts facts, node_output& out) {
   leave_.update(step);
   answer_queries(step);
   diagnose(step);
-  if (!stop_check_.is_idle()) stop_check_.update(step, status_of(settings_, report_, step.facts).stop_remark);
+  if (!stop_check_.is_idle()) {
+    node_report known = report_;
+    known.replicas.clear();  // the check asks them again
+    stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark);
+  }
   if (!report_.remark.empty() || keys_.keeps_out()) step.wake_at(step.now + problem_interval);
   deadline_ = step.deadline();
 }
@@ -184,6 +190,10 @@ void node_core::answer_queries(node_step& step) {
     if (asked.topic == node_config::ping_topic) {
       const bool asks_for_copy = asked.payload.text() == chain_answers::question;
       answer = asks_for_copy ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0) : bytes{};
+      if (asks_for_copy && step.is_chain_replica() && is_incomplete(here.machine))
+        answer = chain_answers::answer_without_log(*here.machine);
+      if (asked.payload.text() == machine_census::question)
+        answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};
       if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};
     }
     // Programs ask without a payload who holds a copy. The other nodes need not answer.

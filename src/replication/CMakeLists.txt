@@ -5,14 +5,23 @@ artillery_library(replication
     chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
     chain/held_writes.cpp chain/probe_replies.cpp chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
     chain/slow_notices.cpp chain/sync_meter.cpp chain/disk_space.cpp chain/space_policy.cpp
+    chain/log_attachment.cpp chain/node_calls.cpp
     client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
+    machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
+    machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
+    machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
+    machines/batch.cpp machines/backup_source.cpp machines/log_backup.cpp
+    machines/disk_worker.cpp machines/file_format.cpp machines/journal.cpp machines/journal_segment.cpp
+    machines/machine_worker.cpp machines/snapshot_file.cpp machines/state_machine.cpp
+    machines/io/check_state_machine.cpp machines/io/folder_files.cpp machines/io/temporary_files.cpp
+    machines/io/user_files.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
     model/evaluation.cpp model/key_range.cpp model/lifetimes.cpp model/lock_holder.cpp model/lock_waiter.cpp
     model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp model/reserved.cpp
-    model/session_keeper.cpp model/short_deadlines.cpp model/waiting_watches.cpp
+    model/session_keeper.cpp model/short_deadlines.cpp model/waiting_watches.cpp model/log_window.cpp
     reads/backup_stream.cpp reads/read_path.cpp reads/read_step.cpp reads/tokens.cpp reads/watch_service.cpp
-    reads/watermark_queries.cpp
+    reads/watermark_queries.cpp reads/engine_barriers.cpp
     register/view_learner.cpp
     register/acceptor.cpp register/ballot_schedule.cpp register/electorate.cpp register/epoch_polls.cpp
     register/force_procedure.cpp register/forced_view.cpp register/founding_procedure.cpp register/next_voters.cpp
@@ -34,6 +43,8 @@ artillery_library(replication
     client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/embedding.cpp io/engine_writer.cpp io/read_front.cpp
     io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp
+    machines/io/chain_requests.cpp machines/io/log_driver.cpp machines/io/log_port.cpp machines/io/log_threads.cpp
+    machines/io/replicated_log.cpp
     register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp

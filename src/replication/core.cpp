@@ -7,6 +7,7 @@
 #include "base/assert.hpp"
 #include "base/codec/wire.hpp"
 #include "replication/deadline.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
 #include "replication/store/store_failure.hpp"
 #include "replication/views/epoch_layout.hpp"
@@ -65,10 +66,11 @@ void core::receive(const connection& from, const bytes& frame, const step_contex
   const replica_step step = make_step(given);
   if (from.outgoing()) {
     outgoing_link* link = opened(from.number);
-    if (link == nullptr) return;  // closed by this side: ignore frames that were still in flight
+    if (link == nullptr) return calls_.receive(from, frame, step);  // or closed by this side, with frames in flight
     link->heard(step.now);
     if (!link->open()) return welcomed(*link, from.certified, frame, step);
   } else if (links_.heard(from.number, step.now) == nullptr) {
+    if (callers_.has(from.number)) return callers_.receive(from.number, frame, attached_.is_attached(), step);
     return greet(from, frame, step);
   }
   const auto header = decode_header(frame);
@@ -311,6 +313,8 @@ void core::commit_to(std::uint64_t watermark, const replica_step& step) {
 void core::note_committed(const record& next, const replica_step& step) {
   if (backup_.is_under_way()) backup_.add(next, step);
   watches_.note_committed(next, step);
+  if (!attached_.is_attached()) return;
+  if (const auto bounds = window_after(next)) step.out.log_committed(*bounds, batch_appended_by(next));
 }
 
 void core::commit_durable(const replica_step& step) {
@@ -425,6 +429,20 @@ void core::poll_lease_wait(const replica_step& step) {
   backup_.end_lease_wait(reading);
 }
 
+// --- the replicated log ---
+
+void core::call(request_id request, const endpoint& to, bytes payload, const step_context& given) {
+  calls_.call(request, to, std::move(payload), links_, make_step(given));
+}
+
+void core::reply(std::uint64_t caller, bytes answer, const step_context& given) {
+  callers_.reply(caller, std::move(answer), make_step(given));
+}
+
+std::size_t core::log_objects() const noexcept {
+  return ledger_.log_window() ? objects_of_window(*ledger_.log_window()) : 0;
+}
+
 // --- batches and time ---
 
 void core::flush(const step_context& given, bool keeps_writes) {
@@ -439,6 +457,8 @@ void core::flush(const step_context& given, bool keeps_writes) {
   if (reads_.has_held_back()) reads_.serve_held_back(reading);
   watches_.flush(branches(), reading);
   links_.note_flush();
+  attached_.poll(ledger_, step);
+  if (!attached_.is_attached()) callers_.refuse_open(step);
   reads_.confirm_epoch(authority_, step);
   if (place_.is_learner()) catch_up_.report_position(links_.to_tail(), ledger_, persistence_.disk(), step);
   if (persistence_.is_copying()) persistence_.continue_copy(ledger_, next_copy_, step);
@@ -482,6 +502,9 @@ void core::expire(const step_context& given) {
   persistence_.expire(ledger_.commit(), step);
   poll_space(step);
   reads_.expire(step);
+  attached_.poll(ledger_, step);
+  calls_.expire(step);
+  callers_.expire(step);
 }
 
 void core::poll_space(const replica_step& step) {
@@ -520,7 +543,8 @@ std::optional<time_point> core::next_deadline() const {
                          persistence_.next_deadline(ledger_.commit()), links_.next_deadline(place_, has_tail_link()),
                          feeds_.next_deadline(), pipeline_.next_deadline(ledger_, links_, place_, config_));
   if (!untaken_.frames.empty()) next = earlier_of(next, untaken_.again_at);
-  next = earlier_of(next, space_.next_deadline());
+  next = earlier_of(next, space_.next_deadline(), attached_.next_deadline(), calls_.next_deadline(),
+                    callers_.next_deadline());
   if (!place_.is_managed()) return next;
   next = earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())
@@ -638,6 +662,8 @@ void core::forget_view(const step_context& given) {
   if (!place_.is_managed() || place_.is_replica()) return;
   close_member_links(step);
   while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), step);
+  calls_.close_all(step);
+  callers_.close_all(step);
   place_.forget_view();
   authority_.forget_view();
   joiner_.forget_view();
@@ -896,6 +922,10 @@ void core::greet(const connection& from, const bytes& frame, const replica_step&
     return refuse(from, reply_status::not_serving, *peer, step);
   }
   if (const auto objection = objection_to(*peer, step)) return refuse(from, *objection, *peer, step);
+  if (peer->is_caller()) {
+    forget_accepted(from.number, step);  // it no longer waits for its hello
+    return callers_.accept(from.number, step);
+  }
   const bool learns = peer->role == link_role::learner;
   const std::uint64_t older = learns ? feeds_.find(peer->from)->stream : links_.replaced_by(*peer);
   if (older != 0) drop(connection::stream(older), step);
@@ -929,7 +959,7 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
   const bool knows_a_view = place_.is_replica() || (place_.is_managed() && place_.view().epoch != 0);
   if (peer.chain != config_.chain || !knows_a_view) return reply_status::not_serving;
   if (peer.role == link_role::client) {
-    if (links_.clients() >= config_.clients_max && !mutant(mutation::no_client_limit)) return reply_status::busy;
+    if (!has_place_for(peer) && !mutant(mutation::no_client_limit)) return reply_status::busy;
     return std::nullopt;
   }
   authority_.on_later_epoch(peer.epoch, step);
@@ -963,6 +993,13 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
     case link_role::client: break;
   }
   return expected ? std::nullopt : std::optional{reply_status::not_serving};
+}
+
+/// Callers have some places of their own, and share those of the clients.
+bool core::has_place_for(const hello& client) const noexcept {
+  const std::size_t reserved = std::min(callers_.size(), incoming_calls::reserved_streams);
+  if (client.is_caller() && reserved < incoming_calls::reserved_streams) return true;
+  return links_.clients() + callers_.size() - reserved < config_.clients_max;
 }
 
 /// Handles a process that knows this view, is not in it, and asks for a copy.
@@ -1122,6 +1159,7 @@ void core::link(const connection& which, link_state state, const step_context& g
     if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now);
     if (state == link_state::down) forget_accepted(which.number, step);
     if (accepted_link* const peer = links_.find(which.number)) peer->is_congested = state == link_state::congested;
+    calls_.link_changed(which.number, state, step);
     return feeds_.link_changed(which.number, state);
   }
   const bool was_open = link->open();
@@ -1145,6 +1183,8 @@ void core::not_opened(const connection& which, const step_context& given) {
 void core::transfer(const connection& which, artillery::transfer what, const step_context& given) {
   const replica_step step = make_step(given);
   if (mutant(mutation::long_frames_are_silence)) return;
+  calls_.note_progress(which.number, step.now);
+  callers_.note_progress(which.number, step.now);
   const bool arrives = what == artillery::transfer::arriving;
   time_point* reassured_at = nullptr;
   if (which.outgoing()) {
@@ -1208,7 +1248,7 @@ void core::forget_opened(const outgoing_link& link, const replica_step& step) {
 void core::forget_accepted(std::uint64_t number, const replica_step& step) {
   const bool was_predecessor = number == links_.predecessor();
   const auto ended = links_.remove(number, step.now);
-  if (!ended) return;
+  if (!ended) return callers_.forget(number);
   if (ended->role == link_role::learner) feeds_.lost(*ended, step);
   if (was_predecessor) writes_.give_up_forwarded(for_writes(step));
   replies_.forget(number);
@@ -1322,6 +1362,7 @@ replica_status core::status() const {
   now.readmissions = reconfiguration_.readmissions();
   now.stored_epoch = persistence_.stored_epoch();
   now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
+  now.machine = attached_.state(ledger_);
   ledger_.describe(now);
   probes_.describe(now);
   now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;
@@ -1344,6 +1385,9 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   reads_.hash(into, now, scope);
   authority_.hash(into, now, scope);
   tail_.hash(into, now, scope);
+  attached_.hash(into, now);
+  calls_.hash(into, now);
+  callers_.hash(into, now);
   if (!scope.views) return into.value();
   persistence_.hash(into, now, scope);
   space_.hash(into, now);

@@ -16,6 +16,8 @@
 #include "replication/chain/held_writes.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
+#include "replication/chain/log_attachment.hpp"
+#include "replication/chain/node_calls.hpp"
 #include "replication/chain/persistence.hpp"
 #include "replication/chain/pipeline.hpp"
 #include "replication/chain/placement.hpp"
@@ -153,6 +155,22 @@ public:
   /// Cancels a change: no answer follows, but the change may still happen.
   void forget_change(request_id request) { reconfiguration_.cancel(request); }
 
+  /// Reports whether this node runs a `replicated_log`, and its `log_core::stored_position`. A flush must follow if
+  /// `is_attached` changes. model/log_window.hpp has the log's write and query.
+  void set_log(bool is_attached, const std::optional<machines::position>& reached) noexcept {
+    attached_.set(is_attached, reached);
+  }
+  /// Calls the log of the node whose replica listens at `to`. `call_ended(request, …)` follows once, now or later.
+  /// Calls that are open together have no order. Errors:
+  /// - `not_running` (that node runs no log), `unsupported_version` (it runs an older release),
+  /// - `not_serving`: one of the two knows no view, is of another chain, or has no certificate of a replica,
+  /// - `too_large` (above `call_size_max`), `busy`, `timed_out` (see `node_call_timeout`), or an error of the stream.
+  void call(request_id request, const endpoint& to, bytes payload, const step_context& given);
+  /// Answers `core_effects::called`. No effect if that call has ended.
+  void reply(std::uint64_t caller, bytes answer, const step_context& given);
+  /// Number of objects in the store that belong to the replicated log.
+  [[nodiscard]] std::size_t log_objects() const noexcept;
+
   /// More time may have passed than the clock shows. Drops the lease and requests another one.
   void doubt_lease(const step_context& given);
 
@@ -271,6 +289,7 @@ private:
   // the hello of a peer (R3)
   void greet(const connection& from, const bytes& frame, const replica_step& step);
   [[nodiscard]] std::optional<reply_status> objection_to(const hello& peer, const replica_step& step);
+  [[nodiscard]] bool has_place_for(const hello& client) const noexcept;
   void meet_newcomer(const hello& peer, const replica_step& step);
   void refuse(const connection& from, reply_status status, const hello& peer, const replica_step& step);
   void handle_settings(const connection& from, const bytes& frame, const replica_step& step);
@@ -308,6 +327,9 @@ private:
   write_path writes_;
   held_writes held_;
   probe_replies replies_;
+  log_attachment attached_;
+  outgoing_calls calls_;
+  incoming_calls callers_;
 
   // reads/
   read_path reads_;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <system_error>
 
@@ -10,6 +11,7 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
 #include "replication/chain/durability.hpp"
+#include "replication/machines/window.hpp"
 #include "replication/model/query.hpp"
 #include "replication/storage/log_batch.hpp"
 #include "replication/store/direct_store.hpp"
@@ -60,6 +62,15 @@ public:
   /// Only with `storage::engine`: makes everything durable that is committed now. `core::copied` follows as a later
   /// input, without objects.
   virtual void sync_engine(copy_id /*which*/) {}
+  /// Only while a log is attached: a change of its window is committed. Those that a checkpoint brings are skipped.
+  virtual void log_committed(const machines::window_bounds& /*bounds*/,
+                             const std::optional<machines::batch>& /*appended*/) {}
+  /// Only while a log is attached: another node calls. `core::reply` follows as a later input. `caller` is never 0.
+  virtual void called(std::uint64_t /*caller*/, const bytes& /*request*/) {}
+  /// Reports the outcome of `core::call`.
+  virtual void call_ended(request_id /*request*/, std::error_code /*error*/, const bytes& /*answer*/) {}
+  /// Logs a warning.
+  virtual void warn(const std::string& /*text*/) {}
   /// Returns the time at this call. The last step of a strong read must not use a time sampled before the read.
   [[nodiscard]] virtual time_point sample_clock() = 0;
 };

@@ -123,6 +123,8 @@ enum class mutation : std::uint8_t {
   grace_outlasts_lock,          ///< a holder that cannot renew its session begins to stop when the lock expires
   newcomer_jumps_queue,         ///< a new waiter for a lock tries to take it although others wait
   waiter_never_evicts,          ///< a waiter stays behind an entry whose own waiter has ended
+  trims_by_earlier_view,        ///< L4: a batch leaves the window on a report of an earlier view
+  window_ignores_dirty,         ///< L3: a query of the window does not ask the tail while an append is in flight
   always_asks_tail,             ///< every strong read asks the tail: correct, but pointless
 };
 
@@ -156,9 +158,11 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::serves_before_checkpoint:
     case mutation::shorter_log_restarts:
     case mutation::takes_foreign_position:
+    case mutation::trims_by_earlier_view:
     case mutation::trusts_what_it_read:
     case mutation::uses_full_lease:
-    case mutation::waiter_never_evicts: return false;
+    case mutation::waiter_never_evicts:
+    case mutation::window_ignores_dirty: return false;
     default: return true;
   }
 }

@@ -16,11 +16,13 @@ set(sources
   redis_request.cpp
   register_core.cpp
   register_message.cpp
+  replicated_log.cpp
   replication_core.cpp
   replication_frame.cpp
   service_records.cpp
   targets.cpp
   text.cpp
+  "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_files.cpp"
   # Two decoders of the module node, whose library takes long to compile.
   "${PROJECT_SOURCE_DIR}/src/node/chain_tags.cpp"
   "${PROJECT_SOURCE_DIR}/src/node/diagnosis/replica_answer.cpp"

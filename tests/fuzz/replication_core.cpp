@@ -70,6 +70,7 @@ public:
   explicit replica_under_test(unsigned place)
       : authority_{chain_of_three()}, core_{config_of(place), artillery::detail::random{7}} {
     step([&](const auto& at) { core_.start(replica_address(place), at); });
+    core_.set_log(true, std::nullopt);
   }
 
   void take(const conversation::step& next) {
@@ -148,6 +149,12 @@ std::vector<input> conversations_of_replicas() {
     for (const input& frame : replication_frames(1, 1)) conversation::add(talk, way::own_stream, 0, 3, frame);
     all.push_back(std::move(talk));
   }
+  input calling{std::byte{0}};
+  conversation::add(calling, way::accepted_stream, 1, 0,
+                    encoded_frame(tag, hello{link_role::client, 1, 1, replica_name(1)}));
+  conversation::add(calling, way::accepted_stream, 1, 3,
+                    encoded_frame(std::uint64_t{1}, call_message{.payload = "report"}));
+  all.push_back(std::move(calling));
   return all;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/codec/crc32c.hpp"
 #include "fuzz/datagrams.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/model/query.hpp"
 #include "replication/model/request.hpp"
 #include "replication/storage/made_up_items.hpp"
@@ -99,8 +100,8 @@ inline void add_plans_and_queries(std::uint64_t epoch, std::vector<input>& all) 
        {write_plan{changes}, write_plan{command_call{"pop", "queue"}}, write_plan{range_erasure{{"a", "c"}}},
         write_plan{session_opening{std::chrono::seconds{1}, {3, 4}}}, write_plan{session_renewal{session_id{4}}},
         write_plan{session_closing{session_id{4}}}, write_plan{upload_opening{"a", 9}},
-        write_plan{upload_piece{session_id{4}, 0, "piece"}},
-        write_plan{upload_ending{session_id{4}, "a", 5, 8, soon}}}) {
+        write_plan{upload_piece{session_id{4}, 0, "piece"}}, write_plan{upload_ending{session_id{4}, "a", 5, 8, soon}},
+        write_plan{machines::log_append{7, true, {7, 1}, "\1x", 1, 1, epoch, 1000}}}) {
     const bytes body = encode_plan(plan);
     all.push_back(encoded_frame(
         epoch,
@@ -109,13 +110,18 @@ inline void add_plans_and_queries(std::uint64_t epoch, std::vector<input>& all) 
   all.push_back(encoded_frame(
       epoch,
       write_reply{5, reply_status::ok, {true, {2, 9}}, 0, encode_outcome({.numbers = {0, -3}, .value = "result"})}));
-  for (const query& asked : {query{.keys = {"a", "b"}}, query{.what = query::kind::scan, .range = {"a", "c"}},
-                             query{.what = query::kind::changes, .after = {epoch, 1}}}) {
+  for (const query& asked :
+       {query{.keys = {"a", "b"}}, query{.what = query::kind::scan, .range = {"a", "c"}},
+        query{.what = query::kind::changes, .after = {epoch, 1}}, query_of({{7, epoch, 1}, 1, 1000})}) {
     all.push_back(encoded_frame(epoch, read_request{5, strong, {}, encode_query(asked), true}));
   }
   query_result result;
   result.found = {{{"a", std::string(600, 'x'), {2, 9}, std::chrono::seconds{1}}, {"b"}}, {2, 9}, true, "cursor"};
   result.changes = {{change::kind::add, "n", "3", {2, 9}, {2, 8}}, {change::kind::expire, "a"}};
+  all.push_back(encoded_query_reply(epoch, result));
+  const bytes appended = machines::make_batch({7, 0, 0}, epoch, {7, 1}, artillery::as_bytes("\1x")).value().encoded;
+  result = {.count = 1};
+  result.found.objects = {{"", "log's id\2\1\1\77\1\1\1", {2, 9}}, {"", appended, {2, 9}}};
   all.push_back(encoded_query_reply(epoch, result));
 }
 
@@ -160,6 +166,8 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
   all.push_back(encoded_frame(epoch, probe_reply{.unwritten = seq}));
   add_frames_of_clients(epoch, all);
   add_plans_and_queries(epoch, all);
+  all.push_back(encoded_frame(epoch, peer_settings{.older = {3, 4}}));
+  all.push_back(encoded_frame(epoch, call_message{.payload = "report"}));
   return all;
 }
 

@@ -42,6 +42,7 @@ void run_query(bytes_view data) {
 
 void run_query_reply(bytes_view data) {
   run_part(data, replication::decode_query_reply, [](const replication::query_reply& what) {
+    static_cast<void>(replication::window_page_of(what.result));
     return bytes::copy(encoded_query_reply(frame_epoch, what.result));
   });
 }
@@ -96,6 +97,7 @@ void run_replication_frame(bytes_view data) {
                               [](const replication::view& what) { return encoded_view(frame_epoch, what); });
     case frame_kind::checkpoint:
       return run_kind(data, [](const bytes& frame) { return replication::decode_checkpoint(frame, value_size_max); });
+    case frame_kind::call: return run_kind(data, replication::decode_call);
     case frame_kind::probe_reply: return run_kind(data, replication::decode_probe_reply);
     case frame_kind::position: return run_kind(data, replication::decode_position);
     case frame_kind::committed: return run_number(data, replication::decode_committed, replication::encode_committed);

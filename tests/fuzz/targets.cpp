@@ -60,6 +60,7 @@ constexpr std::array every_target{
     &redis_request,
     &register_core,
     &register_message,
+    &replicated_log,
     &replication_core,
     &replication_frame,
     &replication_handshake,

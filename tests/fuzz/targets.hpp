@@ -31,6 +31,7 @@ extern const target node_id_file;
 extern const target redis_request;
 extern const target register_core;
 extern const target register_message;
+extern const target replicated_log;
 extern const target replication_core;
 extern const target replication_frame;
 extern const target replication_handshake;

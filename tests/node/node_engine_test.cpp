@@ -157,3 +157,33 @@ TEST_CASE("a full disk of an engine, or a used-up quota, is reported once, and s
   CHECK(reports(replication::event::kind::disk_full) == 1);
   CHECK(with.each[0]->fetch("k").value == bytes{"waits"});
 }
+
+TEST_CASE("after a barrier, each engine has what any node has acknowledged", "[node][engine]") {
+  engines with{3};
+  const std::vector<watched*> three{&with.start(0), &with.start(1), &with.start(2)};
+  const auto pass = [&](std::size_t at) {
+    if (three[at]->node->try_engine_barrier()) return;
+    REQUIRE_FALSE(with.of.all.error_of([&](auto done) { three[at]->node->async_engine_barrier(15s, done); }));
+  };
+  pass(0);  // waits for the chain
+  for (std::size_t i = 0; i < 18; ++i) {
+    with.of.put(*three[i / 3 % 3], "k", std::to_string(i));
+    pass(i % 3);
+    CHECK(with.each[i % 3]->fetch("k").value == bytes{std::to_string(i)});
+  }
+  for (watched* one : three) CHECK(with.of.all.until([&] { return one->node->try_engine_barrier(); }));
+}
+
+TEST_CASE("a barrier fails without an engine, without a chain, and after the end", "[node][engine]") {
+  engines with{3};
+  const auto error_at = [&](watched& one) {
+    CHECK_FALSE(one.node->try_engine_barrier());
+    return with.of.all.error_of([&](auto done) { one.node->async_engine_barrier(50ms, done); });
+  };
+  CHECK(error_at(with.of.start("plain", 1)) == errc::invalid_configuration);
+  watched& alone = with.start(0);
+  CHECK(error_at(alone) == errc::timed_out);
+  REQUIRE_FALSE(with.of.all.error_of([&](auto done) { alone.node->async_leave("", leave_options{}, done); }));
+  REQUIRE(with.of.all.until([&] { return alone.ended.has_value(); }));
+  CHECK(error_at(alone) == errc::not_running);
+}

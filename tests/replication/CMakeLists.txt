@@ -8,7 +8,7 @@ artillery_test(replication_tests
     client_views_test.cpp dirty_objects_test.cpp durable_chain_test.cpp failover_gap_test.cpp forwarding_test.cpp full_disks_test.cpp guarded_store_test.cpp hints_test.cpp idle_replica_test.cpp linearizability_test.cpp local_read_test.cpp lone_copies_test.cpp
     message_test.cpp missed_replicas_test.cpp paper_craq_test.cpp paper_recovery_test.cpp pause_watch_test.cpp short_leases_test.cpp plans_test.cpp replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp
     short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp view_seeds_test.cpp views_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
-    joining_under_writes_test.cpp write_throttle_test.cpp
+    joining_under_writes_test.cpp write_throttle_test.cpp log_window_test.cpp node_calls_test.cpp
     appends_test.cpp branch_history_test.cpp damaged_logs_test.cpp disk_feed_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
     sick_replicas_test.cpp
   LINKS artillery_sim_chain)
@@ -19,7 +19,7 @@ set_source_files_properties(chain_checks_test.cpp chain_seeds_test.cpp view_seed
 set_source_files_properties(backlog_test.cpp chain_test.cpp client_test.cpp client_views_test.cpp dirty_objects_test.cpp durable_chain_test.cpp forwarding_test.cpp guarded_store_test.cpp hints_test.cpp idle_replica_test.cpp
   local_read_test.cpp lone_copies_test.cpp message_test.cpp missed_replicas_test.cpp paper_craq_test.cpp paper_recovery_test.cpp pause_watch_test.cpp short_leases_test.cpp plans_test.cpp
   replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
-  joining_under_writes_test.cpp write_throttle_test.cpp
+  joining_under_writes_test.cpp write_throttle_test.cpp log_window_test.cpp node_calls_test.cpp
   PROPERTIES UNITY_GROUP replication)
 set_source_files_properties(branch_history_test.cpp damaged_logs_test.cpp disk_feed_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
     full_disks_test.cpp sick_replicas_test.cpp
@@ -27,6 +27,8 @@ set_source_files_properties(branch_history_test.cpp damaged_logs_test.cpp disk_f
 set_target_properties(replication_tests PROPERTIES UNITY_BUILD_MODE GROUP)
 artillery_test(storage_tests
   SOURCES check_store_test.cpp disk_watch_test.cpp slow_disk_test.cpp engine_queue_test.cpp storage/backup_file_test.cpp storage/chain_disk_test.cpp storage/copies_on_disk_test.cpp storage/live_log_test.cpp storage/real_files_test.cpp storage/replay_test.cpp storage/segment_test.cpp storage/disk_copy_test.cpp storage/saved_data_test.cpp
+    machines/check_state_machine_test.cpp machines/disk_worker_test.cpp machines/folder_files_test.cpp
+    machines/machine_worker_test.cpp "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_files.cpp"
     trim_schedule_test.cpp
   LINKS replication
   LABELS tsan)

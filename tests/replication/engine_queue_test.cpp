@@ -4,8 +4,10 @@
 #include <optional>
 #include <vector>
 
+#include "artillery/error.hpp"
 #include "catch.hpp"
 #include "replication/map_engine.hpp"
+#include "replication/reads/engine_barriers.hpp"
 #include "replication/store/engine_queue.hpp"
 
 using namespace artillery::replication;
@@ -97,4 +99,54 @@ TEST_CASE("a batch that did not fit on the disk is written again later", "[repli
   CHECK(one.queue.is_disk_full());  // until it is written
   one.queue.written();
   CHECK_FALSE(one.queue.is_disk_full());
+}
+
+TEST_CASE("a barrier makes a batch due, and counts it only when it is written", "[replication][engine]") {
+  queue_with_engine one;
+  one.buffer.end_batches_after(1h);
+  one.put(5);
+  CHECK_FALSE(one.step(5, 5));
+  one.queue.hurry({1, 5});
+  CHECK_FALSE(one.step(5, 4));
+  CHECK_FALSE(one.queue.reached(5));
+  CHECK(one.step(5, 5));
+  CHECK(one.queue.reached(6) == 6U);  // a record without effects
+  CHECK(one.buffer.is_drained());
+
+  one.objects.apply("k", {.version = {1, 7}, .value = "the tail may have committed this"});
+  CHECK_FALSE(one.buffer.is_drained());
+  one.objects.commit("k", 7);
+  CHECK(one.queue.reached(7) == 5U);
+}
+
+TEST_CASE("no barrier passes while an engine has the objects of an earlier copy", "[replication][engine]") {
+  queue_with_engine one;
+  one.put(5);
+  REQUIRE(one.step(5, 5));
+  one.objects.clear();
+  CHECK_FALSE(one.buffer.is_drained());
+  CHECK_FALSE(one.queue.reached(0));
+  one.queue.hurry({});
+  CHECK(one.step(0, 0));
+  CHECK(one.engine->size() == 0);
+  CHECK(one.queue.reached(0) == 0U);
+}
+
+TEST_CASE("a barrier does not share a read that began before its call", "[replication][engine]") {
+  const artillery::time_point now{1h};
+  engine_barriers all;
+  all.add(1, now + 1s);
+  REQUIRE(all.begin_read(10, now));
+  all.add(2, now + 1s);
+  CHECK_FALSE(all.begin_read(11, now));
+  all.end_read(5, now);
+  CHECK(all.take_ended(4, now).empty());
+  CHECK(all.take_ended(5, now) == engine_barriers::outcomes{{1, {}}});
+
+  REQUIRE(all.begin_read(12, now));
+  all.end_read(std::nullopt, now);
+  CHECK_FALSE(all.begin_read(13, now));
+  CHECK(all.begin_read(14, *all.next_deadline()));
+  CHECK(all.take_ended(5, now + 1s) == engine_barriers::outcomes{{2, artillery::errc::timed_out}});
+  CHECK_FALSE(all.next_deadline());
 }

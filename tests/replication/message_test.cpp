@@ -115,6 +115,8 @@ void add_samples_of_learners(std::vector<sample>& all) {
   add("committed", f, [](const bytes& b) { return decode_committed(b).has_value(); });
   encode(f, 2, probe_reply{.unwritten = 9});
   add("probe reply", f, [](const bytes& b) { return decode_probe_reply(b).has_value(); });
+  encode(f, 2, call_message{.payload = "123456789"});
+  add("call", f, [](const bytes& b) { return decode_call(b).has_value(); });
   encode_durable(f, 2, 9);
   add("durable", f, [](const bytes& b) { return decode_durable(b).has_value(); });
   encode(f, 2,
@@ -200,6 +202,7 @@ TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[
        "00"},
       {"committed", "1100000002000000000000000900000000000000"},
       {"probe reply", "1800000002000000000000000900000000000000"},
+      {"call", "19000000020000000000000000839206e3313233343536373839"},
       {"durable", "1300000002000000000000000900000000000000"},
       {"settings",
        "1400000002000000000000000601038080400213ac020300000000000000040000000000000005030280080401"

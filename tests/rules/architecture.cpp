@@ -149,7 +149,8 @@ bool is_class_header(std::string_view path) {
              "include/artillery/replication.hpp", "include/artillery/replication/client_session.hpp",
              "include/artillery/replication/large_values.hpp", "include/artillery/replication/object_operations.hpp",
              "include/artillery/replication/watch.hpp", "include/artillery/replication/quorum_authority.hpp",
-             "include/artillery/node.hpp", "include/artillery/sim/driver.hpp"});
+             "include/artillery/replication/replicated_log.hpp", "include/artillery/node.hpp",
+             "include/artillery/sim/driver.hpp"});
 }
 
 bool may_include_asio(std::string_view path) {

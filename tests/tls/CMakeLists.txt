@@ -27,7 +27,7 @@ add_test(NAME "tls: a program exits while another thread makes connections" COMM
 set_tests_properties("tls: a program exits while another thread makes connections" PROPERTIES TIMEOUT 60)
 
 artillery_test(encrypted_streams_tests
-  SOURCES certificates_test.cpp modules_test.cpp roles_test.cpp
+  SOURCES certificates_test.cpp modules_test.cpp roles_test.cpp replicated_log_test.cpp
   LINKS node tls replication membership net base
   LABELS tsan WAITS)
 

@@ -42,7 +42,7 @@ artillery_world(chain
     history/session_checks.cpp ${adapters}/plain_authority.cpp ${adapters}/simulated_authority.cpp
     history/version_witness.cpp views/view_checks.cpp views/view_forcing.cpp views/view_histories.cpp
     views/staged_faults.cpp views/view_rest.cpp views/view_swarm.cpp views/view_world.cpp authority/voted_authority.cpp
-    views/view_users.cpp history/lifetime_checks.cpp history/objects_history.cpp
+    views/view_users.cpp history/lifetime_checks.cpp history/objects_history.cpp ${adapters}/simulated_files.cpp
     history/objects_model.cpp history/watch_checks.cpp objects/objects_calls.cpp objects/objects_load.cpp
     objects/objects_swarm.cpp objects/objects_watchers.cpp objects/objects_world.cpp objects/piece_checks.cpp
   LINKS artillery_sim artillery_sim_register artillery_replication)
@@ -53,6 +53,7 @@ artillery_world(nodes
     nodes/node_operator.cpp nodes/node_process.cpp nodes/node_world.cpp nodes/node_year.cpp nodes/quorum_program.cpp
     nodes/slow_machines.cpp
     nodes/simulated_modules.cpp
+    log/log_checks.cpp log/log_process.cpp log/log_users.cpp log/log_workers.cpp log/log_year.cpp
   LINKS artillery_node artillery_sim_chain artillery_sim_discovery artillery_sim_membership)
 
 artillery_world(explore

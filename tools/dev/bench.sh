@@ -36,6 +36,7 @@ command_bench() {
     for name in "${names[@]}"; do
       case "$name" in
         membership) need "$packages_peers" ;;
+        state_machine) need "$packages_raft" ;;
         discovery)
           need "$packages_namespaces"
           need_avahi || fail "Avahi and python-zeroconf are missing; see above"
@@ -49,7 +50,7 @@ command_bench() {
   for name in "${names[@]}"; do
     if [[ -e "bench/$name.py" ]]; then
       need "$packages_clusters"
-      targets+=(artillery)
+      if has_target release "bench_$name"; then targets+=("bench_$name"); else targets+=(artillery); fi
     else
       has_target release "bench_$name" || wrong_use "there is no benchmark '$name'; there are: $(bench_names)"
       targets+=("bench_$name")

@@ -4,7 +4,7 @@
 # Packages of Debian and Ubuntu. Of the names in "a|b", the first one that the system offers is installed.
 packages_demo="g++ cmake ninja-build ccache libasio-dev libcereal-dev libcli11-dev nlohmann-json3-dev"
 packages_test="$packages_demo mold pkgconf libcatch2-dev|catch2 libssl-dev libcpp-httplib-dev liburing-dev liblmdb-dev"
-packages_test+=" librocksdb-dev libtorrent-rasterbar-dev python3 iproute2"
+packages_test+=" libsqlite3-dev librocksdb-dev libtorrent-rasterbar-dev python3 iproute2"
 packages_bench="$packages_test libbenchmark-dev"
 packages_clang="clang-19 libclang-rt-19-dev"
 packages_aarch64="g++-aarch64-linux-gnu qemu-user"
@@ -16,6 +16,7 @@ packages_namespaces="iproute2 iptables nftables dnsmasq-base procps"
 packages_clusters="python3 iproute2 strace"
 packages_mdns="libavahi-client3 libavahi-core7 libdaemon0 dbus-daemon python3-zeroconf"
 packages_redis="libatomic1 libjemalloc2 liblzf1 libssl3t64|libssl3 libsystemd0"
+packages_raft="libraft-dev libuv1-dev"
 packages_pip="python3-pip python3-setuptools python3-wheel"
 packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml"
@@ -226,6 +227,6 @@ command_setup() {
   need_toolchain bench
   need "$packages_clang" "$packages_format" "$packages_tidy" "$packages_script_lint" "$packages_plot" "$packages_peers" \
     "$packages_pip" "$packages_pages" "$packages_site" "$packages_debian" "$packages_clean_root" "$packages_browser" \
-    "$packages_mdns" "$packages_redis" "$packages_aarch64"
+    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_aarch64"
   say "dev: everything is installed"
 }

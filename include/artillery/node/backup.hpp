@@ -41,8 +41,9 @@ struct directory_backup {
 /// while the file is written. An exception from it cancels the backup, and removes the incomplete file.
 /// Errors: `errc::directory_in_use`; `std::errc::no_such_file_or_directory` (there is no log, or it has no complete
 /// data); `errc::damaged_data`; `errc::newer_format`; `errc::foreign_data` (the objects are in an engine, or the files
-/// are of different logs); `errc::invalid_argument` (the directory has two logs, or contains `path`); those of
-/// `replication::backup_file`; or a system error.
+/// are of different logs); `errc::machine_failed` (the files lack a part of the replicated log);
+/// `errc::invalid_argument` (the directory has two logs, or contains `path`); those of `replication::backup_file`; or a
+/// system error.
 [[nodiscard]] directory_backup back_up_directory(const std::string& directory, const std::string& path,
                                                  const replication::backup_progress& on_progress = {});
 /// Overload that passes the content of the file to `to`, piece by piece, on the calling thread. An error of `to` ends

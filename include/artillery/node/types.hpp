@@ -72,6 +72,7 @@ struct node_config {
   /// Another reserved topic that applications may use for queries. Each node that holds a copy of the chain's data,
   /// even an old one, answers with "<commit> <last>": the sequence numbers of its newest committed record and of its
   /// newest record. If the chain is lost, use the answers to find the most complete copy.
+  /// If the chain has a replicated log, a third word follows: the name of `replica_status::machine`.
   static constexpr std::string_view copy_topic = "artillery.copy";
 
   // --- identity ---
@@ -318,8 +319,8 @@ public:
   force_options() noexcept {}
 
   /// If `value` is true, the new chain may begin with any complete copy that this node has: also with one that a later
-  /// view has dropped, or at a node that does not vote. All writes that this copy lacks are lost. By default, the call
-  /// refuses such a copy.
+  /// view has dropped, or at a node that does not vote or has no complete machine. All writes that this copy lacks are
+  /// lost. By default, the call refuses such a copy.
   force_options& older_copy(bool value) noexcept {
     older_copy_ = value;
     return *this;
@@ -427,6 +428,7 @@ struct replica_figures {
   bool is_disk_blocked = false;  ///< its disk is full, hangs or has failed
   duration delay{};              ///< the largest `replication::peer_delay` that another node reports for it
   bool is_lagging = false;       ///< another node reports it as slow
+  std::optional<replication::machine_state> machine{};  ///< its `replica_status::machine`
 
   [[nodiscard]] bool is_slow() const noexcept { return is_lagging || disk.is_slow; }
 };

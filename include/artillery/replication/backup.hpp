@@ -25,7 +25,9 @@ struct backup_info {
   version last;
   /// Number of objects. An estimate if objects were written or erased during the backup, or are in an `engine`.
   std::uint64_t objects = 0;
-  std::uint64_t bytes = 0;  ///< size of the file
+  std::uint64_t bytes = 0;      ///< size of the file
+  std::uint64_t log_index = 0;  ///< newest entry of the `replicated_log`; 0: the chain has none
+  std::string problem;          ///< if the backup has failed because of that log: cause and remedy
 
   // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
   backup_info() = default;
@@ -110,7 +112,8 @@ namespace artillery::replication {
 /// Signature: void(std::error_code, backup_info).
 /// Errors: `errc::not_serving` (this replica is not in the chain, is cut off from it, or was dropped meanwhile: ask
 /// another one), `errc::already_running` (this replica already makes a backup), `errc::would_overflow` (the chain was
-/// written faster than `to` took the pieces), `errc::store_failed`, `errc::not_running`, or the error that `to`
+/// written faster than `to` took the pieces), `errc::machine_failed` (this node has no complete copy of the chain's
+/// `replicated_log`: see `backup_info::problem`), `errc::store_failed`, `errc::not_running`, or the error that `to`
 /// returned. Cancellation: all types.
 template <class Token>
 auto async_back_up(const replica& from, backup_sink to, Token&& token) {

@@ -21,6 +21,7 @@
 #include "artillery/node_id.hpp"
 #include "artillery/replication/command.hpp"
 #include "artillery/replication/figures.hpp"
+#include "artillery/replication/log_types.hpp"
 #include "artillery/replication/routing.hpp"
 #include "artillery/replication/view.hpp"
 
@@ -606,6 +607,9 @@ struct replica_status {
   std::vector<peer_delay> delays = {};
   /// When the newest granted renewal of this epoch was requested; `time_point::min()` if there is none.
   time_point lease_requested_at = time_point::min();
+  /// Set if this replica's data has a replicated log: `absent`, `catching_up` or `complete`. Only a node that is
+  /// `complete` counts as a copy. A machine that has stalled or failed shows as `catching_up`.
+  std::optional<machine_state> machine = {};
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
   /// moment, so use this time to judge whether the authority answers. It gives no right to read.

@@ -5,6 +5,7 @@
 
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/log_copies.hpp"
 #include "node/keys_tag.hpp"
 #include "node/node_names.hpp"
 
@@ -28,7 +29,7 @@ std::string last_resort(const node_step& step) {
   return condition +
          ", run `artillery chain repair --force` here (in a program: node::async_force_chain): a new chain then begins "
          "with the data " +
-         (step.settings.stores_objects ? "on this node's disk" : "of this node");
+         (step.settings.stores_objects ? "on this node's disk" : "of this node") + advise_on_log(step.facts.replica);
 }
 
 /// Returns how much of its copy a learner has, as known by the tail that sends it.
@@ -165,7 +166,7 @@ std::string explain_lost_data(const lost_copies& lost, const replication::view& 
     text += ". The copy at this node is of a later chain, so run the command at another node";
   else if (here.role == replication::role::none && here.last > 0)
     text += ". This node kept an older copy: the command continues with that copy if it is run at this node";
-  return text;
+  return text + advise_on_log(here);
 }
 
 std::string explain_overtaken_force(const std::string& former_vote) {

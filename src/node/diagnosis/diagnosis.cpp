@@ -6,6 +6,7 @@
 #include "node/chain_role.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_health.hpp"
+#include "node/diagnosis/log_copies.hpp"
 
 namespace artillery::detail {
 
@@ -96,7 +97,8 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   if (!started_at_) started_at_ = step.now;
   const bool counts_unseen = step.has_reached(*started_at_ + wait_logged_after);
   const bool lacks_copy = !step.facts.replica.has_copy && !step.is_chain_replica();
-  const std::string missing = explain_lost_majority(chain, step.lives, counts_unseen, lacks_copy);
+  std::string missing = explain_lost_majority(chain, step.lives, counts_unseen, lacks_copy);
+  if (!missing.empty()) missing += advise_on_log(step.facts.replica);
   if (missing == lost_majority_) return;
   // Membership forgets failed members after a while. They are missing all the same.
   if (missing.empty() && bootstrap.chain() && !has_majority(chain, step.lives)) return;

@@ -30,6 +30,16 @@ public:
     constexpr std::uint64_t one_day = 86'400'000'000;
     return std::chrono::microseconds{number(one_day)};
   }
+  /// This word is optional.
+  std::optional<replication::machine_state> machine() {
+    using state = replication::machine_state;
+    for (const state each : {state::absent, state::catching_up, state::complete}) {
+      if (rest_.substr(0, rest_.find(' ')) != replication::to_string(each)) continue;
+      next();
+      return each;
+    }
+    return std::nullopt;
+  }
   node_id node() {
     const auto id = parse_node_id(next());
     if (!id) is_valid_ = false;
@@ -50,7 +60,7 @@ private:
 }  // namespace
 
 replica_answer replica_answer_of(const replication::replica_status& here) {
-  return {here.last, here.stored, here.disk, !here.disk_remark.empty(), here.delays};
+  return {here.last, here.stored, here.disk, !here.disk_remark.empty(), here.delays, here.machine};
 }
 
 std::string to_string(const replica_answer& answer) {
@@ -61,12 +71,14 @@ std::string to_string(const replica_answer& answer) {
                      flag(answer.disk.is_stalled) + flag(answer.is_disk_blocked);
   for (const replication::peer_delay& each : answer.delays)
     text += ' ' + artillery::to_string(each.id.node) + micros(each.delay) + flag(each.is_slow);
-  return text;
+  return answer.machine ? std::string{replication::to_string(*answer.machine)} + ' ' + text : text;
 }
 
 std::optional<replica_answer> parse_replica_answer(std::string_view text) {
   answer_words in{text};
+  const auto machine = in.machine();
   replica_answer answer{in.number(), in.number(), {in.number(), in.time(), in.flag(), in.flag()}, in.flag()};
+  answer.machine = machine;
   while (in.has_more()) answer.delays.push_back({{in.node(), 0}, in.time(), in.flag()});
   if (!in.is_valid()) return std::nullopt;
   return answer;

@@ -20,6 +20,7 @@ struct replica_answer {
   replication::disk_figures disk{};
   bool is_disk_blocked = false;
   std::vector<replication::peer_delay> delays{};  ///< the text has no incarnations
+  std::optional<replication::machine_state> machine{};
 };
 
 [[nodiscard]] replica_answer replica_answer_of(const replication::replica_status& here);

@@ -35,6 +35,7 @@ void fill_survey_rows(std::vector<replica_figures>& rows, const std::map<node_id
     const replica_answer& answer = found->second;
     row.has_answered = true;
     row.disk = answer.disk;
+    row.machine = answer.machine;
     row.is_disk_blocked = answer.is_disk_blocked;
     // The head comes first. A node outside the chain may hold records that the chain never had.
     if (row.role != replication::role::none) newest = std::max(newest, answer.last);

@@ -9,6 +9,7 @@
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/diagnosis/write_remark.hpp"
 #include "node/node_names.hpp"
@@ -217,6 +218,10 @@ node_status status_of(const node_settings& settings, const node_report& report, 
   else
     status.stop_remark = why_not_to_stop(chain, settings.expect, lives);
   add_nodes_without_storage(status, lives);
+  for (std::string& each : explain_incomplete_machines(status, lives)) {
+    if (status.stop_remark.empty()) status.stop_remark = each;
+    status.warnings.push_back(std::move(each));
+  }
   status.vote_remark = explain_votes_without_directory(chain, lives);
   const auto client = report.is_serving ? std::optional{facts.client} : std::nullopt;
   status.write_remark = why_no_writes({status, chain, client, facts.now}, lives);

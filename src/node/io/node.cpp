@@ -12,6 +12,7 @@
 #include "node/module_configs.hpp"
 #include "node/procedures/key_changes.hpp"
 #include "replication/io/embedding.hpp"
+#include "replication/machines/io/log_host.hpp"
 
 namespace artillery {
 
@@ -40,6 +41,13 @@ bool is_valid_call(const bytes& key, const call_options& options) noexcept {
 cluster_keys& needed_keys(const node_config& config) {
   if (!config.keys) throw key_error{"this node has no keys that could change: set `node_config::keys` at all nodes"};
   return *config.keys;
+}
+
+replication::log_host host_of_node(const detail::node_modules& modules) {
+  std::string problem = "a replicated_log needs a node with a replica: set `node_config::expect` to at least 1";
+  if (!modules.role_warning.empty()) problem = "a replicated_log needs a node with a replica: " + modules.role_warning;
+  if (!modules.problem.empty()) problem = "the node's configuration is invalid: " + modules.problem;
+  return {modules.executor, modules.config.log, modules.replica.get(), modules.calls, std::move(problem)};
 }
 
 }  // namespace
@@ -216,6 +224,16 @@ void node::start_write(detail::node_impl& impl, replication::write what, call_op
   modules.calls->write(std::move(what), options, std::move(done));
 }
 
+void node::start_engine_barrier(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done) {
+  if (impl.modules().replica == nullptr) return done(errc::invalid_configuration);
+  impl.modules().replica->async_engine_barrier(timeout, forwarding(std::move(done)));
+}
+
+bool node::try_engine_barrier() const {
+  const auto& replica = impl_->modules().replica;
+  return replica != nullptr && replica->try_engine_barrier();
+}
+
 void node::start_backup(detail::node_impl& impl, replication::backup_sink to,
                         completion<replication::backup_signature> done) {
   if (impl.modules().replica == nullptr) return done(errc::not_serving, {});
@@ -227,6 +245,12 @@ void node::start_backup_file(detail::node_impl& impl, std::string path,
   if (impl.modules().replica == nullptr) return done(errc::not_serving, {});
   replication::async_back_up(*impl.modules().replica, std::move(path), forwarding(std::move(done)));
 }
+
+replication::replicated_log::replicated_log(node& at, state_machine& machine, log_config config)
+    : driver_{make_log_driver(host_of_node(at.impl_->modules()), &machine, config)} {}
+
+replication::replicated_log::replicated_log(node& at, log_config config)
+    : driver_{make_log_driver(host_of_node(at.impl_->modules()), nullptr, config)} {}
 
 // --- the chain ---
 

@@ -127,6 +127,7 @@ void node_impl::stop(std::error_code why) {
   modules_.calls->close(errc::not_running);
   set_remark("not running");
   const std::error_code end = why ? why : make_error_code(asio::error::operation_aborted);
+  if (modules_.replica != nullptr) replication::embedding::end_log(*modules_.replica, end);
   events_.close(end);
   plain_calls_.close(end);
   force_calls_.close(errc::not_running);

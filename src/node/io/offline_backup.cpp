@@ -72,6 +72,7 @@ directory_backup back_up_directory(const std::string& directory,
   result.committed = log.committed();
   result.error = log.back_up(to, result.info);
   if (result.error) result.explanation = "the backup cannot be written: " + result.error.message();
+  if (!result.info.problem.empty()) result.explanation = result.info.problem;
   return result;
 }
 

@@ -53,7 +53,12 @@ std::error_code move_files(const std::string& from, const std::string& to) {
   for (fs::directory_iterator each{from, error}; !error && each != fs::directory_iterator{}; each.increment(error))
     files.push_back(each->path());
   for (const fs::path& each : files) {
-    if (!error) fs::rename(each, fs::path{to} / each.filename(), error);
+    const fs::path target = fs::path{to} / each.filename();
+    if (!error && fs::is_directory(each, error)) {
+      error = move_files(each, target);
+    } else if (!error) {
+      fs::rename(each, target, error);
+    }
   }
   if (!error) error = net::sync_file(to);
   if (!error) fs::remove(from, error);

@@ -4,10 +4,16 @@
 #include <charconv>
 #include <utility>
 
+#include "node/diagnosis/log_copies.hpp"
+
 namespace artillery::detail {
 
 bytes chain_answers::answer_of(std::uint64_t epoch) {
   return bytes{std::to_string(epoch)};
+}
+
+bytes chain_answers::answer_without_log(replication::machine_state state) {
+  return bytes{std::string{state == replication::machine_state::absent ? "00" : "000"}};
 }
 
 chain_answers::chain_answers(replication::view chain, const node_id& own) : chain_{std::move(chain)}, own_{own} {}
@@ -28,6 +34,9 @@ void chain_answers::take(const node_id& from, std::string_view answer) {
   const auto [rest, error] = std::from_chars(answer.data(), answer.data() + answer.size(), epoch);
   const bool is_number = error == std::errc{} && rest == answer.data() + answer.size();
   epochs_[from] = is_number ? std::optional{epoch} : std::nullopt;
+  for (const auto state : {replication::machine_state::absent, replication::machine_state::catching_up}) {
+    if (answer == answer_without_log(state).text()) without_log_[from] = state;
+  }
 }
 
 std::string chain_answers::why_not_to_stop(std::size_t wanted, const chain_lives& lives) const {
@@ -39,6 +48,7 @@ std::string chain_answers::why_not_to_stop(std::size_t wanted, const chain_lives
       silent.push_back(each);
       continue;
     }
+    if (without_log_.contains(each)) return explain_incomplete_machine(lives.name_of(each), without_log_.at(each));
     if (!answer->second) continue;
     if (*answer->second > chain_.epoch) return "the chain is changing";
     const auto is_it = [&](const replication::member& one) { return one.id.node == each; };

@@ -22,6 +22,8 @@ public:
   static constexpr std::string_view question = "epoch";
   /// Returns the answer of a node: the epoch of the view in which it has a complete copy; 0 if it has none.
   [[nodiscard]] static bytes answer_of(std::uint64_t epoch);
+  /// Returns the answer of a replica that is no copy of the replicated log. Older releases read it as 0.
+  [[nodiscard]] static bytes answer_without_log(replication::machine_state state);
 
   /// `own` is the node that asks.
   chain_answers(replication::view chain, const node_id& own);
@@ -38,6 +40,7 @@ private:
   node_id own_;
   /// No value: the node runs an older version, whose answer only shows that it is present.
   std::map<node_id, std::optional<std::uint64_t>> epochs_;
+  std::map<node_id, replication::machine_state> without_log_;
 };
 
 }  // namespace artillery::detail

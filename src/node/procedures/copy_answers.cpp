@@ -20,7 +20,8 @@ std::string copy_answers::answer_of(const replication::replica_status& here) {
   if (!here.disk_remark.empty()) return std::string{is_unknown};
   const bool is_serving = here.role != replication::role::none && here.role != replication::role::learner;
   if (here.last == 0 && !is_serving) return no_copy_in(here.view.epoch);
-  return std::to_string(here.commit) + ' ' + std::to_string(here.last);
+  return std::to_string(here.commit) + ' ' + std::to_string(here.last) +
+         (here.machine ? ' ' + std::string{replication::to_string(*here.machine)} : "");
 }
 
 copy_answers::copy_answers(const replication::view& chain, const chain_lives& lives) : epoch_{chain.epoch} {

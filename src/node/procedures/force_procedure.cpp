@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include "node/diagnosis/advice.hpp"
+#include "node/diagnosis/log_copies.hpp"
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
 #include "replication/views/epoch_layout.hpp"
@@ -61,6 +63,10 @@ void force_procedure::ask_register(node_step& step) {
   if (here.lease_requested_at > attempt_->begun_at) return end(errc::has_quorum, step);
   if (!step.has_reached(std::max(here.confirmed_until(), started_at_ + others_answer_within))) return;
   if (may_lack_key(attempt_->call, step)) return end(errc::unknown_key, step);
+  if (is_incomplete(here.machine) && !attempt_->call.accepts_older_copy) {
+    step.log(log_level::error, std::string{force_needs_log_advice});
+    return end(errc::machine_failed, step);
+  }
   constexpr ticket reply{ticket::owner::force};
   const endpoint voter_at = step.published(step.facts.voter_at);
   attempt_->has_asked = true;
@@ -95,6 +101,7 @@ force_procedure::progress force_procedure::finish(node_step& step) {
     return progress::none;
   }
   step.log(log_level::warning, "this node alone now forms the chain that replaces the lost one");
+  if (is_incomplete(here.machine)) step.log(log_level::error, std::string{forced_without_log_notice});
   end({}, step, forced_chain{reply.view, reply.path});
   return progress::has_chain;
 }

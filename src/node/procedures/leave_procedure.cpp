@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/diagnosis/advice.hpp"
+#include "node/diagnosis/log_copies.hpp"
 #include "replication/deadline.hpp"
 
 namespace artillery::detail {
@@ -53,6 +54,10 @@ void leave_procedure::on_reply(const node_reply& reply) {
     request_->decision.answered_by(request_->notified[static_cast<std::size_t>(place - 1)]);
 }
 
+void leave_procedure::on_census(const node_reply& reply) {
+  if (request_ && !going_ && reply.of.number == request_->calls.front()) request_->census.on_reply(reply);
+}
+
 void leave_procedure::update(node_step& step) {
   if (request_ && !going_) request_->is_forced ? go(step) : decide(step);
   if (!going_) return;
@@ -89,20 +94,49 @@ departure_facts leave_procedure::facts_of(const node_step& step) const {
 
 void leave_procedure::decide(node_step& step) {
   const departure_facts facts = facts_of(step);
+  const std::vector<node_id> heirs = find_log_heirs(facts, step);
+  const auto keeps_log = [this](const node_id& who) { return request_->census.keeps_log(who); };
+  if (!heirs.empty() && std::ranges::none_of(heirs, keeps_log)) return wait_for_log(heirs, step);
+
   departure& decision = request_->decision;
   const bool had_asked = decision.has_asked();
   const departure::step next = decision.next(facts, step.now);
   if (next == departure::step::go) {
     if (facts.has_copy && facts.replicas.empty() && step.facts.replica.last > 0)
       step.log(log_level::warning, std::string{last_copy_leaves_notice});
+    if (request_->has_log && heirs.empty()) step.log(log_level::warning, std::string{last_log_leaves_notice});
     return go(step);
   }
   if (next == departure::step::ask) ask_to_be_dropped(facts.replicas, step);
   if (had_asked && !decision.has_asked()) step.act(action::cancel_retire{});  // the others are gone or leave, too
   if (step.has_reached(request_->until) && facts.replicas.empty()) return abort_leave(step);
-  report_wait(facts, step);
+  report_wait(explain_wait_to_leave(facts, step), facts.replicas.empty(), step);
   step.wake_at(step.now + progress_interval);
   if (const auto deadline = decision.next_deadline()) step.wake_at(*deadline);
+}
+
+/// If this node has a copy of the replicated log, returns the nodes that will continue the chain.
+std::vector<node_id> leave_procedure::find_log_heirs(const departure_facts& facts, node_step& step) {
+  if (step.settings.has_register() && step.facts.replica.machine == replication::machine_state::complete)
+    request_->has_log = true;
+  if (!request_->has_log) return {};
+  std::set<node_id> all{facts.newcomers.begin(), facts.newcomers.end()};
+  for (const replication::member& each : step.newest_view().replicas) all.insert(each.id.node);
+  std::vector<node_id> heirs{all.begin(), all.end()};
+  std::erase_if(heirs, [&](const node_id& who) { return step.lives.is_own(who) || !step.lives.is_present(who); });
+  request_->census.poll(heirs, {ticket::owner::census, request_->calls.front()}, step);
+  std::erase_if(heirs,
+                [&](const node_id& who) { return others_leaving_.contains(who) || request_->census.is_leaving(who); });
+  return heirs;
+}
+
+void leave_procedure::wait_for_log(const std::vector<node_id>& heirs, node_step& step) {
+  if (std::exchange(request_->decision, {}).has_asked()) step.act(action::cancel_retire{});
+  if (!request_->census.has_reply()) return;
+  report_wait("waiting until another node has a complete copy of the replicated log: see the status of the log at " +
+                  step.lives.names_of(heirs),
+              true, step);
+  if (step.has_reached(request_->until)) abort_leave(step);
 }
 
 void leave_procedure::ask_to_be_dropped(const std::vector<node_id>& replicas, node_step& step) {
@@ -116,10 +150,10 @@ void leave_procedure::ask_to_be_dropped(const std::vector<node_id>& replicas, no
   }
 }
 
-void leave_procedure::report_wait(const departure_facts& facts, node_step& step) {
+void leave_procedure::report_wait(std::string text, bool is_logged, node_step& step) {
   const bool is_news = request_->remark.empty() || step.now >= request_->logged_at + remark_interval;
-  request_->remark = explain_wait_to_leave(facts, step);
-  if (!is_news || !facts.replicas.empty()) return;
+  request_->remark = std::move(text);
+  if (!is_news || !is_logged) return;
   request_->logged_at = step.now;
   step.log(log_level::warning, "leaving: " + request_->remark);
 }

@@ -8,6 +8,7 @@
 
 #include "node/node_step.hpp"
 #include "node/procedures/departure.hpp"
+#include "node/procedures/machine_census.hpp"
 
 namespace artillery::detail {
 
@@ -25,8 +26,10 @@ public:
   /// The chain has dropped the replica here, which notifies the tail of this now.
   void on_replica_removed(time_point now);
   void on_reply(const node_reply& reply);
+  void on_census(const node_reply& reply);
   void update(node_step& step);
 
+  [[nodiscard]] bool is_requested() const noexcept { return request_.has_value(); }
   /// Whether the node leaves now, and no longer waits for others.
   [[nodiscard]] bool is_going() const noexcept { return going_.has_value(); }
   /// Returns what the node waits for; empty if it does not wait.
@@ -40,6 +43,8 @@ private:
     time_point until{};  ///< if it cannot leave by then, it stays
     bool is_forced = false;
     departure decision;
+    bool has_log = false;  ///< the machine was complete; it may stall while others fetch its snapshot
+    machine_census census;
     std::vector<node_id> notified;
     std::string remark;
     time_point logged_at{};
@@ -52,8 +57,10 @@ private:
 
   [[nodiscard]] departure_facts facts_of(const node_step& step) const;
   void decide(node_step& step);
+  [[nodiscard]] std::vector<node_id> find_log_heirs(const departure_facts& facts, node_step& step);
+  void wait_for_log(const std::vector<node_id>& heirs, node_step& step);
   void ask_to_be_dropped(const std::vector<node_id>& replicas, node_step& step);
-  void report_wait(const departure_facts& facts, node_step& step);
+  void report_wait(std::string text, bool is_logged, node_step& step);
   void abort_leave(node_step& step);
   void go(node_step& step);
   void complete(std::error_code error, node_step& step);

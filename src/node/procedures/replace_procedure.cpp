@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
+#include "node/diagnosis/log_copies.hpp"
 #include "replication/deadline.hpp"
 
 namespace artillery::detail {
@@ -35,6 +37,12 @@ void replace_procedure::on_reply(const node_reply& reply) {
   }
 }
 
+void replace_procedure::on_census(const node_reply& reply) {
+  for (replacement& each : replacements_) {
+    if (each.call.call == reply.of.number) each.census.on_reply(reply);
+  }
+}
+
 void replace_procedure::update(node_step& step, bool is_serving) {
   for (replacement& each : replacements_) advance(each, step, is_serving);
   std::erase_if(replacements_, [](const replacement& each) { return each.reached == stage::done; });
@@ -43,7 +51,10 @@ void replace_procedure::update(node_step& step, bool is_serving) {
 void replace_procedure::advance(replacement& one, node_step& step, bool is_serving) {
   if (one.reached == stage::find_voter) {
     if (!step.settings.has_register() || !is_serving) return end(one, errc::not_serving, step);
-    return replace_vote(one, step);
+    if (!may_lose_log(one, step)) return replace_vote(one, step);
+    if (!one.census.has_reply() || !step.has_reached(one.until)) return;
+    step.log(log_level::error, std::string{last_log_stays_advice});
+    return end(one, errc::last_copy, step);
   }
   if (const auto reply = std::exchange(one.reply, std::nullopt)) {
     if (*reply || one.reached == stage::change_replicas) return end(one, *reply, step);
@@ -53,6 +64,21 @@ void replace_procedure::advance(replacement& one, node_step& step, bool is_servi
   // The status of this node should show the new voters when the call ends.
   if (one.reached == stage::adopt_view && (step.newest_view().epoch >= one.epoch || step.has_reached(one.until)))
     replace_copy(one, step);
+}
+
+/// Whether the node that is replaced still runs, and may have the only complete copy of the replicated log.
+bool replace_procedure::may_lose_log(replacement& one, node_step& step) {
+  const node_id& gone = one.call.gone;
+  const auto& own = step.facts.replica.machine;
+  if (!own || gone == one.call.by || !step.lives.is_present(gone)) return false;
+  if (step.lives.is_own(gone) ? is_incomplete(own) : !is_incomplete(own)) return false;
+  std::vector<node_id> asked = step.lives.others();
+  std::erase_if(asked, [&](const node_id& who) {
+    return who != gone && who != one.call.by && !lists_node(step.newest_view().replicas, who);
+  });
+  one.census.poll(asked, {ticket::owner::census, one.call.call}, step);
+  const auto keeps_log = [&](const node_id& who) { return who != gone && one.census.keeps_log(who); };
+  return !one.census.lacks_log(gone) && std::ranges::none_of(asked, keeps_log);
 }
 
 void replace_procedure::replace_vote(replacement& one, node_step& step) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "node/node_step.hpp"
+#include "node/procedures/machine_census.hpp"
 
 namespace artillery::detail {
 
@@ -21,6 +22,7 @@ class replace_procedure {
 public:
   void begin(const replace_call& call, time_point now);
   void on_reply(const node_reply& reply);
+  void on_census(const node_reply& reply);
   void update(node_step& step, bool is_serving);
 
 private:
@@ -31,9 +33,11 @@ private:
     stage reached = stage::find_voter;
     std::uint64_t epoch = 0;  ///< of the view with the new voter
     std::optional<std::error_code> reply{};
+    machine_census census{};
   };
 
   static void advance(replacement& one, node_step& step, bool is_serving);
+  [[nodiscard]] static bool may_lose_log(replacement& one, node_step& step);
   static void replace_vote(replacement& one, node_step& step);
   static void replace_copy(replacement& one, node_step& step);
   static void end(replacement& one, std::error_code error, node_step& step);

@@ -7,6 +7,7 @@
 
 #include "base/assert.hpp"
 #include "base/codec/crc32c.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
 #include "replication/store/store_failure.hpp"
@@ -100,6 +101,7 @@ void ledger::restore(restored& found, const replica_step& step) {
   commit_ = found.base.seq;
   for (session_row& row : found.sessions) sessions_.restore(std::move(row));
   lifetimes_.load(step.objects, step.now);
+  note_reserved(window_bounds_key, step.objects.fetch(window_bounds_key), step.now);
 }
 
 void ledger::restore_records(std::vector<record> next, const replica_step& step) {
@@ -117,6 +119,7 @@ void ledger::clear(const replica_step& step) {
   sessions_.clear();
   dirty_.clear();
   lifetimes_.clear();
+  log_window_.reset();
   step.objects.clear();
   commit_ = 0;
   read_back_ = 0;
@@ -135,7 +138,7 @@ bool ledger::load(checkpoint_part& part, const replica_step& step) {
     } else {
       step.objects.apply_committed(each.key.text(), each.newest);
     }
-    if (is_reserved(each.key.text())) lifetimes_.note(each.key, each.newest, step.now);
+    if (is_reserved(each.key.text())) note_reserved(each.key, each.newest, step.now);
     // The object may include the effect of a record after the checkpoint. So there is no version here for an earlier
     // watermark.
     if (!mutant(mutation::serves_before_checkpoint)) read_back_ = std::max(read_back_, each.newest.version.seq);
@@ -177,6 +180,7 @@ void ledger::describe(replica_status& into) const {
 
 void ledger::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
   into.add(commit_).add(read_back_);
+  if (log_window_) into.add(log_window_->last.log).add(log_window_->first);
   log_.hash(into, now);
   sessions_.hash(into);
   dirty_.hash(into, now);
@@ -203,6 +207,11 @@ bool ledger::is_overtaken(const object& copied, const replica_step& step) const 
   return (step.direct != nullptr ? step.direct->find(key, std::max(loaded_, read_back_)).version
                                  : step.objects.fetch(key).version)
              .seq >= seq;
+}
+
+void ledger::note_reserved(const bytes& key, const stored& written, time_point now) {
+  if (key.text() != window_bounds_key) return lifetimes_.note(key, written, now);
+  log_window_ = written.value ? decode_window_bounds(*written.value) : std::nullopt;
 }
 
 /// Notes the version that each effect replaces. Call this before the record is applied. If the store cannot tell, an
@@ -244,7 +253,7 @@ void ledger::write_effects(record& next, bool commits, const replica_step& step)
       objects.apply(effect.key.text(), version_made_by(effect, next));
     }
     trouble_.is_over();
-    if (is_reserved(effect.key.text())) lifetimes_.note(effect.key, version_made_by(effect, next), step.now);
+    if (is_reserved(effect.key.text())) note_reserved(effect.key, version_made_by(effect, next), step.now);
     if (commits) continue;
     // A learner cannot tell when a record was written. It may have been at any time before.
     constexpr time_point long_ago = time_point{} - consistency::staleness_max / 2;

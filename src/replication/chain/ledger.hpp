@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -30,6 +31,8 @@ public:
   [[nodiscard]] const replication::sessions& sessions() const noexcept { return sessions_; }
   [[nodiscard]] dirty_objects& dirty() noexcept { return dirty_; }
   [[nodiscard]] const replication::lifetimes& lifetimes() const noexcept { return lifetimes_; }
+  /// The newest bounds of the replicated log's window, committed or not. Nothing if the store has none.
+  [[nodiscard]] const std::optional<machines::window_bounds>& log_window() const noexcept { return log_window_; }
   [[nodiscard]] append_buffers& appends() noexcept { return appends_; }
   [[nodiscard]] store_trouble& trouble() noexcept { return trouble_; }
   /// Newest record that is known to be committed. After a restart, an engine shows more than the log does.
@@ -97,6 +100,7 @@ public:
 private:
   [[nodiscard]] bool needs_long_form(const record& next, const replica_step& step) const;
   [[nodiscard]] bool is_overtaken(const object& copied, const replica_step& step) const;
+  void note_reserved(const bytes& key, const stored& written, time_point now);
   void note_former(record& next, const replica_step& step) const;
   void write_effects(record& next, bool commits, const replica_step& step);
   [[nodiscard]] bool apply_directly(object_effect& effect, const version& as, bool commits, direct_store& to);
@@ -107,6 +111,7 @@ private:
   replication::sessions sessions_;
   dirty_objects dirty_;
   replication::lifetimes lifetimes_;
+  std::optional<machines::window_bounds> log_window_;
   append_buffers appends_;
   store_trouble trouble_;
   bool is_whole_ = true;

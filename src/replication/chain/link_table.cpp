@@ -26,8 +26,7 @@ void link_table::begin_epoch(const replica_step& step) {
 
 void link_table::connect(outgoing_link& link, const replica_step& step) {
   ++step.counters.links_opened;
-  link.connect(next_stream_, step.now, step.out);
-  next_stream_ += 2;
+  link.connect(take_stream_number(), step.now, step.out);
 }
 
 void link_table::send_hello(outgoing_link& link, bool may_join, const replica_step& step) {

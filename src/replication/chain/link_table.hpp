@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/state_hash.hpp"
@@ -40,6 +41,7 @@ public:
   [[nodiscard]] outgoing_link link_to(const member& other) const { return {other.at, pause_, silence_max_}; }
   /// Opens the links that this replica has in a new view.
   void begin_epoch(const replica_step& step);
+  [[nodiscard]] std::uint64_t take_stream_number() noexcept { return std::exchange(next_stream_, next_stream_ + 2); }
   void connect(outgoing_link& link, const replica_step& step);
   /// Unless `may_join` is set, the hello has no address, so that no tail admits this node.
   void send_hello(outgoing_link& link, bool may_join, const replica_step& step);

@@ -125,10 +125,13 @@ struct ungreeted_link {
   return who.node.is_none() || who.node == node;
 }
 
+[[nodiscard]] inline bool may_be_replica(const certified_peer& who, const node_id& node) noexcept {
+  return (who.role == certified_role::any || who.role == certified_role::replica) && may_be(who, node);
+}
+
 /// Whether the certificate of a peer allows the role that its hello names.
 [[nodiscard]] inline bool allows(const certified_peer& who, const hello& peer) noexcept {
-  const bool is_replica = who.role == certified_role::any || who.role == certified_role::replica;
-  return peer.role == link_role::client || (is_replica && may_be(who, peer.from.node));
+  return (peer.role == link_role::client && !peer.is_caller()) || may_be_replica(who, peer.from.node);
 }
 
 /// How often the receiver of a long frame sends a sign of life by itself. The sender receives nothing else meanwhile.

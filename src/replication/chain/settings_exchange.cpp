@@ -33,15 +33,17 @@ void settings_exchange::begin_epoch() noexcept {
 
 rear_report settings_exchange::limits(const learner_feeds& feeds, const placement& place) const noexcept {
   rear_report least{{value_size_max_, place.self()}, disks_from_here(place), effects_max, own_space_};
-  const auto include = [&least](const value_limit& takes, std::uint64_t effects) {
+  const auto include = [&least](const value_limit& takes, std::uint64_t effects, const node_id& who) {
+    if (effects != 0 && effects < least.effects_max) least.older = who;
     least.takes = smaller_of(least.takes, takes);
     least.effects_max = std::min<std::uint64_t>(least.effects_max, effects);
   };
   if (place.has_successor()) {
-    include(behind_.takes, behind_.effects_max);
+    // An older release names no node.
+    include(behind_.takes, behind_.effects_max, behind_.older.is_none() ? place.successor().id.node : behind_.older);
     least.space.include(behind_.space);
   } else {
-    for (const learner_feed& feed : feeds) include(feed.takes, effects_of_version(feed.version));
+    for (const learner_feed& feed : feeds) include(feed.takes, effects_of_version(feed.version), feed.id.node);
   }
   return least;
 }
@@ -70,7 +72,8 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
                                   .disks = least.disks,
                                   .effects_max = least.effects_max,
                                   .tags = std::move(tags),
-                                  .space = speaks >= stream_version_with_space ? least.space : space_report{}});
+                                  .space = speaks >= stream_version_with_space ? least.space : space_report{},
+                                  .older = speaks >= stream_version_with_log ? least.older : node_id{}});
 }
 
 void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
@@ -96,7 +99,7 @@ void settings_exchange::receive(const connection& from, const peer_settings& ans
                                 learner_feeds& feeds, const replica_step& step) {
   if (from.outgoing()) {
     const bool is_successor = step.place.has_successor() && from.number == links.successor().number();
-    if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max, answer.space};
+    if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max, answer.space, answer.older};
     return compare(answer, is_successor ? step.place.successor().id : step.place.tail().id, step);
   }
   const accepted_link* const peer = links.find(from.number);

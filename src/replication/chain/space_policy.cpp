@@ -16,11 +16,11 @@ namespace {
 
 constexpr duration measuring_interval = std::chrono::seconds{1};
 
-/// Sessions and the chain's clock do not count: erasing and holding a lock need them.
+/// Sessions, the clock and the log's bounds do not count: erasing, holding a lock and trimming need them.
 bool adds_data(const object_effect& effect) noexcept {
   if (effect.what != object_effect::kind::put) return false;
   const std::string_view key = effect.key.text();
-  return !is_reserved(key) || key.substr(reserved_prefix.size()).starts_with(static_cast<char>(reserved_kind::piece));
+  return !is_reserved(key) || is_reserved(key, reserved_kind::piece) || is_reserved(key, reserved_kind::batch);
 }
 
 /// Whether so many replicas have ample space that the chain can go on without the full ones.

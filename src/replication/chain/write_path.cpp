@@ -12,6 +12,7 @@
 #include "replication/chain/space_policy.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/evaluation.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
 #include "replication/wire/record_limits.hpp"
 
@@ -185,7 +186,12 @@ reply_status record_plan(const write_request& request, record& next, const write
   // Do not run a command while no record is taken at all.
   if (!window_takes(next, step)) return reply_status::busy;
   const head_state state = newest_state(step);
-  evaluate_plan(*plan, state, step.data.appends(), step.random, next);
+  if (step.limits.effects_max < effects_max && is_log_append(request.value)) {
+    if (step.limits.effects_max == 0) return reply_status::busy;  // not all replicas have reported yet
+    refuse_plan(objection_to_release(step.limits.older), next);
+  } else {
+    evaluate_plan(*plan, state, step.data.appends(), step.random, next);
+  }
   if (std::string text = objection_of_older(state.effects_max, state.value_size_max, next); !text.empty()) {
     if (step.limits.effects_max == 0) return reply_status::busy;
     refuse_plan({errc::too_large, std::move(text)}, next);

@@ -7,6 +7,7 @@
 #include "base/codec/crc32c.hpp"
 #include "base/codec/wire.hpp"
 #include "base/state_hash.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -108,6 +109,7 @@ void client_core::query(request_id request, const replication::query& asked, con
   op.is_read = true;
   op.is_encoded = true;
   op.is_poll = asked.what == replication::query::kind::changes;
+  op.is_of_log = asked.what == replication::query::kind::log_window;
   op.reached = asked.after;
   op.object = encode_query(asked);
   op.level = level;
@@ -124,6 +126,7 @@ void client_core::execute(request_id request, bytes plan, acknowledgement ack, s
   op.key = request;
   op.is_encoded = true;
   op.ack = ack;
+  op.is_of_log = is_log_append(plan);
   op.checksum = detail::crc32c(plan);
   op.what.value = std::move(plan);
   op.deadline = deadline;
@@ -372,8 +375,8 @@ void client_core::pump_writes(time_point now, client_effects& out) {
   while (requests_.has_queued_writes() && can_write() && session_.window() < writes_at_once()) {
     client_request* const op = requests_.first_write();
     if (op == nullptr) continue;
-    if (op->is_encoded && writer()->stream.version < stream_version_with_plans) {
-      refuse(*op, errc::unsupported_version, out);
+    if (!op->suits(writer()->stream.version)) {
+      refuse_unsupported(*op, writer()->node, out);
       continue;
     }
     if (!op->is_encoded && is_too_large(op->what)) {  // it was queued before the limit was known
@@ -554,9 +557,10 @@ void client_core::refused(client_request& op, reply_status status, const client_
                           client_effects& out) {
   switch (status) {
     case reply_status::invalid:
-      // Release 054ca21f cannot decode a transaction of more than 256 operations.
-      if (!op.is_read && op.is_encoded && !op.has_stray && from.stream.version < stream_version_with_large_records) {
-        refuse(op, errc::unsupported_version, out);
+      // Release 054ca21f cannot decode a transaction of more than 256 operations, nor an append to the log.
+      if (!op.is_read && op.is_encoded && !op.has_stray &&
+          (op.is_of_log || from.stream.version < stream_version_with_large_records)) {
+        refuse_unsupported(op, peers_.has_view() ? view().replicas.front().id.node : from.node, out);
         return pump(now, out);
       }
       [[fallthrough]];
@@ -621,6 +625,13 @@ void client_core::refuse(client_request& op, std::error_code error, client_effec
   finish(request);
   if (is_read) return out.answer(request, error, read_result{});
   out.answer(request, error, write_result{});
+}
+
+void client_core::refuse_unsupported(client_request& op, const node_id& older, client_effects& out) {
+  if (!op.is_of_log) return refuse(op, errc::unsupported_version, out);
+  const request_id request = op.key;
+  finish(request);
+  out.answer_plan(request, {}, encode_outcome({.refusal = objection_to_release(older)}));
 }
 
 void client_core::refuse_writes(std::error_code error, client_effects& out) {

@@ -72,7 +72,7 @@ public:
   void write(request_id request, const replication::write& what, std::optional<time_point> deadline, time_point now,
              client_effects& out, acknowledgement ack = acknowledgement::all);
   /// Like `read` and `write`, for a query and for a plan from `encode_plan`. Both end with `unsupported_version` if
-  /// only replicas of an older release could answer.
+  /// only replicas of an older release could answer. A `log_append` gets that as its outcome, which names the replica.
   void query(request_id request, const replication::query& asked, const consistency& level, const routing& where,
              const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
   void execute(request_id request, bytes plan, acknowledgement ack, std::optional<time_point> deadline, time_point now,
@@ -146,6 +146,7 @@ private:
   void session_gone(client_request& op, time_point now, client_effects& out);
 
   void refuse(client_request& op, std::error_code error, client_effects& out);
+  void refuse_unsupported(client_request& op, const node_id& older, client_effects& out);
   void refuse_writes(std::error_code error, client_effects& out);
   void give_up(client_request& op, client_effects& out);
   void finish(request_id request);

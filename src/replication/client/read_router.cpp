@@ -11,8 +11,7 @@ namespace {
 constexpr duration round_trip_interval = std::chrono::seconds{1};
 
 bool can_answer(const client_peer& which, const client_request& read) noexcept {
-  const bool understands = !read.is_encoded || which.stream.version >= stream_version_with_plans;
-  return which.link.can_send() && !which.node.is_none() && understands;
+  return which.link.can_send() && !which.node.is_none() && read.suits(which.stream.version);
 }
 
 /// Returns the nearest replica with the tag, or else the nearest of all. Those that were not measured yet come last.
@@ -79,8 +78,8 @@ bool read_router::is_unlisted(const client_request& op, const peer_table& peers)
 
 bool read_router::is_unsupported(const client_request& read, const peer_table& peers) noexcept {
   if (!read.is_encoded || !peers.has_view()) return false;
-  const auto is_older = [](const client_peer& each) {
-    return each.link.open() && each.stream.version < stream_version_with_plans;
+  const auto is_older = [&read](const client_peer& each) {
+    return each.link.open() && !read.suits(each.stream.version);
   };
   const auto replicas = peers.replicas();
   if (read.only_head_knows) return is_older(replicas.front());

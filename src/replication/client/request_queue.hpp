@@ -15,6 +15,7 @@
 #include "base/indexed.hpp"
 #include "base/random.hpp"
 #include "base/state_hash.hpp"
+#include "replication/wire/message.hpp"
 
 namespace artillery::replication {
 
@@ -34,6 +35,7 @@ struct client_request {
   bool is_read = false;
   request_phase state = request_phase::queued;
   bool is_encoded = false;   // a query in `object`, or a plan in `what.value`
+  bool is_of_log = false;    // the query or the plan of the replicated log
   bool is_poll = false;      // a query for changes: its answer may take long
   bool has_answers = false;  // of a poll: some have come, and more follow
   version reached;           // of a poll: its position
@@ -56,6 +58,11 @@ struct client_request {
   std::optional<time_point> deadline;
   time_point act_at = time_point::max();
   detail::backoff rest;
+
+  /// Whether a replica that speaks this version can decode the request.
+  [[nodiscard]] bool suits(std::uint8_t speaks) const noexcept {
+    return !is_encoded || speaks >= (is_of_log ? stream_version_with_log : stream_version_with_plans);
+  }
 };
 
 /// A client's unanswered requests: their order, how many are in flight, and their timers. A request is in flight in

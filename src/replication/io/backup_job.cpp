@@ -45,17 +45,49 @@ void backup_job::add(const kept_item& what, const store& objects) {
   out_.add(what);
   if (std::holds_alternative<kept_part>(what)) is_awaited_ = false;
   if (!std::holds_alternative<kept_copied>(what)) return;
-  is_complete_ = true;
   objects_ = objects.size();
+  is_awaited_ = false;
+  stage_ = header_.has_log ? stage::reading_log : stage::complete;
+  if (header_.has_log) return;
+  if (out_.window().is_whole()) return out_.end(objects_);
+  add(machines::refuse_backup("that log began during the backup"));
+}
+
+void backup_job::include_log() {
+  header_.has_log = true;
+  out_ = backup_writer{header_};
+  stage_ = stage::holding;
+}
+
+bool backup_job::request_log_group() noexcept {
+  return !is_copying() && !is_complete() && out_.waiting() < backup_ahead && !std::exchange(is_awaited_, true);
+}
+
+std::optional<machines::backup_window> backup_job::window() const {
+  return is_holding() ? std::nullopt : std::optional{out_.window()};
+}
+
+void backup_job::add(const machines::backup_group& group) {
+  is_awaited_ = false;
+  problem_ = group.problem;
+  if (group.error) return fail(group.error);
+  if (is_holding()) {
+    stage_ = stage::copying;
+    return;
+  }
+  out_.add_log_group(group.content);
+  if (!group.is_last) return;
+  stage_ = stage::complete;
   out_.end(objects_);
 }
 
 std::error_code backup_job::failure() const {
-  return !failure_ && out_.waiting() > waiting_bytes_max_ ? make_error_code(errc::would_overflow) : failure_;
+  return !failure_ && is_copying() && out_.waiting() > waiting_bytes_max_ ? make_error_code(errc::would_overflow)
+                                                                          : failure_;
 }
 
 bool backup_job::request_part() noexcept {
-  return !is_complete_ && out_.waiting() < backup_ahead && !std::exchange(is_awaited_, true);
+  return is_copying() && out_.waiting() < backup_ahead && !std::exchange(is_awaited_, true);
 }
 
 void backup_job::deliver(bytes piece, const asio::any_io_executor& on, callback taken) {
@@ -83,6 +115,8 @@ void backup_job::end(std::error_code why) {
   info.last = out_.last();
   info.objects = objects_;
   info.bytes = out_.written();
+  info.log_index = out_.window().bounds.last.index;
+  info.problem = problem_;
   done_(why, std::move(info));
 }
 

@@ -38,8 +38,17 @@ public:
   [[nodiscard]] std::error_code failure() const;
   /// Returns true once for each part that the core should add.
   [[nodiscard]] bool request_part() noexcept;
-  /// Whether the core has added its last item.
-  [[nodiscard]] bool is_complete() const noexcept { return is_complete_; }
+  /// Whether everything was added.
+  [[nodiscard]] bool is_complete() const noexcept { return stage_ == stage::complete; }
+
+  // With a replicated log: its files are held, then the core adds the items, and then the log adds its groups.
+  void include_log();
+  /// Returns true once for each request to the log, with `window()`.
+  [[nodiscard]] bool request_log_group() noexcept;
+  [[nodiscard]] std::optional<machines::backup_window> window() const;
+  void add(const machines::backup_group& group);
+  [[nodiscard]] bool is_holding() const noexcept { return stage_ == stage::holding; }
+  [[nodiscard]] bool is_copying() const noexcept { return stage_ == stage::copying; }
 
   /// Whether the sink has a piece, or the file is being finished.
   [[nodiscard]] bool is_busy() const noexcept { return is_busy_; }
@@ -53,16 +62,19 @@ public:
   void end(std::error_code why);
 
 private:
-  const backup_header header_;
+  enum class stage : std::uint8_t { holding, copying, reading_log, complete };
+
+  backup_header header_;
   const std::size_t waiting_bytes_max_;
   backup_writer out_;
   backup_sink sink_;
   detail::completion<backup_signature> done_;
   std::shared_ptr<backup_file> file_;  // null: the user's function takes the pieces
   std::uint64_t objects_ = 0;
-  bool is_awaited_ = false;  // the core was asked for more objects
+  bool is_awaited_ = false;  // the core or the log was asked for more
   bool is_busy_ = false;
-  bool is_complete_ = false;
+  stage stage_ = stage::copying;
+  std::string problem_;
   std::error_code failure_;
   std::atomic<bool> has_ended_{false};  // also read on the user's executor
 };

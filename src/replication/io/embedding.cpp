@@ -30,6 +30,10 @@ void forget_view(const replica& own) {
   detail::replica_access::of(own)->forget_view();
 }
 
+void end_log(const replica& own, std::error_code why) {
+  detail::replica_access::of(own)->log_port()->close(why);
+}
+
 void read(const client& through, bytes key, consistency level, const read_options& options,
           detail::completion<read_signature> done) {
   client_driver::of(through)->read(std::move(key), level, options, std::move(done));

@@ -27,6 +27,8 @@ void run_query(const replica& own, std::shared_ptr<const query> asked, consisten
 [[nodiscard]] std::optional<view> view_from(const replica& own, std::uint64_t epoch);
 /// See `core::forget_view`.
 void forget_view(const replica& own);
+/// Ends its `replicated_log`, also if the replica has never run.
+void end_log(const replica& own, std::error_code why);
 
 // --- a client ---
 

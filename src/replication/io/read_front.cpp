@@ -62,6 +62,15 @@ void read_front::try_read(std::span<const std::string_view> keys, std::span<loca
   if (answered != 0) strong_reads_.add(answered);
 }
 
+/// A strong read of all objects at once: what an engine has is committed.
+bool read_front::try_engine_barrier() const {
+  const read_note noted = note(published_);
+  if (noted.epoch == 0 || !objects_.is_all_in_engine()) return false;
+  const lease_sample seen = sample();
+  return shared_lead::trusts_clock(seen.lead, seen.now) &&
+         check(seen.serving, noted, {}, strong, seen.now) == local_verdict::answer;
+}
+
 /// The core gets every read that is not simple: those of dirty or absent objects, with a session token, of another
 /// epoch, or without a lease.
 class read_front::lane_responder final : public net::lane::responder {

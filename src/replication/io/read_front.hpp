@@ -21,6 +21,7 @@ public:
   /// `counts_absent`: false if the caller reads an absent object again.
   [[nodiscard]] local_read try_read(std::string_view key, bool counts_absent = true) const;
   void try_read(std::span<const std::string_view> keys, std::span<local_read> into) const;
+  [[nodiscard]] bool try_engine_barrier() const;
   /// Returns a responder for the reads of clients on one lane. Stop the lane before the store or this object ends.
   [[nodiscard]] std::unique_ptr<net::lane::responder> make_responder() const;
   void add_to(replica_counters& all) const noexcept;

@@ -73,6 +73,7 @@ std::error_code replica::change_address(const endpoint& at) {
 }
 
 void replica::set_detours(std::vector<std::pair<endpoint, endpoint>> detours) {
+  binding_->log_port()->set_detours(detours);
   binding_->set_detours(std::move(detours));
 }
 
@@ -94,6 +95,15 @@ local_read replica::try_read(std::string_view key) const {
 
 void replica::try_read(std::span<const std::string_view> keys, std::span<local_read> into) const {
   binding_->front().try_read(keys, into);
+}
+
+void replica::start_engine_barrier(const std::shared_ptr<replica_driver>& self, duration timeout,
+                                   detail::completion<void(std::error_code)> done) {
+  self->engine_barrier(timeout, std::move(done));
+}
+
+bool replica::try_engine_barrier() const {
+  return binding_->front().try_engine_barrier();
 }
 
 endpoint replica::local_endpoint() const {

@@ -117,6 +117,7 @@ replica_driver::replica_driver(asio::any_io_executor executor, replica_config co
 }
 
 void replica_driver::let_go() noexcept {
+  log_port_->close(asio::error::operation_aborted);
   stop_lanes();
   {
     const std::lock_guard guard{mutex_};
@@ -171,10 +172,13 @@ void replica_driver::flush() {
   const bool gathers = gathers_writes(now);
   send_at_once([this, gathers] {
     step([this, gathers](core& c, const step_context& at) {
+      read_for_barriers(at);
       c.flush(at, gathers);
+      pass_barriers(at.now);
       trims_.observe(store_.usage(), c.log().last_seq(), at.now);
       if (engine_.queue() != nullptr) engine_.write(c.committed(), c.engine_may_have(), at.now);
       front_.publish(c.serving());
+      if (is_listening_) log_port_->observe(c.in_force(), {c.self(), reached_at()}, bound_);
     });
     is_flush_due_ = false;  // this step needs no further flush, but a link that fails while sending does
   });
@@ -242,6 +246,8 @@ void replica_driver::core_expire(time_point now) {
   with_core(now, [&](core& c, const step_context& at) {
     c.expire(at);
     if (store_.free_cleared(at.now)) post_weak(trim);  // new objects do not reuse the heap of the loading thread
+    read_for_barriers(at);
+    pass_barriers(at.now);
   });
   report_slowness(now);
 }
@@ -251,7 +257,7 @@ std::optional<time_point> replica_driver::core_deadline() const {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return std::nullopt;
   return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline(),
-                    store_.next_freeing(), trims_.next_deadline(), slow_.next_deadline());
+                    store_.next_freeing(), trims_.next_deadline(), slow_.next_deadline(), barriers_.next_deadline());
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.
@@ -307,6 +313,7 @@ void replica_driver::follow_views() {
 }
 
 void replica_driver::on_stop(std::error_code why) {
+  log_port_->close(why);
   stop_lanes();
   {
     const std::lock_guard guard{mutex_};
@@ -318,6 +325,7 @@ void replica_driver::on_stop(std::error_code why) {
   events_.close(why);
   reads_.close(why);
   changes_.complete_all(why);
+  barrier_calls_.complete_all(why);
   end_backup(why);
   for (adoption& each : std::exchange(early_adoptions_, {})) each.done(why);
 }
@@ -821,6 +829,40 @@ void replica_driver::begin_engine() {
                 [this](const std::exception_ptr& failure) { post_weak([this, failure] { engine_written(failure); }); });
 }
 
+void replica_driver::engine_barrier(duration timeout, detail::completion<void(std::error_code)> done) {
+  if (timeout <= duration{0}) return done(errc::invalid_argument);
+  if (!engine_.has_engine()) return done(errc::invalid_configuration);
+  const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
+  detail::on_cancel(done.slot(), shared(), [number](replica_driver& own) {
+    own.barriers_.cancel(number);
+    own.barrier_calls_.take(number)(asio::error::operation_aborted);
+  });
+  submit(shared(), [number, timeout, done = std::move(done)](replica_driver& own) mutable {
+    if (own.is_over_) return done(errc::not_running);
+    if (own.barriers_.size() >= own.config_.waiting_reads_max) return done(errc::would_overflow);
+    own.barrier_calls_.add(number, std::move(done));
+    own.barriers_.add(number, deadline_after(clock::now(), timeout));
+    own.step([](core& /*c*/, const step_context& /*at*/) {});  // the flush follows
+  });
+}
+
+/// A query without keys reads the chain's position.
+void replica_driver::read_for_barriers(const step_context& at) {
+  if (barriers_.size() == 0 || !is_listening_) return;
+  const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
+  if (barriers_.begin_read(number, at.now))
+    core_.query(number, std::make_shared<const query>(), strong, {}, at.now + default_timeout, at);
+}
+
+void replica_driver::pass_barriers(time_point now) {
+  if (barriers_.size() == 0) return;
+  engine_queue* const queue = core_.serving().epoch == 0 ? nullptr : engine_.queue();
+  const version newest = core_.committed();
+  const auto in_engine = queue == nullptr ? std::nullopt : queue->reached(newest.seq);
+  for (const auto& [number, error] : barriers_.take_ended(in_engine, now)) barrier_calls_.take(number)(error);
+  if (queue != nullptr && barriers_.needs_batch(newest.seq)) queue->hurry(newest);
+}
+
 void replica_driver::sync_engine(copy_id which) {
   engine_.queue()->sync(core_.committed(),
                         [this, which] { post_weak([this, which] { copied(which, copied_range{}); }); });
@@ -859,6 +901,23 @@ void replica_driver::begin_backup(const std::shared_ptr<backup_job>& job) {
   if (!running()) return job->refuse(errc::not_running);
   if (backup_ != nullptr) return job->refuse(errc::already_running);
   backup_ = job;
+  if (core_.serving().epoch == 0 || !status().machine) return copy_for_backup();
+  job->include_log();
+  poll_backup();
+}
+
+void replica_driver::ask_log_for_backup() {
+  const auto answered = [weak = weak_from_this(), job = std::weak_ptr{backup_}](const machines::backup_group& group) {
+    post_while_in_use(weak, [job, group](replica_driver& self) {
+      if (!self.is_current(job)) return;
+      self.backup_->add(group);
+      self.backup_->is_copying() ? self.copy_for_backup() : self.poll_backup();
+    });
+  };
+  log_port_->ask_backup(backup_->window(), answered);
+}
+
+void replica_driver::copy_for_backup() {
   std::error_code error = errc::not_running;
   step([&error](core& c, const step_context& at) { error = c.begin_backup(at); });
   if (error) end_backup(error);
@@ -870,7 +929,8 @@ void replica_driver::poll_backup() {
   const std::shared_ptr<backup_job> job = backup_;  // a step that fails ends the backup
   if (const auto why = job->failure()) return end_backup(why);
   if (job->request_part() && !step([](core& c, const step_context&) { c.continue_backup(); })) return;
-  if (job->is_busy()) return;
+  if (job->request_log_group()) ask_log_for_backup();
+  if (job->is_busy() || job->is_holding()) return;
   const std::weak_ptr<replica_driver> weak = shared();
   const std::weak_ptr<backup_job> which = job;
   if (auto piece = job->next_piece()) {
@@ -894,11 +954,22 @@ void replica_driver::poll_backup() {
 void replica_driver::end_backup(std::error_code why) {
   const auto ended = std::exchange(backup_, nullptr);
   if (ended == nullptr) return;
-  if (!ended->is_complete()) with_core(clock::now(), [why](core& c, const step_context& at) { c.end_backup(why, at); });
+  log_port_->end_backup();
+  if (ended->is_copying()) with_core(clock::now(), [why](core& c, const step_context& at) { c.end_backup(why, at); });
   ended->end(why);
 }
 
 // --- other threads ---
+
+void replica_driver::post_step(std::function<void(core&, const step_context&)> function) {
+  post_weak([this, function = std::move(function)]() mutable { step(function); });
+}
+
+log_sink replica_driver::shared_log() {
+  return [weak = weak_from_this()](log_level level, std::string_view /*component*/, std::string_view text) {
+    post_while_in_use(weak, [level, line = std::string{text}](replica_driver& self) { self.log(level, line); });
+  };
+}
 
 void replica_driver::next_event(detail::completion<event_signature> done) {
   const auto number = events_.reserve();
@@ -948,7 +1019,7 @@ void replica_driver::visit_metrics(const metric_sink& visit) const {
   std::size_t objects = 0;
   {
     const std::lock_guard guard{mutex_};
-    objects = store_.size();
+    objects = store_.size() - std::min(store_.size(), core_.log_objects());
   }
   visit_counters(counters(), visit);
   visit_state(status(), objects, visit);

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -26,6 +27,8 @@
 #include "replication/io/pending_reads.hpp"
 #include "replication/io/read_front.hpp"
 #include "replication/io/store_session.hpp"
+#include "replication/machines/io/log_port.hpp"
+#include "replication/reads/engine_barriers.hpp"
 #include "replication/reads/pause_watch.hpp"
 #include "replication/views/reading_replica.hpp"
 
@@ -49,6 +52,7 @@ public:
                  detail::completion<query_signature> done);
   void set_tags(std::map<std::string, std::string> tags);
   void change(const view_change& what, duration timeout, detail::completion<change_signature> done);
+  void engine_barrier(duration timeout, detail::completion<void(std::error_code)> done);
   void back_up(const std::shared_ptr<backup_job>& job);
   void retire();
   void stay();
@@ -58,6 +62,12 @@ public:
   void hint(const node_id& about, peer_hint what);
   [[nodiscard]] const read_front& front() const noexcept { return front_; }
   [[nodiscard]] const replica_config& configuration() const noexcept { return config_; }
+  [[nodiscard]] const replica_options& options() const noexcept { return options_; }
+  [[nodiscard]] const std::shared_ptr<machines::log_port>& log_port() const noexcept { return log_port_; }
+  /// Posts a step of the core, unless the replica ends before.
+  void post_step(std::function<void(core&, const step_context&)> function);
+  /// Returns a sink for other strands. It calls the user's sink on this one, so that calls never overlap.
+  [[nodiscard]] log_sink shared_log();
   [[nodiscard]] endpoint local_endpoint() const;
   [[nodiscard]] replica_status status() const;
   /// Returns the view in force, unless its epoch is below `epoch`. Cheaper than `status`.
@@ -78,9 +88,11 @@ private:
     explicit sink(replica_driver& owner) noexcept : sink_for{owner}, owner_{owner} {}
     void deliver(event what) override { owner_.heard(what); }
     void answer(request_id request, std::error_code error, const read_result& result) override {
+      if (owner_.barriers_.awaits(request)) return owner_.barriers_.end_read(std::nullopt, clock::now());
       owner_.reads_.answer(request, error, result);
     }
     void answer_query(request_id request, query_result&& result) override {
+      if (owner_.barriers_.awaits(request)) return owner_.barriers_.end_read(result.found.as_of.seq, clock::now());
       owner_.reads_.answer_query(request, std::move(result));
     }
     void changed(request_id request, std::error_code error) override { owner_.changes_.take(request)(error); }
@@ -96,6 +108,14 @@ private:
     void backup_failed(std::error_code why) override {
       if (owner_.backup_ != nullptr) owner_.backup_->fail(why);
     }
+    void log_committed(const machines::window_bounds& bounds, const std::optional<machines::batch>& appended) override {
+      owner_.log_port_->committed(bounds, appended);
+    }
+    void called(std::uint64_t caller, const bytes& request) override { owner_.log_port_->called(caller, request); }
+    void call_ended(request_id request, std::error_code error, const bytes& payload) override {
+      owner_.log_port_->call_ended(request, error, payload);
+    }
+    void warn(const std::string& text) override { owner_.log(log_level::warning, text); }
     [[nodiscard]] time_point sample_clock() override { return clock::now(); }
 
   private:
@@ -181,6 +201,8 @@ private:
   void copied(copy_id which, std::optional<copied_range> result);
   void release_store() noexcept;
   void begin_engine();
+  void read_for_barriers(const step_context& at);
+  void pass_barriers(time_point now);
   void sync_engine(copy_id which);
   void engine_written(const std::exception_ptr& failure);
 
@@ -189,6 +211,8 @@ private:
   [[nodiscard]] bool is_current(const std::weak_ptr<backup_job>& job) const {
     return backup_ != nullptr && backup_ == job.lock();
   }
+  void copy_for_backup();
+  void ask_log_for_backup();
   void poll_backup();
   void end_backup(std::error_code why);
 
@@ -211,6 +235,7 @@ private:
 
   // also used on other threads, without the mutex
   read_front front_;
+  const std::shared_ptr<machines::log_port> log_port_ = std::make_shared<machines::log_port>(front_, config_);
   std::atomic<request_id> next_request_{1};
   pending_reads reads_;
   disk_session disk_;
@@ -225,6 +250,8 @@ private:
   trim_schedule trims_;
   net::event_queue<event> events_;
   pending_operations<change_signature> changes_;
+  engine_barriers barriers_;
+  pending_operations<void(std::error_code)> barrier_calls_;
   std::vector<adoption> early_adoptions_;
   std::shared_ptr<backup_job> backup_;
   std::optional<reading_replica> reading_;  // answers in place of the core, until the disk is read

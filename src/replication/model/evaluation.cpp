@@ -5,6 +5,7 @@
 #include <chrono>
 #include <string>
 
+#include "replication/model/log_window.hpp"
 #include "replication/model/object_walk.hpp"
 #include "replication/mutant.hpp"
 #include "replication/store/store_failure.hpp"
@@ -48,8 +49,8 @@ std::int64_t number_in(const bytes& key, const bytes& value) {
 /// Evaluates each kind of request.
 class evaluator {
 public:
-  evaluator(draft& changes, append_buffers& appends, detail::random& random) noexcept
-      : changes_{changes}, appends_{appends}, random_{random} {}
+  evaluator(draft& changes, append_buffers& appends, detail::random& random, record& into) noexcept
+      : changes_{changes}, appends_{appends}, random_{random}, into_{into} {}
 
   plan_outcome outcome;
   bool has_succeeded = true;
@@ -132,6 +133,12 @@ public:
     outcome.numbers = {0};
   }
 
+  /// It changes only reserved objects, so it needs no draft.
+  void operator()(const machines::log_append& plan) {
+    outcome = append_to_window(plan, on(), into_);
+    has_succeeded = !outcome.refusal;
+  }
+
 private:
   [[nodiscard]] const head_state& on() const noexcept { return changes_.state(); }
 
@@ -206,6 +213,7 @@ private:
   draft& changes_;
   append_buffers& appends_;
   detail::random& random_;
+  record& into_;
 };
 
 /// Erases objects whose deadlines are in the direct store. The queue is exact, so the store is not read.
@@ -239,7 +247,7 @@ void erase_due(const deadline_queue& queue, duration time, std::size_t count_max
 void evaluate_plan(const write_plan& plan, const head_state& on, append_buffers& appends, detail::random& random,
                    record& into) {
   draft changes{on};
-  evaluator evaluate{changes, appends, random};
+  evaluator evaluate{changes, appends, random, into};
   try {
     std::visit(evaluate, plan);
     changes.finish(into);

@@ -44,6 +44,9 @@ void lifetimes::note(const bytes& key, const stored& written, time_point now) {
         known.terms = written.value ? decode_session_terms(*written.value) : std::nullopt;
         known.has_lost_member = false;
       });
+    case reserved_kind::batch:
+    case reserved_kind::epochs:
+    case reserved_kind::window:
     case reserved_kind::piece: return;
   }
 }

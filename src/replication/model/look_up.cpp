@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/codec/crc32c.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/model/model_fields.hpp"
 #include "replication/model/object_walk.hpp"
 #include "replication/mutant.hpp"
@@ -114,6 +115,8 @@ looked_up look_up(const query& asked, const look_up_context& in) {
   looked_up found;
   if (asked.what == query::kind::objects) {
     look_up_keys(asked, in, found);
+  } else if (asked.what == query::kind::log_window) {
+    look_up_window(asked.of_log, in, found);
   } else {
     look_up_range(asked, in, found);
   }

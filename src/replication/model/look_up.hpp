@@ -26,7 +26,7 @@ struct looked_up {
   std::vector<bytes> newer;  ///< keys of those that have a version above the watermark
 };
 
-/// Answers a query for objects, a scan or a count from the store. Throws `store_failure`.
+/// Answers any query except one for changes from the store. Throws `store_failure`.
 [[nodiscard]] looked_up look_up(const query& asked, const look_up_context& in);
 
 }  // namespace artillery::replication

@@ -16,10 +16,11 @@ namespace artillery::replication {
 
 struct query {
   enum class kind : std::uint8_t {
-    objects = 0,  // `keys`; without keys, it only asks for the position
-    scan = 1,     // `range`, `page`
-    count = 2,    // likewise, without the objects
-    changes = 3   // `range`, `after`, `window`; the replica holds the query for up to `poll_hold_max`
+    objects = 0,    // `keys`; without keys, it only asks for the position
+    scan = 1,       // `range`, `page`
+    count = 2,      // likewise, without the objects
+    changes = 3,    // `range`, `after`, `window`; the replica holds the query for up to `poll_hold_max`
+    log_window = 4  // `of_log`: see log_window.hpp
   };
 
   kind what = kind::objects;
@@ -31,6 +32,7 @@ struct query {
   std::size_t window = 0;
   /// The watch has reported changes or has waited before. This is not sent: only such a watch has a `window`.
   bool is_continued = false;
+  machines::window_query of_log{};
 };
 
 inline constexpr std::size_t cursor_size_max = key_size_max + 16;

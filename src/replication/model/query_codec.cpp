@@ -140,6 +140,11 @@ bytes encode_query(const query& asked) {
     for (const bytes& each : asked.keys) out.put_sized(each.view());
     return bytes::copy(text);
   }
+  if (asked.what == query::kind::log_window) {
+    const auto& [own, from, bytes_max] = asked.of_log;
+    out.put_varint(own.log).put_varint(own.epoch).put_varint(own.index).put_varint(from).put_varint(bytes_max);
+    return bytes::copy(text);
+  }
   put_range(out, asked.range);
   if (asked.what == query::kind::changes) {
     put_version(out, asked.after);
@@ -154,10 +159,14 @@ bytes encode_query(const query& asked) {
 
 std::optional<query> decode_query(bytes_view in) {
   reader body{in};
-  query asked{.what = take_enum(body, query::kind::changes)};
+  query asked{.what = take_enum(body, query::kind::log_window)};
   if (asked.what == query::kind::objects) {
     asked.keys.resize(body.take_count(keys_per_read_max, 2));
     for (bytes& each : asked.keys) each = bytes::copy(body.take_sized(key_size_max));
+  } else if (asked.what == query::kind::log_window) {
+    asked.of_log.own = {body.take_varint(), body.take_varint(), body.take_varint()};
+    asked.of_log.from = body.take_varint();
+    asked.of_log.bytes_max = static_cast<std::size_t>(body.take_varint());
   } else {
     asked.range = take_range(body);
   }

@@ -13,6 +13,7 @@
 #include "artillery/replication/command.hpp"
 #include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
+#include "replication/machines/window.hpp"
 
 // Writes that the head evaluates to any number of effects and to an outcome (docs/internals/wire-format.md,
 // "Requests").
@@ -68,7 +69,7 @@ struct upload_ending {
 
 /// The order of the alternatives is part of the wire format.
 using write_plan = std::variant<transaction, command_call, range_erasure, session_opening, session_renewal,
-                                session_closing, upload_opening, upload_piece, upload_ending>;
+                                session_closing, upload_opening, upload_piece, upload_ending, machines::log_append>;
 
 /// Why a request is refused. Nothing has changed.
 struct objection {
@@ -87,6 +88,8 @@ struct plan_outcome {
 
 [[nodiscard]] bytes encode_plan(const write_plan& plan);
 [[nodiscard]] bytes encode_plan(const transaction& plan);
+/// Whether this encoded plan is a `log_append`.
+[[nodiscard]] bool is_log_append(bytes_view plan) noexcept;
 /// Values share the memory of `in`.
 [[nodiscard]] std::optional<write_plan> decode_plan(const bytes& in);
 [[nodiscard]] bytes encode_outcome(const plan_outcome& outcome);

@@ -8,10 +8,13 @@ namespace artillery::replication {
 namespace {
 
 /// The errors of an outcome. The position in this list, from 1 on, is the code on the wire.
-constexpr std::array outcome_errors{errc::invalid_argument, errc::too_large,       errc::invalid_range,
-                                    errc::duplicate_key,    errc::not_a_number,    errc::number_overflow,
-                                    errc::session_ended,    errc::unknown_command, errc::command_failed,
-                                    errc::budget_exceeded,  errc::store_full};
+constexpr std::array outcome_errors{errc::invalid_argument,      errc::too_large,       errc::invalid_range,
+                                    errc::duplicate_key,         errc::not_a_number,    errc::number_overflow,
+                                    errc::session_ended,         errc::unknown_command, errc::command_failed,
+                                    errc::budget_exceeded,       errc::store_full,      errc::foreign_data,
+                                    errc::invalid_configuration, errc::future_version,  errc::busy,
+                                    errc::unsupported_version,   errc::store_failed};
+constexpr std::uint8_t log_append_kind = 9;
 constexpr std::size_t usual_plan_size = 1000;
 constexpr std::size_t problem_size_max = 1000;
 constexpr std::size_t command_name_size_max = 255;
@@ -132,6 +135,30 @@ bytes plan_with_kind(std::size_t kind, const transaction& plan) {
   return bytes::copy(text);
 }
 
+/// Copies the entries only once.
+bytes plan_with_kind(std::size_t kind, const machines::log_append& plan) {
+  std::vector<std::byte> start;
+  detail::direct_writer out{start, 9 * varint_size_max};
+  out.put(static_cast<std::uint8_t>(kind)).put(static_cast<std::uint8_t>(plan.has_machines));
+  for (const std::uint64_t each : {plan.log, plan.origin.submitter, plan.origin.number, plan.kept_from, plan.stored,
+                                   plan.stored_in, plan.kept_weight})
+    out.put_varint(each);
+  out.put_varint(plan.packed.size()).finish();
+  const std::size_t size = start.size() + plan.packed.size();
+  bytes_buffer whole{size};
+  std::ranges::copy(plan.packed.view(), std::ranges::copy(start, whole.data()).out);
+  return std::move(whole).freeze(size);
+}
+
+machines::log_append take_log_append(reader& in, const bytes& whole) noexcept {
+  machines::log_append plan{.has_machines = in.take<bool>()};
+  for (std::uint64_t* each : {&plan.log, &plan.origin.submitter, &plan.origin.number, &plan.kept_from, &plan.stored,
+                              &plan.stored_in, &plan.kept_weight})
+    *each = in.take_varint();
+  plan.packed = take_slice(in, whole, in.left());
+  return plan;
+}
+
 /// The elements of a braced list are evaluated from left to right.
 write_plan take_plan(reader& in, const bytes& whole) {
   switch (in.take<std::uint8_t>()) {
@@ -147,6 +174,7 @@ write_plan take_plan(reader& in, const bytes& whole) {
     case 8:
       return upload_ending{take_session_id(in), take_slice(in, whole, key_size_max), in.take_varint(), in.take_varint(),
                            take_lifetime(in)};
+    case log_append_kind: return take_log_append(in, whole);
     default: in.fail(); return transaction{};
   }
 }
@@ -159,6 +187,10 @@ bytes encode_plan(const write_plan& plan) {
 
 bytes encode_plan(const transaction& plan) {
   return plan_with_kind(0, plan);
+}
+
+bool is_log_append(bytes_view plan) noexcept {
+  return !plan.empty() && plan.front() == std::byte{log_append_kind};
 }
 
 std::optional<write_plan> decode_plan(const bytes& in) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/codec/crc32c.hpp"
@@ -39,9 +40,12 @@ bytes row_of(const Write& write) {
 }  // namespace
 
 bytes reserved_key(reserved_kind kind, std::string_view rest) {
-  std::string key;
-  key.reserve(reserved_prefix.size() + 1 + rest.size());
-  return key.append(reserved_prefix).append(1, static_cast<char>(kind)).append(rest);
+  const std::size_t size = reserved_prefix.size() + 1 + rest.size();
+  bytes_buffer key{size};
+  std::byte* const kind_at = std::ranges::copy(as_bytes(reserved_prefix), key.data()).out;
+  *kind_at = static_cast<std::byte>(kind);
+  std::ranges::copy(as_bytes(rest), kind_at + 1);
+  return std::move(key).freeze(size);
 }
 
 bytes session_key(session_id session) {
@@ -50,6 +54,10 @@ bytes session_key(session_id session) {
 
 bytes piece_key(session_id upload, std::uint64_t index) {
   return reserved_key(reserved_kind::piece, sortable(static_cast<std::uint64_t>(upload)) + sortable(index));
+}
+
+bytes batch_key(std::uint64_t first) {
+  return reserved_key(reserved_kind::batch, sortable(first));
 }
 
 session_id session_of_key(std::string_view key) noexcept {

@@ -18,19 +18,32 @@
 namespace artillery::replication {
 
 /// The byte after the prefix.
-enum class reserved_kind : char { clock = 'c', terms = 'k', piece = 'p', session = 's' };
+enum class reserved_kind : char {
+  batch = 'b',
+  clock = 'c',
+  epochs = 'e',
+  terms = 'k',
+  piece = 'p',
+  session = 's',
+  window = 'w'
+};
 
 [[nodiscard]] inline bool is_reserved(std::string_view key) noexcept {
   return key.starts_with(reserved_prefix);
 }
+[[nodiscard]] inline bool is_reserved(std::string_view key, reserved_kind kind) noexcept {
+  return key.size() > reserved_prefix.size() && key[reserved_prefix.size()] == static_cast<char>(kind) &&
+         is_reserved(key);
+}
 [[nodiscard]] inline bool is_terms_key(std::string_view key) noexcept {
-  return key.size() > reserved_prefix.size() &&
-         key[reserved_prefix.size()] == static_cast<char>(reserved_kind::terms) && is_reserved(key);
+  return is_reserved(key, reserved_kind::terms);
 }
 /// Returns the prefix, the kind, and `rest`.
 [[nodiscard]] bytes reserved_key(reserved_kind kind, std::string_view rest = {});
 [[nodiscard]] bytes session_key(session_id session);
 [[nodiscard]] bytes piece_key(session_id upload, std::uint64_t index);
+/// Returns the key of the batch of the replicated log that begins with this entry.
+[[nodiscard]] bytes batch_key(std::uint64_t first);
 /// Returns the session of a key that `session_key` made, otherwise none.
 [[nodiscard]] session_id session_of_key(std::string_view key) noexcept;
 

@@ -7,6 +7,8 @@
 
 #include "base/codec/crc32c.hpp"
 #include "base/codec/cursor.hpp"
+#include "replication/model/log_window.hpp"
+#include "replication/model/reserved.hpp"
 #include "replication/wire/frame_parts.hpp"
 #include "replication/wire/message.hpp"
 #include "replication/wire/record_limits.hpp"
@@ -41,7 +43,9 @@ bytes group_of(bytes_view content, std::uint64_t mark, std::uint64_t position) {
 bytes encode_backup_header(const backup_header& header) {
   std::vector<std::byte> encoded;
   detail::writer out{encoded};
-  out.put_raw(as_bytes(backup_magic)).put(backup_format).put(std::uint32_t{0});
+  out.put_raw(as_bytes(backup_magic))
+      .put(header.has_log ? backup_format : backup_format_without_log)
+      .put(std::uint32_t{0});
   out.put(header.chain).put(header.begun_at).put(header.mark).put_sized(header.cluster);
   const std::size_t size = encoded.size() + sizeof(std::uint32_t);
   out.patch_u32(backup_prefix_size - sizeof(std::uint32_t), static_cast<std::uint32_t>(size));
@@ -67,6 +71,8 @@ std::optional<backup_header> decode_backup_header(bytes_view header) {
   detail::reader in{covered.subspan(backup_prefix_size)};
   detail::reader at_end{header.subspan(covered.size())};
   backup_header found;
+  found.has_log =
+      detail::reader{covered.subspan(backup_magic.size())}.take<std::uint16_t>() > backup_format_without_log;
   found.chain = in.take<std::uint64_t>();
   found.begun_at = in.take<std::int64_t>();
   found.mark = in.take<std::uint64_t>();
@@ -91,6 +97,29 @@ std::optional<backup_summary> decode_backup_summary(bytes_view items) noexcept {
   return in.complete() ? std::optional{found} : std::nullopt;
 }
 
+void window_finder::add(const kept_item& what) {
+  if (const auto* next = std::get_if<kept_record>(&what)) {
+    for (const object_effect& each : next->record.effects) note(each.key, each.value, next->record.seq);
+  } else if (const auto* part = std::get_if<kept_part>(&what)) {
+    for (const object& each : part->objects) {
+      if (each.newest.value) note(each.key, *each.newest.value, each.newest.version.seq);
+    }
+  }
+}
+
+/// A part may have been copied before the records that precede it.
+void window_finder::note(const bytes& key, const bytes& value, std::uint64_t seq) {
+  const bool is_bounds = key.text() == window_bounds_key;
+  if (!is_bounds && !is_reserved(key.text(), reserved_kind::epochs)) return;
+  stored& known = is_bounds ? bounds_ : epoch_starts_;
+  if (seq > known.version.seq) known = {.version = {0, seq}, .value = value.compact()};
+}
+
+machines::backup_window window_finder::window() const {
+  return {decode_window_bounds(bounds_.value.value_or(bytes{})).value_or(machines::window_bounds{}),
+          epoch_starts_.value.value_or(bytes{})};
+}
+
 backup_writer::backup_writer(const backup_header& header) : mark_{header.mark} {
   push(encode_backup_header(header));
 }
@@ -108,6 +137,7 @@ void backup_writer::seal() {
 }
 
 void backup_writer::add(const kept_item& what) {
+  finder_.add(what);
   if (const auto* next = std::get_if<kept_record>(&what)) last_ = next->record.version();
   if (const auto* copy = std::get_if<kept_copy>(&what)) {
     last_ = copy->base;
@@ -118,6 +148,11 @@ void backup_writer::add(const kept_item& what) {
     group_.add(what);
   }
   if (group_.size() > backup_group_size) seal();
+}
+
+void backup_writer::add_log_group(const bytes& content) {
+  seal();
+  push(group_of(content, mark_, position_++));
 }
 
 void backup_writer::end(std::uint64_t objects) {

@@ -114,7 +114,9 @@ std::vector<object> engine_buffer::scan(const key_range& range, key_order order,
 void engine_buffer::apply(std::string_view key, const stored& written) {
   stripe& in = stripe_of(key);
   const std::lock_guard guard{in.mutex};
-  in.rows[std::string{key}].versions.push_back(written);
+  const auto [found, is_new] = in.rows.try_emplace(std::string{key});
+  if (is_new) ++row_count_;
+  found->second.versions.push_back(written);
 }
 
 void engine_buffer::commit(std::string_view key, std::uint64_t seq) {
@@ -136,13 +138,16 @@ void engine_buffer::commit(std::string_view key, std::uint64_t seq) {
     return;
   }
   versions.erase(versions.begin());
-  if (versions.empty()) in.rows.erase(found);
+  if (!versions.empty()) return;
+  in.rows.erase(found);
+  --row_count_;
 }
 
 void engine_buffer::clear() {
   ++life_;  // first, so that a batch in flight removes nothing that is added from now on
   for (stripe& in : stripes_) {
     const std::lock_guard guard{in.mutex};
+    row_count_ -= in.rows.size();
     in.rows.clear();
   }
   waiting_ -= open_.bytes + (ready_ ? ready_->bytes : 0);
@@ -180,6 +185,10 @@ void engine_buffer::end_step(const version& newest, time_point now) {
   if (opened_at_ == time_point{}) opened_at_ = now;
   const bool is_due = open_.bytes >= batch_bytes || opened_at_ + batch_age_max_ <= now;
   if (is_due && !ready_) end_batch(newest);
+}
+
+void engine_buffer::end_batch_early(const version& newest) {
+  if (!ready_ && (!open_.changes.empty() || hides_engine())) end_batch(newest);
 }
 
 void engine_buffer::end_batch_to_sync(const version& newest, bool leads_log) {
@@ -235,7 +244,9 @@ bool engine_buffer::forget(std::string_view key, const stored& written, std::uin
   if (found == in.rows.end() || found->second.committed != written.version.seq) return true;
   found->second.committed = 0;
   found->second.versions.erase(found->second.versions.begin());
-  if (found->second.versions.empty()) in.rows.erase(found);
+  if (!found->second.versions.empty()) return true;
+  in.rows.erase(found);
+  --row_count_;
   return true;
 }
 

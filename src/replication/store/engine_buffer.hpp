@@ -28,8 +28,8 @@ namespace artillery::replication {
 /// A batch ends with a step of the core. Its last record is on the replica's disk before the batch is written, so after
 /// a crash the log is never behind the engine.
 ///
-/// Thread safety: `fetch`, `fetch_at`, `copy_range`, `size` and `bytes_waiting` on any thread; `write` on one thread at
-/// a time; all else on the strand.
+/// Thread safety: `fetch`, `fetch_at`, `copy_range`, `size`, `bytes_waiting` and `is_drained` on any thread; `write` on
+/// one thread at a time; all else on the strand.
 class engine_buffer {
 public:
   explicit engine_buffer(std::shared_ptr<engine> behind) : engine_{std::move(behind)} {}
@@ -70,6 +70,8 @@ public:
   void end_batches_after(duration age) noexcept { batch_age_max_ = age; }
   /// Call this after a step. `newest`: the newest committed record. It is none while the replica receives a checkpoint.
   void end_step(const version& newest, time_point now);
+  /// Ends the batch now, unless another one waits. An engine that is still to be cleared gets an empty batch.
+  void end_batch_early(const version& newest);
   /// Ends the batch now. `write` then makes it durable. `leads_log`: even if the log on disk lacks `newest`.
   void end_batch_to_sync(const version& newest, bool leads_log);
   /// Whether a batch can be written, if the engine may have the effects of the records up to `newest`.
@@ -82,6 +84,13 @@ public:
   void write(const batch& what);
   /// Bytes of committed objects that the engine does not have yet.
   [[nodiscard]] std::size_t bytes_waiting() const noexcept { return waiting_.load(std::memory_order_relaxed); }
+  /// Whether the engine has every version of this store, committed or not, and nothing else.
+  [[nodiscard]] bool is_drained() const noexcept { return row_count_ == 0 && !hides_engine(); }
+  /// Whether a batch is open or waits.
+  [[nodiscard]] bool has_changes() const noexcept { return !open_.changes.empty() || ready_; }
+  /// Whether the engine still has the objects from before `clear`.
+  [[nodiscard]] bool hides_engine() const noexcept { return cleared_in_.load() != life_.load(); }
+  [[nodiscard]] std::uint64_t life() const noexcept { return life_; }
 
 private:
   struct hash_of_key {
@@ -101,12 +110,12 @@ private:
   [[nodiscard]] stripe& stripe_of(std::string_view key) noexcept;
   [[nodiscard]] std::optional<stored> held(std::string_view key, std::uint64_t watermark) const;
   [[nodiscard]] bool forget(std::string_view key, const stored& written, std::uint64_t life);
-  [[nodiscard]] bool hides_engine() const noexcept { return cleared_in_.load() != life_.load(); }
   void end_batch(const version& newest);
 
   std::shared_ptr<engine> engine_;
   std::array<stripe, 64> stripes_;
   std::atomic<std::size_t> waiting_{0};
+  std::atomic<std::size_t> row_count_{0};
   std::atomic<std::uint64_t> life_{1};        // increases with each call of `clear`
   std::atomic<std::uint64_t> cleared_in_{0};  // the life for which the engine was cleared last; others are hidden
 

@@ -60,7 +60,15 @@ std::shared_ptr<const engine_buffer::batch> engine_queue::end_step(const version
   return writing_;
 }
 
+std::optional<std::uint64_t> engine_queue::reached(std::uint64_t committed) const noexcept {
+  if (buffer_.hides_engine()) return std::nullopt;
+  if (writing_ == nullptr && !buffer_.has_changes()) return committed;
+  return written_in_ == buffer_.life() ? std::optional{written_} : std::nullopt;
+}
+
 void engine_queue::written() {
+  written_ = writing_->newest.seq;
+  written_in_ = writing_->life;
   writing_.reset();
   is_full_ = false;
   for (const std::function<void()>& done : std::exchange(synced_, {})) done();

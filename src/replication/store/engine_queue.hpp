@@ -33,6 +33,13 @@ public:
   [[nodiscard]] std::shared_ptr<const engine_buffer::batch> end_step(const version& newest,
                                                                      std::optional<std::uint64_t> may_have,
                                                                      time_point now);
+  /// Makes the open batch due, unless one is being written. Call this before `end_step`.
+  void hurry(const version& newest) {
+    if (writing_ == nullptr) buffer_.end_batch_early(newest);
+  }
+  /// Returns a record up to which a direct read of the engine reflects all records, if one is known. `committed`: the
+  /// newest committed record of a replica that serves.
+  [[nodiscard]] std::optional<std::uint64_t> reached(std::uint64_t committed) const noexcept;
   /// The batch was written.
   void written();
   /// The batch was not written, because the disk is full. `end_step` returns it again later.
@@ -50,6 +57,8 @@ private:
   std::vector<kept_item> held_;                          // the end of a checkpoint, and what follows
   std::uint64_t holds_ = 0;                              // how often something was held
   std::shared_ptr<const engine_buffer::batch> writing_;  // null: none
+  std::uint64_t written_ = 0;                            // newest record of the last batch that was written
+  std::uint64_t written_in_ = 0;                         // its `life`
   bool is_full_ = false;                                 // the disk
   std::optional<time_point> again_at_;                   // if it is: when to try again
   std::vector<std::function<void()>> waiting_;           // for the next batch, which is then synced

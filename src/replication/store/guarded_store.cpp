@@ -123,6 +123,10 @@ std::size_t guarded_store::size() const {
   return size_;
 }
 
+bool guarded_store::is_all_in_engine() const noexcept {
+  return engine_ != nullptr && !has_rows_ && !hides_store_ && engine_->is_drained();
+}
+
 // --- writes ---
 
 std::error_code guarded_store::admits(std::string_view key, const bytes& value) const {

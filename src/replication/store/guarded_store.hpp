@@ -73,6 +73,8 @@ public:
   /// Offers the store some of the writes that it lacks. Call this at `next_settling()`.
   void settle(time_point now);
   [[nodiscard]] std::optional<time_point> next_settling() const noexcept;
+  /// Whether the store has an engine, and that has all versions. Any thread may call this.
+  [[nodiscard]] bool is_all_in_engine() const noexcept;
 
   /// One part of the store, to be copied on any thread.
   struct copy_job {

@@ -4,6 +4,7 @@
 
 #include "base/assert.hpp"
 #include "base/codec/archive.hpp"
+#include "base/codec/crc32c.hpp"
 #include "base/codec/cursor.hpp"
 #include "base/codec/wire.hpp"
 #include "replication/model/model_fields.hpp"
@@ -239,6 +240,23 @@ std::optional<frame_header> decode_header(bytes_view in) noexcept {
   }
   result.kind = static_cast<frame_kind>(kind);
   return result;
+}
+
+// --- calls between nodes ---
+
+void encode(frame& out, std::uint64_t epoch, const call_message& message) {
+  writer header = begin(out, frame_kind::call, epoch);
+  header.put(static_cast<std::uint8_t>(message.status)).put(detail::crc32c(message.payload));
+  if (message.payload.size() > inline_value_max) return out.body.push_back(message.payload);
+  header.put_raw(message.payload.view());
+}
+
+std::optional<call_message> decode_call(const bytes& in) {
+  reader body = body_of(in);
+  const reply_status status = take_status(body);
+  const auto checksum = body.take<std::uint32_t>();
+  if (body.failed() || body.left() > call_size_max || detail::crc32c(body.rest()) != checksum) return std::nullopt;
+  return call_message{status, slice_of(in, body.rest()).compact()};
 }
 
 // --- down and up the chain ---

@@ -48,8 +48,9 @@ enum class frame_kind : std::uint8_t {
   query_reply = 22,
   probe = 23,  // between members that speak version 6: like a ping, but the answer waits for the disk
   probe_reply = 24,
+  call = 25,  // between nodes that speak version 6: a request, or its answer
 };
-inline constexpr std::uint8_t frame_kind_max = 24;
+inline constexpr std::uint8_t frame_kind_max = 25;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
@@ -74,6 +75,10 @@ inline constexpr std::uint8_t stream_version_with_space = 6;
 /// The oldest version with records of more than `effects_of_version_5_max` effects, appends as suffixes, the status
 /// `full`, and the refusal of a watch.
 inline constexpr std::uint8_t stream_version_with_large_records = 6;
+/// The oldest version with the plan and the query of the replicated log, and with `peer_settings::older`.
+inline constexpr std::uint8_t stream_version_with_log = 6;
+/// The oldest version with frames of kind `call`.
+inline constexpr std::uint8_t stream_version_with_calls = 6;
 
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
 enum class reply_status : std::uint8_t {
@@ -136,11 +141,15 @@ struct hello {
   link_role role = link_role::client;
   std::uint64_t chain = 0;
   std::uint64_t epoch = 0;
-  replica_id from;           // none for a client
+  replica_id from;           // none for a client; but see `is_caller`
   endpoint at{};             // of a learner: where it listens; none: it does not ask to join, and only reports `former`
   std::uint64_t former = 0;  // of a learner: its incarnation until it was dropped; 0: none
   std::uint8_t speaks = stream_version;  // newest version; after decoding: the newest that both know
 
+  /// Whether another node opens this stream for calls. An older release takes it for a client, and reports its version.
+  [[nodiscard]] bool is_caller() const noexcept {
+    return role == link_role::client && !from.node.is_none() && speaks >= stream_version_with_calls;
+  }
   friend bool operator==(const hello&, const hello&) = default;
 };
 
@@ -183,6 +192,13 @@ struct watermark_reply {
 
 struct probe_reply {
   std::uint64_t unwritten = 0;  // bytes that wait for the disk; unless it is 0, the answer follows later
+};
+
+inline constexpr std::size_t call_size_max = std::size_t{48} << 20U;
+
+struct call_message {
+  reply_status status = reply_status::ok;  // of an answer; `not_serving`: the node runs no log
+  bytes payload{};
 };
 
 struct read_request {
@@ -259,6 +275,7 @@ void encode(frame& out, std::uint64_t epoch, const read_request& message);
 void encode(frame& out, std::uint64_t epoch, const read_reply& message);
 void encode(frame& out, std::uint64_t epoch, const write_request& message);
 void encode(frame& out, std::uint64_t epoch, const write_reply& message);
+void encode(frame& out, std::uint64_t epoch, const call_message& message);
 void encode_durable(frame& out, std::uint64_t epoch, std::uint64_t seq);
 void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch);  // view_request, ping, pong, lapsed, probe
 void encode_view(frame& out, std::uint64_t epoch, const view& message);
@@ -285,6 +302,8 @@ void encode_view_body(std::vector<std::byte>& out, const view& message);
 [[nodiscard]] std::optional<watermark_query> decode_watermark_query(bytes_view in) noexcept;
 [[nodiscard]] std::optional<watermark_reply> decode_watermark_reply(bytes_view in) noexcept;
 [[nodiscard]] std::optional<probe_reply> decode_probe_reply(bytes_view in) noexcept;
+/// Also returns nothing if the payload does not match its checksum.
+[[nodiscard]] std::optional<call_message> decode_call(const bytes& in);
 [[nodiscard]] std::optional<read_request> decode_read_request(bytes_view in) noexcept;
 [[nodiscard]] std::optional<read_reply> decode_read_reply(const bytes& in);
 [[nodiscard]] std::optional<write_request> decode_write_request(const bytes& in);

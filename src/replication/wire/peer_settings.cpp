@@ -15,7 +15,8 @@ enum class field : std::uint64_t {
   disks = 6,
   effects_max = 7,
   tags = 8,
-  space = 9
+  space = 9,
+  older = 10
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -62,6 +63,13 @@ space_report take_space(bytes_view in, bool& is_sound) noexcept {
   return result;
 }
 
+node_id take_older_node(bytes_view in, bool& is_sound) noexcept {
+  reader body{in};
+  const node_id result = body.take_node_id();
+  if (!body.complete()) is_sound = false;
+  return result;
+}
+
 std::string remedy_for(std::string_view setting) {
   if (setting == "value_size_max")
     return "the smaller limit applies to the whole chain, and larger values are refused; set both to the same number";
@@ -97,7 +105,8 @@ std::string cause_and_remedy(const event& abandoned) {
 void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   const bool has_effects = message.effects_max != effects_of_older_max;
   const bool has_space = message.space != space_report{};
-  const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U);
+  const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U) +
+                               (message.older.is_none() ? 0U : 1U);
   writer header = begin(out, frame_kind::settings, epoch);
   header.put_varint(fields);
   put_number(header, field::value_size_max, message.value_size_max);
@@ -115,6 +124,10 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
     writer{space}.put_varint(message.space.room).put_varint(message.space.tight).put(message.space.full);
     header.put_varint(static_cast<std::uint64_t>(field::space)).put_sized(bytes_view{space});
   }
+  if (!message.older.is_none())
+    header.put_varint(static_cast<std::uint64_t>(field::older))
+        .put_varint(2 * sizeof(std::uint64_t))
+        .put(message.older);
   if (message.tags.empty()) return;
   header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
   for (const std::uint64_t each : message.tags) header.put(each);
@@ -141,6 +154,7 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::effects_max: result.effects_max = take_number(value, is_sound); break;
       case field::tags: result.tags = take_tags(value, is_sound); break;
       case field::space: result.space = take_space(value, is_sound); break;
+      case field::older: result.older = take_older_node(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }

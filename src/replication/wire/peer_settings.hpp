@@ -46,6 +46,7 @@ struct peer_settings {
   std::uint64_t effects_max = effects_of_older_max;  // that they all take in one record; 0: not known yet
   std::vector<std::uint64_t> tags{};                 // of the sender: see `routing::tag`
   space_report space{};                              // of the sender and all replicas behind it
+  node_id older{};  // one of them that runs an older release, if `effects_max` shows that
 
   friend bool operator==(const peer_settings&, const peer_settings&) noexcept = default;
 };
@@ -93,6 +94,7 @@ struct rear_report {
   disks_in_chain disks = disks_in_chain::unknown;
   std::uint64_t effects_max = 0;  // 0: not known yet
   space_report space{};
+  node_id older{};
   friend bool operator==(const rear_report&, const rear_report&) noexcept = default;
 };
 

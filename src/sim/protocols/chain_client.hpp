@@ -44,6 +44,7 @@ public:
   void stay_with_chain(std::uint64_t epoch) noexcept { core_.stay_with_chain(epoch); }
 
   // Receive the results of `query` and `execute`. Errors go to the handlers of reads and writes.
+  // replication/model/log_window.hpp converts those of a replicated log.
   std::function<void(replication::request_id, const replication::query_result&)> on_query;
   std::function<void(replication::request_id, const replication::write_result&, const bytes& outcome)> on_plan;
 

@@ -35,6 +35,23 @@ public:
     replica_.check_still(request, error);
     replica_.callers_.on_read(request, error, result);
   }
+  void answer_query(request_id request, query_result&& result) override {
+    replica_.check_still(request, {});
+    if (replica_.on_query) replica_.on_query(request, result);
+  }
+  void log_committed(const replication::machines::window_bounds& bounds,
+                     const std::optional<replication::machines::batch>& appended) override {
+    if (replica_.on_log_committed) replica_.on_log_committed(bounds, appended);
+  }
+  void called(std::uint64_t caller, const bytes& request) override {
+    if (replica_.on_called) replica_.on_called(caller, request);
+  }
+  void call_ended(request_id request, std::error_code error, const bytes& payload) override {
+    if (replica_.on_call_ended) replica_.on_call_ended(request, error, payload);
+  }
+  void warn(const std::string& text) override {
+    if (replica_.on_warning) replica_.on_warning(text);
+  }
   void changed(request_id request, std::error_code error) override {
     if (replica_.callers_.on_change) replica_.callers_.on_change(request, error);
   }
@@ -462,6 +479,30 @@ void replica_program::change(request_id request, const view_change& what, std::o
                              time_point now, network_effects& out) {
   step(now, out, [&](const step_context& at) { core_.change(request, what, deadline, at); });
   after_input(now, out);
+}
+
+void replica_program::set_log(bool is_attached, const std::optional<replication::machines::position>& reached,
+                              time_point now, network_effects& out) {
+  core_.set_log(is_attached, reached);
+  if (!reading_) after_input(now, out);
+}
+
+void replica_program::query(request_id request, const replication::query& asked, std::optional<time_point> deadline,
+                            time_point now, network_effects& out) {
+  strong_reads_[request] = now;
+  step(now, out, [&](const step_context& at) {
+    core_.query(request, std::make_shared<replication::query>(asked), strong, {}, deadline, at);
+  });
+  if (!reading_) after_input(now, out);
+}
+
+void replica_program::call(request_id request, const endpoint& to, bytes payload, time_point now,
+                           network_effects& out) {
+  step(now, out, [&](const step_context& at) { core_.call(request, to, std::move(payload), at); });
+}
+
+void replica_program::reply(std::uint64_t caller, bytes answer, time_point now, network_effects& out) {
+  step(now, out, [&](const step_context& at) { core_.reply(caller, std::move(answer), at); });
 }
 
 void replica_program::run(const std::function<void(replication::core&, const step_context&)>& input, time_point now,

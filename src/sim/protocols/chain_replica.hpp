@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -92,6 +93,23 @@ public:
   void change(replication::request_id request, const replication::view_change& what, std::optional<time_point> deadline,
               time_point now, network_effects& out);
   void answered(const replication::authority_answer& answer, time_point now, network_effects& out);
+
+  // --- for a replicated log; see the functions of the core ---
+  void set_log(bool is_attached, const std::optional<replication::machines::position>& reached, time_point now,
+               network_effects& out);
+  /// A strong query. Its result goes to `on_query`, and an error to `replica_callers::on_read`.
+  void query(replication::request_id request, const replication::query& asked, std::optional<time_point> deadline,
+             time_point now, network_effects& out);
+  void call(replication::request_id request, const endpoint& to, bytes payload, time_point now, network_effects& out);
+  void reply(std::uint64_t caller, bytes answer, time_point now, network_effects& out);
+
+  // These are called inside a step of the core, so they must not call the program. Each may be empty.
+  std::function<void(replication::request_id, const replication::query_result&)> on_query;
+  std::function<void(const replication::machines::window_bounds&, const std::optional<replication::machines::batch>&)>
+      on_log_committed;
+  std::function<void(std::uint64_t caller, const bytes& request)> on_called;
+  std::function<void(replication::request_id, std::error_code, const bytes& answer)> on_call_ended;
+  std::function<void(const std::string&)> on_warning;
 
   /// Passes any other input to the core.
   void run(const std::function<void(replication::core&, const replication::step_context&)>& input, time_point now,

@@ -52,6 +52,7 @@ public:
 
   [[nodiscard]] static node_id node(std::size_t number) { return {1, number + 1}; }
   [[nodiscard]] replica& at(std::size_t number) { return *replicas_.at(number); }
+  [[nodiscard]] asio::io_context& io() noexcept { return io_; }
   [[nodiscard]] plain_register& decides() noexcept { return register_; }
   [[nodiscard]] replication::client& client() noexcept { return *client_; }
   /// The configuration for the next start of a node.

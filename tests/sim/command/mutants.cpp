@@ -8,6 +8,7 @@
 #include "discovery/mutant.hpp"
 #include "membership/mutant.hpp"
 #include "node/mutant.hpp"
+#include "replication/machines/mutant.hpp"
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
 
@@ -72,6 +73,7 @@ std::vector<room> rooms_with_mutants() {
           [](auto which) { return !artillery::discovery::concerns_relays(which); }, any);
     } else if (one.name == "nodes") {
       add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, any);
+      add_mutants<replication::machines::log_mutation>(one, replication::machines::log_mutation_names, any, any);
       add_mutants<replication::mutation>(one, replication::mutation_names, is_of_recovery, any);
       add_mutants<replication::register_mutation>(
           one, replication::register_mutation_names,

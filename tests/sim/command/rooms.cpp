@@ -1,5 +1,7 @@
 // The kinds of simulation: how to run a seed, the first figures of the summary, and the minimum that a thousand seeds
 // must reach.
+#include <array>
+
 #include "room.hpp"
 #include "rooms_in_words.hpp"
 #include "worlds/chain/chain_world.hpp"
@@ -224,6 +226,9 @@ drawn nodes_drawn(std::uint64_t seed, const sim::run_options& options) {
     lines.emplace_back(each.name, "expects " + std::to_string(each.expect) + ", " +
                                       (each.directory.empty() ? "without a directory" : objects));
   }
+  constexpr std::array kinds{"none", "without a machine", "machine in memory", "machine on disk"};
+  for (std::size_t i = 0; i < swarm.log.size(); ++i)
+    lines.emplace_back("log of " + swarm.nodes[i].name, kinds.at(static_cast<std::size_t>(swarm.log[i].kind)));
   return lines;
 }
 
@@ -250,7 +255,10 @@ room nodes() {
                      {"logs_cut_short", 150},
                      {"directories_put_back", 40},
                      {"forces", 85},
-                     {"restores", 30}},
+                     {"restores", 30},
+                     {"entries", 45'000},
+                     {"barriers", 10'000},
+                     {"snapshots_loaded", 350}},
           .describe = nodes_drawn,
           .words = nodes_words};
 }

@@ -9,6 +9,7 @@
 #include "artillery/node/types.hpp"
 #include "replication/register/voter_state.hpp"
 #include "sim/protocols/replica_disk.hpp"
+#include "worlds/log/log_site.hpp"
 
 namespace artillery::sim {
 
@@ -19,6 +20,7 @@ struct simulated_directory {
   std::uint64_t genesis = 0;                     ///< the file `register/joined`
   std::shared_ptr<replica_disk> log;             ///< the folder `chain`; null: there is none
   bool has_damaged_log = false;                  ///< a folder `chain/damaged-…`
+  log_directory entries;                         ///< of the replicated log and its state machine
 
   // --- for the checks ---
   bool was_in_chain = false;  ///< a node with this directory has served calls
@@ -51,6 +53,8 @@ struct machine {
   node_config config;  ///< without an id; `directory` only says whether there is one
   simulated_directory directory;
   slow_disk disk;
+  log_settings log;
+  log_ailments ailments;
   std::uint8_t address = 0;
   std::shared_ptr<node_process> process;  ///< null: no node runs
 

@@ -66,12 +66,13 @@ public:
   [[nodiscard]] replication::view newest_view() const {
     return views_.empty() ? replication::view{} : views_.rbegin()->second;
   }
+  [[nodiscard]] std::uint64_t first_epoch() const noexcept { return views_.empty() ? 0 : views_.begin()->first; }
+  [[nodiscard]] bool is_one_history(std::uint64_t one, std::uint64_t other) const;
   [[nodiscard]] bool is_rolled_back(std::uint64_t epoch) const;
   [[nodiscard]] std::uint64_t histories_ended() const noexcept { return breaks_.size(); }
   [[nodiscard]] std::uint64_t alarms() const;
 
 private:
-  [[nodiscard]] bool is_one_history(std::uint64_t one, std::uint64_t other) const;
   [[nodiscard]] bool may_lose_writes(const machine& at, const replication::view& before) const;
   void check_first_epoch(std::uint64_t epoch, const machine& at);
   void check_order(const answered_call& earlier, const answered_call& later);

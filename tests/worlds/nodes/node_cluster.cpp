@@ -69,6 +69,7 @@ void node_cluster::start(machine& at) {
       .on_log = [this, &at](const std::string& line) { world_.note("log: " + line, at.index); },
       .on_stop = end_later};
   at.process = std::make_shared<node_process>(world_, hosts_, at, detail::random{random_.next()}, std::move(notify));
+  if (at.log.kind != log_kind::none) at.process->start_log(checks_of_log_, detail::random{random_.next()});
 }
 
 void node_cluster::on_event(machine& at, const node_event& what) {
@@ -86,6 +87,7 @@ void node_cluster::on_event(machine& at, const node_event& what) {
 void node_cluster::kill(machine& at, bool loses_power) {
   if (at.process == nullptr) return;
   note(loses_power ? "power_failures" : "ends", at);
+  if (const log_process* log = at.process->log()) counts_["snapshots_loaded"] += log->core().status().snapshots_loaded;
   at.process->end(loses_power);
   at.process.reset();
 }
@@ -114,6 +116,7 @@ void node_cluster::replace_directory(const std::string& step, machine& at, simul
   checks_.before_damage();
   kill(at, false);
   note(step, at);
+  if (at.log.has_own_disk) by.entries = std::move(at.directory.entries);
   at.directory = std::move(by);
   checks_.after_damage();
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "worlds/log/log_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 #include "worlds/nodes/node_hosts.hpp"
 
@@ -19,6 +20,7 @@ public:
 
   [[nodiscard]] std::vector<machine>& machines() noexcept { return machines_; }
   [[nodiscard]] node_checks& checks() noexcept { return checks_; }
+  [[nodiscard]] log_checks& checks_of_log() noexcept { return checks_of_log_; }
   /// Writes a step into the trace, and counts it.
   void note(const std::string& step, const machine& at);
   [[nodiscard]] std::uint64_t count_of(const std::string& step) const;
@@ -49,6 +51,7 @@ private:
   std::vector<machine> machines_;
   node_hosts hosts_;
   node_checks checks_;
+  log_checks checks_of_log_{checks_};
   std::map<std::string, std::uint64_t> counts_;
 };
 

@@ -79,12 +79,8 @@ bool node_operator::follow_advice(bool are_all_up) {
     empty_directories(foreign);
   } else if (const auto unused = saying("start this node with an empty directory"); !unused.empty()) {
     empty_directories(unused);
-  } else if (const auto divided = saying("keep the chain whose data you need"); !divided.empty()) {
-    std::vector<machine*> others = saying("");
-    std::erase_if(others, [kept = divided.front()->process->chain()](machine* one) {
-      return one->process->chain() == kept || one->process->chain() == 0;
-    });
-    empty_directories(others);
+  } else if (keep_one_chain()) {
+    return true;
   } else if (auto restored = saying("restored from different backups"); !restored.empty()) {
     std::erase_if(restored, [](machine* one) { return !says(*one, one->config.name + " ("); });
     if (restored.size() < 2) return false;
@@ -103,6 +99,17 @@ bool node_operator::follow_advice(bool are_all_up) {
   } else {
     return replace_voter();
   }
+  return true;
+}
+
+bool node_operator::keep_one_chain() {
+  const auto divided = saying("keep the chain whose data you need");
+  if (divided.empty()) return false;
+  std::vector<machine*> others = saying("");
+  std::erase_if(others, [kept = divided.front()->process->chain()](machine* one) {
+    return one->process->chain() == kept || one->process->chain() == 0;
+  });
+  empty_directories(others);
   return true;
 }
 

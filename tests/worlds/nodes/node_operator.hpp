@@ -16,6 +16,8 @@ public:
   /// `are_all_up`: all machines run and reach each other, so the command must be accepted. Otherwise the operator
   /// wrongly takes nodes that are away for lost.
   bool follow_advice(bool are_all_up);
+  /// The same, only for the advice on two chains that both serve.
+  bool keep_one_chain();
 
 private:
   /// Returns the running nodes whose status has this text, the one with the most complete copy first.

@@ -46,6 +46,11 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
   update_soon();
 }
 
+void node_process::end(bool loses_power) {
+  modules_.end(loses_power);
+  if (log_) log_->end(loses_power);
+}
+
 node_status node_process::status() const {
   return detail::status_of(settings_, core_.report(), modules_.facts());
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "node/core.hpp"
+#include "worlds/log/log_process.hpp"
 #include "worlds/nodes/simulated_modules.hpp"
 
 namespace artillery::sim {
@@ -23,7 +24,10 @@ public:
 
   node_process(world& where, node_hosts& hosts, machine& on, detail::random random, observer notify);
 
-  void end(bool loses_power) { modules_.end(loses_power); }
+  /// The node must host a replica.
+  void start_log(log_checks& checks, detail::random random) { log_.emplace(world_, *this, machine_, checks, random); }
+  [[nodiscard]] log_process* log() noexcept { return log_ ? &*log_ : nullptr; }
+  void end(bool loses_power);
   [[nodiscard]] node_status status() const;
   /// Returns the genesis of the chain that the node's register knows; 0: none.
   [[nodiscard]] std::uint64_t chain() const { return modules_.facts().votes.genesis; }
@@ -84,6 +88,7 @@ private:
   simulated_modules modules_;
   detail::node_settings settings_;
   detail::node_core core_;
+  std::optional<log_process> log_;
   bool is_update_posted_ = false;
   std::optional<time_point> timer_;  ///< earliest update that is scheduled
   bool has_stopped_ = false;

@@ -6,6 +6,7 @@
 #include <deque>
 #include <string>
 
+#include "worlds/log/log_year.hpp"
 #include "worlds/nodes/node_load.hpp"
 #include "worlds/nodes/node_lock_user.hpp"
 #include "worlds/nodes/node_process.hpp"
@@ -37,7 +38,12 @@ constexpr std::array counted_steps{"starts",
                                    "voters_replaced",
                                    "slow_disks",
                                    "slow_processes",
-                                   "slow_healthy_chains"};
+                                   "slow_healthy_chains",
+                                   "log_faults",
+                                   "snapshots_loaded",
+                                   "loads_interrupted",
+                                   "logs_moved_away",
+                                   "logs_lost"};
 
 class nodes_run {
 public:
@@ -46,7 +52,9 @@ public:
         swarm_{nodes_swarm_of(seed, options)},
         world_{seed, swarm_.links},
         cluster_{world_, swarm_.nodes, detail::random{world_.seed_for("machines")}},
-        load_{world_, cluster_.machines(), cluster_.checks(), detail::random{world_.seed_for("load")}} {
+        load_{world_, cluster_.machines(), cluster_.checks(), detail::random{world_.seed_for("load")}},
+        log_{world_, cluster_, options, swarm_.has_damage} {
+    for (std::size_t i = 0; i < swarm_.log.size(); ++i) cluster_.machines()[i].log = swarm_.log[i];
     world_.watch(options.watch);
     detail::random random{world_.seed_for("locks")};
     for (machine* at : {&cluster_.machines().front(), &cluster_.machines().back()})
@@ -55,17 +63,21 @@ public:
 
   run_result run() {
     start_all();
+    log_.begin();
     world_.run_for(3s);
     fill_disks();
     const std::uint64_t choices = stage_events();
     for (machine& each : cluster_.machines()) {
       if (each.directory.log != nullptr) each.directory.log->capacity().make_room();
     }
+    log_.end_faults();
     cluster_.heal();
     start_all();
     if (cluster_.checks().violations().empty()) check_service();
-    if (cluster_.checks().violations().empty() && !swarm_.has_damage) stage_slowness();
+    if (cluster_.checks().violations().empty()) log_.settle([this] { check_service(); });
+    if (cluster_.checks().violations().empty() && !swarm_.has_damage && swarm_.log.empty()) stage_slowness();
     cluster_.checks().finish();
+    cluster_.checks_of_log().finish();
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
     return {world_.trace_hash(), cluster_.checks().violations(), counters(), choices};
   }
@@ -141,6 +153,9 @@ private:
         {"changes_watched", load_.changes_watched()},
         {"watches_compacted", load_.watches_compacted()},
         {"locks_taken", lock_users_.front().locks_taken() + lock_users_.back().locks_taken()},
+        {"entries", log_.succeeded().entries},
+        {"barriers", log_.succeeded().barriers},
+        {"entries_read", log_.succeeded().entries_read},
         {"histories_ended", cluster_.checks().histories_ended()},
         {"alarms", cluster_.checks().alarms()}};
     for (const char* step : counted_steps) all.emplace_back(step, cluster_.count_of(step));
@@ -152,8 +167,27 @@ private:
   world world_;
   node_cluster cluster_;
   node_load load_;
+  log_year log_;
   std::deque<node_lock_user> lock_users_;
 };
+
+/// Three seeds of twenty run a log.
+std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_config>& nodes) {
+  if (seed % 20 < 13 || seed % 20 > 15) return {};
+  detail::random random = detail::random{seed}.fork("logs");
+  const bool has_machines = random.chance(4, 5);
+  const std::size_t memory_bytes = random.chance(2, 3) ? 1024 : 4096;
+  std::vector<log_settings> all(nodes.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const log_kind with_machine = random.chance(1, 2) ? log_kind::in_memory : log_kind::on_disk;
+    if (nodes[i].expect != 0) all[i].kind = has_machines ? with_machine : log_kind::alone;
+    all[i].config.memory_bytes = memory_bytes;
+    all[i].config.kept_bytes = random.between(1024, 4096);
+    all[i].has_own_disk = random.chance(1, 2);
+    all[i].resumes_applying = random.chance(1, 2);
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -178,6 +212,7 @@ nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options) {
     if (!is_mixed || !random.chance(1, 4)) node.directory = node.name;
     node.store_objects = !is_mixed || !random.chance(1, 3);
   }
+  swarm.log = draw_logs(seed, swarm.nodes);
   return swarm;
 }
 

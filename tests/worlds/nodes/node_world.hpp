@@ -7,12 +7,14 @@
 #include "artillery/sim/faults.hpp"
 #include "sim/run_options.hpp"
 #include "sim/run_result.hpp"
+#include "worlds/log/log_site.hpp"
 
 namespace artillery::sim {
 
 /// What a seed draws for a simulation of whole nodes.
 struct nodes_swarm {
   std::vector<node_config> nodes;  ///< the first one hosts a replica
+  std::vector<log_settings> log;   ///< for each node; empty in a run without a replicated log
   link_faults links;
   bool has_damage = false;  ///< directories are damaged, and the operator makes mistakes
   duration time{};          ///< in which events begin

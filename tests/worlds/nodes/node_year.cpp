@@ -163,6 +163,8 @@ void node_year::restore_backup() {
   }
   world_.run_for(3s);
   cluster_.restore(at, *log);
+  at.directory.entries = backup->second.entries;
+  if (at.log.kind != log_kind::on_disk) at.directory.entries.written = at.directory.entries.synced = {};
   cluster_.start(at);
   start_all();
 }

@@ -59,6 +59,10 @@ void simulated_modules::start_replica() {
   callers.on_read = [this](replication::request_id call, std::error_code error, const replication::read_result& read) {
     answer(replica_reads_, call, {.error = error, .read = read});
   };
+  callers.on_try = [this](const tried_read& tried) {
+    if (!tried.result.found() && !tried.result.absent()) return answer(replica_reads_, tried.request, {errc::busy});
+    answer(replica_reads_, tried.request, {.outcome = tried.result.value});
+  };
   callers.on_change = [this](replication::request_id call, std::error_code error) { reply(call, error); };
   callers.on_event = [this](const replication::event& what) { post([this, what] { notify_.on_replica(what); }); };
   const auto ask = [this](const replication::authority_question& question) {
@@ -73,6 +77,12 @@ void simulated_modules::start_replica() {
   const std::uint64_t seed = random_.next();
   if (has_log && seed % 2 == 0) config.backlog_bytes_max = 8192;  // learners then need the log on disk
   replica_ = std::make_shared<replica_program>(config, replication::view{}, seed, driving, std::move(callers));
+  replica_->on_query = [this](replication::request_id call, const replication::query_result& result) {
+    answer(replica_reads_, call, {.error = result.refusal, .query = result});
+  };
+  replica_->on_call_ended = [this](replication::request_id call, std::error_code error, const bytes& payload) {
+    answer(replica_reads_, call, {.error = error, .outcome = payload});
+  };
   hosts_.run(at, replica_, detours_);
   if (register_ != nullptr || !restarts) return;
   const auto restore = [&](replication::core& core, const replication::step_context& step) {
@@ -232,6 +242,14 @@ void simulated_modules::read_own_replica(const bytes& key, time_point deadline, 
   replica_reads_.emplace(++last_call_, std::move(done));
   with_replica([call = last_call_, key, deadline](replication::core& core, const replication::step_context& step) {
     core.read(call, key, replication::strong, {}, deadline, step);
+  });
+}
+
+void simulated_modules::ask_replica(replica_call input, answer_handler done) {
+  if (done) replica_reads_.emplace(++last_call_, std::move(done));
+  post([this, call = last_call_, input = std::move(input)] {
+    hosts_.call(machine_.at(machine::port::replica),
+                [&](time_point now, network_effects& out) { input(*replica_, call, now, out); });
   });
 }
 

@@ -24,7 +24,7 @@ struct call_answer {
   replication::read_result read{};
   replication::write_result write{};
   replication::query_result query{};
-  bytes outcome{};  ///< of a plan
+  bytes outcome{};  ///< of a plan, a call between nodes, or a `try_read`
 };
 using answer_handler = std::function<void(const call_answer&)>;
 
@@ -39,6 +39,7 @@ public:
   };
   using reply_handler = std::function<void(detail::node_reply)>;
   using replica_input = std::function<void(replication::core&, const replication::step_context&)>;
+  using replica_call = std::function<void(replica_program&, replication::request_id, time_point, network_effects&)>;
   using client_input = std::function<void(client_program&, replication::request_id, time_point, network_effects&)>;
 
   simulated_modules(world& where, node_hosts& hosts, machine& on, detail::random random, handlers notify);
@@ -71,6 +72,8 @@ public:
   void with_replica(replica_input input);
   void with_register(quorum_program::input input);
   void read_own_replica(const bytes& key, time_point deadline, answer_handler done);
+  /// Like `with_client`, for a query, a call or a `try_read`.
+  void ask_replica(replica_call input, answer_handler done = {});
 
   void start_client(const replication::client_config& config);
   /// Its calls end with `errc::outcome_unknown`.

@@ -48,6 +48,7 @@ void print_backup(output_format format, const json& backup, const std::string& a
   lines.add("begun at", backup.value("begun_at", ""));
   lines.add("newest record", backup.value("last", ""));
   lines.add("objects", std::to_string(backup.value("objects", std::uint64_t{0})));
+  if (backup.contains("log_index")) lines.add("newest log entry", output::field_text(backup, "log_index"));
   lines.add("size", to_size_text(backup.value("bytes", std::uint64_t{0})));
   output::print(format, backup, lines.text() + advice);
 }

@@ -152,6 +152,7 @@ std::uint64_t extent_of(const std::string& answer) {
 struct kept_copy {
   std::string holder;
   std::uint64_t commit = 0;
+  bool has_log = false;  ///< a complete copy of the replicated log
 };
 
 /// The most complete copy that another agent kept.
@@ -161,9 +162,12 @@ kept_copy fullest_copy(const chain_options& options) {
   kept_copy fullest;
   inquire(agent, {{"topic", artillery::node_config::copy_topic}}, {}, patience, [&](const json& line) {
     const std::uint64_t commit = extent_of(field_text(line, "payload"));
-    if (field_text(line, "event") != "answer" || commit <= fullest.commit) return;
+    const bool has_log = field_text(line, "payload").ends_with(" complete");
+    if (field_text(line, "event") != "answer" ||
+        std::pair{has_log, commit} <= std::pair{fullest.has_log, fullest.commit})
+      return;
     const std::string name = field_text(line, "name");
-    fullest = {name.empty() ? field_text(line, "origin") : name, commit};
+    fullest = {name.empty() ? field_text(line, "origin") : name, commit, has_log};
   });
   return fullest;
 }
@@ -173,16 +177,22 @@ struct known_copies {
   /// The last record; 0: no copy. After a power cut, a log may not show that its last records were committed.
   std::uint64_t own = 0;
   kept_copy other;
+  bool lacks_log = false;  ///< the chain has a replicated log, which an agent never runs
 };
 
 known_copies find_copies(const chain_options& options) {
   kept_copy other = fullest_copy(options);  // first, since writes may go on
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
-  return {here.value("last", std::uint64_t{0}), std::move(other)};
+  return {here.value("last", std::uint64_t{0}), std::move(other), here.contains("state_machine")};
 }
 
 void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {
+  if (other.has_log) {
+    throw failure{exit_code::failed, "nothing was done, because " + output::printable(other.holder) +
+                                         " has a complete copy of the replicated log, and this agent has none: "
+                                         "continue the chain at that node, or stop it first"};
+  }
   if (other.commit <= own) return;
   throw failure{exit_code::failed,
                 "nothing was done, because " + output::printable(other.holder) +
@@ -195,6 +205,10 @@ std::string text_of(const known_copies& copies) {
   if (copies.other.commit > 0)
     text += " " + copies.other.holder + " holds a copy up to record " + std::to_string(copies.other.commit) + ".";
   if (copies.other.commit == 0 && copies.own == 0) text += " No other agent that answered holds data.";
+  if (copies.lacks_log)
+    text +=
+        " The chain has a replicated log. Its older entries are lost, unless you continue at a node whose state "
+        "machine is complete.";
   return output::printable(text);
 }
 

@@ -8,11 +8,13 @@
 namespace tool {
 
 nlohmann::json to_json(const artillery::replication::backup_info& backup) {
-  return {{"cluster", bytes_to_json(backup.cluster)},
-          {"begun_at", time_text(backup.begun_at)},
-          {"last", to_text(backup.last)},
-          {"objects", backup.objects},
-          {"bytes", backup.bytes}};
+  nlohmann::json made{{"cluster", bytes_to_json(backup.cluster)},
+                      {"begun_at", time_text(backup.begun_at)},
+                      {"last", to_text(backup.last)},
+                      {"objects", backup.objects},
+                      {"bytes", backup.bytes}};
+  if (backup.log_index != 0) made["log_index"] = backup.log_index;
+  return made;
 }
 
 }  // namespace tool

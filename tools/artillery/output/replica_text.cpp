@@ -31,6 +31,7 @@ std::string figures_text(const nlohmann::json& figures) {
   if (number("delay_us") != 0) text += ", " + time_of("delay_us") + " behind";
   if (number("sync_us") != 0) text += ", sync " + time_of("sync_us");
   if (number("disk_bytes") != 0) text += ", " + to_size_text(number("disk_bytes")) + " on disk";
+  if (figures.contains("state_machine")) text += ", state machine " + field_text(figures, "state_machine");
   return text;
 }
 

@@ -87,6 +87,7 @@ disk_problem backup_reader::open() {
   auto header = decode_backup_header(read_);
   if (!header) return damaged();
   mark_ = header->mark;
+  has_log_ = header->has_log;
   info_.cluster = std::move(header->cluster);
   info_.chain = header->chain;
   info_.begun_at = std::chrono::sys_seconds{std::chrono::seconds{header->begun_at}};
@@ -126,28 +127,46 @@ disk_problem backup_reader::read_group(bool& is_last) {
   const auto group = group_at(read_, 0, mark_);
   if (!group) return damaged();
   ++position_;
+  if (has_ended_ && has_log_ && !log_) log_.emplace(finder_.window());
+  if (log_ && !log_->has_ended()) {
+    auto jobs = log_->take(bytes::copy(group->items));
+    if (!jobs) return damaged();
+    jobs_ = *std::move(jobs);
+    return {};
+  }
   is_last = has_ended_;
   if (is_last) {
     const auto summary = decode_backup_summary(group->items);
     if (!summary || summary->last != info_.last) return damaged();
     info_.objects = summary->objects;
-    return {};
+    const machines::backup_window window = finder_.window();
+    info_.log_index = window.bounds.last.index;
+    if (has_log_ || window.is_whole()) return {};
+    return {errc::damaged_data,
+            "the backup " + path_ +
+                " lacks the older entries of its replicated log, since an older release wrote it. Use a backup of a "
+                "node whose machine is complete. That older release can restore the objects alone"};
   }
   kept_reader items{group->items};
   items_.clear();
   while (auto item = items.next()) {
     if (!follows(*item)) return damaged();
+    finder_.add(*item);
     items_.push_back(*std::move(item));
   }
   return items.complete() ? disk_problem{} : damaged();
 }
 
-disk_problem backup_reader::read(const std::function<disk_problem(std::vector<kept_item>)>& take) {
+disk_problem backup_reader::read(const std::function<disk_problem(std::vector<kept_item>)>& take,
+                                 const std::function<disk_problem(const machines::disk_job&)>& run) {
   for (bool is_last = false; !is_last;) {
     if (disk_problem problem = read_group(is_last)) return problem;
     if (on_progress_) on_progress_(info_.bytes, size_);
     if (is_last) break;
     if (disk_problem problem = take(std::exchange(items_, {}))) return problem;
+    for (const machines::disk_job& each : std::exchange(jobs_, {})) {
+      if (disk_problem problem = run ? run(each) : disk_problem{}) return problem;
+    }
   }
   std::byte more{};
   group_at_ = info_.bytes;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,9 @@ public:
   /// Opens the file, and reads what it says about itself at its beginning.
   [[nodiscard]] disk_problem open();
   /// Reads the rest. Passes the items of each group to `take` after the group was checked. If `take` returns an error,
-  /// the reader stops and returns it.
-  [[nodiscard]] disk_problem read(const std::function<disk_problem(std::vector<kept_item>)>& take);
+  /// the reader stops and returns it. Likewise, `run` gets the jobs that write the files of a replicated log.
+  [[nodiscard]] disk_problem read(const std::function<disk_problem(std::vector<kept_item>)>& take,
+                                  const std::function<disk_problem(const machines::disk_job&)>& run = {});
 
   [[nodiscard]] const backup_info& info() const noexcept { return info_; }
   /// Latest epoch that the items mention.
@@ -52,6 +54,10 @@ private:
   backup_info info_;
   bool has_begun_ = false;  // the copy
   bool has_ended_ = false;
+  bool has_log_ = false;
+  window_finder finder_;
+  std::optional<machines::log_import> log_;
+  std::vector<machines::disk_job> jobs_;
 };
 
 }  // namespace artillery::replication

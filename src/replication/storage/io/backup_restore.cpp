@@ -7,6 +7,8 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
+#include "replication/machines/disk_worker.hpp"
+#include "replication/machines/io/folder_files.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "replication/views/epoch_layout.hpp"
 
@@ -68,13 +70,22 @@ disk_problem restore_log(backup_reader& from, const std::string& path, const cha
   restored_log log;
   if (disk_problem problem = log.open(path, meant)) return problem;
   log.keep(kept_name{incarnation});
-  disk_problem problem = from.read([&log](const std::vector<kept_item>& items) {
+  const auto keep = [&log](const std::vector<kept_item>& items) {
     for (const kept_item& each : items) {
       if (!std::holds_alternative<kept_epoch>(each)) log.keep(each);
     }
     return log.flush(waiting_max);
-  });
-  if (problem) return problem;
+  };
+  const auto folder = machines::folder_files(machines::machine_folder_in(path));
+  machines::disk_worker worker{*folder, {}};
+  bool is_open = false;
+  const auto run = [&](const machines::disk_job& job) {
+    machines::disk_result result;
+    if (!std::exchange(is_open, true)) result = worker.run(machines::disk::open{});
+    if (!result.error) result = worker.run(job);
+    return disk_problem{result.error, result.problem};
+  };
+  if (disk_problem problem = from.read(keep, run)) return problem;
   const std::uint64_t generation = generation_of(from.epoch()) + 1;
   if (generation > epoch_generation_max)
     return {errc::invalid_argument, "this chain was restored or forced too often: its versions are used up"};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <memory>
@@ -13,6 +14,10 @@
 #include "artillery/error.hpp"
 #include "base/entropy.hpp"
 #include "net/file/log_files.hpp"
+#include "replication/machines/disk_worker.hpp"
+#include "replication/machines/io/folder_files.hpp"
+#include "replication/machines/read_only_files.hpp"
+#include "replication/model/log_window.hpp"
 #include "replication/storage/backup_codec.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/io/saved_data.hpp"
@@ -55,6 +60,31 @@ std::uint64_t count_objects(const store& objects, const std::vector<record>& rec
     if (objects.fetch(key).value) --count;
   }
   return count;
+}
+
+/// Passes the groups of the replicated log in the directory at `path` to `take`, until that returns false. Returns the
+/// last group, which may be an error.
+machines::backup_group export_stored_files(const std::string& path, const machines::backup_window& window,
+                                           const std::function<bool(const bytes&)>& take) {
+  const std::string folder = machines::machine_folder_in(path);
+  const auto content = machines::folder_files(folder);
+  machines::read_only_files unchanged{*content};
+  machines::disk_worker worker{unchanged, {}};
+  machines::disk_result opened;
+  if (!window.is_whole()) {
+    std::error_code ignored;
+    if (!std::filesystem::exists(folder, ignored)) return machines::refuse_backup("there is no folder " + folder);
+    opened = worker.run(machines::disk::open{});
+    if (opened.error) return {opened.error, opened.problem};
+    if (opened.stored.first == 1 && opened.stored.last.index + 1 >= window.bounds.first) opened.stored.snapshot.reset();
+    if (window.bounds.has_machines && opened.stored.first > 1 && !opened.stored.snapshot)
+      return machines::refuse_backup(folder + " has no snapshot, as is usual for a machine on disk");
+  }
+  for (machines::log_export groups{opened.stored, window};;) {
+    const auto job = groups.next_job();
+    machines::backup_group next = groups.next_group(job ? worker.run(*job) : machines::disk_result{});
+    if (next.error || !take(next.content) || next.is_last) return next;
+  }
 }
 
 }  // namespace
@@ -102,6 +132,7 @@ disk_problem stored_log::read(const std::string& path, const backup_progress& on
     return {std::make_error_code(std::errc::not_enough_memory),
             "the data in " + path + " needs more memory than this process can get. Use a machine with more memory"};
   }
+  path_ = path;
   chain_ = reader.end().newest.chain;
   if (reader.end().newest.number == 0) return without_data(path, "has no log of a replica (files log-*)");
   if (last.seq == 0) return without_data(path, "has a log without any write");
@@ -117,7 +148,10 @@ std::error_code stored_log::back_up(const writer& to, backup_info& info) const {
   info.chain = chain_;
   info.begun_at = std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
   info.objects = count_objects(objects_, data_.records);
-  backup_writer out{{chain_, info.begun_at.time_since_epoch().count(), detail::entropy(), {}}};
+  const bool has_log =
+      objects_.fetch(window_bounds_key).value ||
+      std::ranges::any_of(data_.records, [](const record& each) { return window_after(each).has_value(); });
+  backup_writer out{{chain_, info.begun_at.time_since_epoch().count(), detail::entropy(), {}, has_log}};
   std::error_code error;
   const auto pass_on = [&] {
     while (const auto piece = out.take()) {
@@ -144,6 +178,16 @@ std::error_code stored_log::back_up(const writer& to, backup_info& info) const {
   }
   for (const record& each : data_.records) add(kept_record{each});
   add(kept_copied{});
+  if (has_log && !error) {
+    const machines::backup_group last = export_stored_files(path_, out.window(), [&](const bytes& group) {
+      out.add_log_group(group);
+      pass_on();
+      return !error;
+    });
+    info.problem = last.problem;
+    info.log_index = out.window().bounds.last.index;
+    if (last.error) return last.error;
+  }
   out.end(info.objects);
   pass_on();
   info.last = out.last();

@@ -23,12 +23,13 @@ public:
   /// Newest record that the log shows to be committed.
   [[nodiscard]] const version& committed() const noexcept { return data_.base; }
   /// Passes the pieces of a backup with all records to `to`, and describes it in `info`. Returns the first error of
-  /// `to`.
+  /// `to`, or that of the replicated log, with `backup_info::problem`.
   [[nodiscard]] std::error_code back_up(const writer& to, backup_info& info) const;
 
 private:
   memory_store objects_;
   restored data_;
+  std::string path_;
   std::uint64_t chain_ = 0;
 };
 

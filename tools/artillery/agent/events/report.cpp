@@ -117,6 +117,7 @@ json figures_report(const std::vector<artillery::replica_figures>& all) {
       row["lag"] = one.lag;
       row["disk_bytes"] = one.disk.log_bytes;
       row["disk_blocked"] = one.is_disk_blocked;
+      if (one.machine) row["state_machine"] = artillery::replication::to_string(*one.machine);
     }
     rows.push_back(std::move(row));
   }
@@ -160,6 +161,7 @@ json replica_report(const artillery::replication::replica_status& replica) {
                                 {"slows_writes", one.slows_writes},
                                 {"reachable", one.reachable}});
   made["candidates"] = replicas_report(replica.candidates);
+  if (replica.machine) made["state_machine"] = artillery::replication::to_string(*replica.machine);
   return made;
 }
 

@@ -35,6 +35,8 @@ nlohmann::json backup_refusal(std::error_code error, const artillery::node& node
 void handle_backup(artillery::node& node, artillery::replication::backup_sink to, const reply_handler& done) {
   node.async_back_up(std::move(to),
                      [&node, done](std::error_code error, const artillery::replication::backup_info& backup) {
+                       if (!backup.problem.empty())
+                         return done(control::error_reply("machine_failed", backup.problem), std::nullopt);
                        if (error) return done(backup_refusal(error, node), std::nullopt);
                        nlohmann::json reply = to_json(backup);
                        reply["ok"] = true;

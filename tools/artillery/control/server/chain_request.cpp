@@ -67,6 +67,9 @@ nlohmann::json replace_refusal(std::error_code error, const std::string& gone, c
     return control::error_reply("unknown_member", by + " is not present, or has no replica of the chain" + unchanged +
                                                       "Name a replica that does not vote yet: `artillery chain status` "
                                                       "shows both");
+  if (error == errc::last_copy)
+    return control::error_reply("last_copy", "only " + gone + " has a complete copy of the replicated log" + unchanged +
+                                                 "Wait until `artillery status` shows another complete state machine");
   if (error == errc::genesis_mismatch)
     return control::error_reply("genesis_mismatch", by + " holds a vote for another chain" + unchanged +
                                                         "Stop its agent, put its directory aside, and start it again");

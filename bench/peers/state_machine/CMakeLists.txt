@@ -1,0 +1,12 @@
+# The members of the clusters of bench/state_machine.py. README.md describes the benchmark.
+artillery_bench(log_member SOURCES log_member.cpp LINKS node replication base)
+add_custom_target(bench_state_machine DEPENDS bench_log_member)
+
+# `./dev bench state_machine --peers` installs these.
+find_library(ARTILLERY_RAFT_LIBRARY raft)
+find_library(ARTILLERY_UV_LIBRARY uv)
+mark_as_advanced(ARTILLERY_RAFT_LIBRARY ARTILLERY_UV_LIBRARY)
+if(ARTILLERY_RAFT_LIBRARY AND ARTILLERY_UV_LIBRARY)
+  artillery_bench(raft_member SOURCES raft_member.cpp LINKS ${ARTILLERY_RAFT_LIBRARY} ${ARTILLERY_UV_LIBRARY})
+  add_dependencies(bench_state_machine bench_raft_member)
+endif()

@@ -1,0 +1,152 @@
+// A node with a replicated log, and a machine that counts entries. All settings are the defaults.
+
+#include <algorithm>
+#include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <iostream>
+#include <span>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "artillery/node.hpp"
+#include "artillery/replication/replicated_log.hpp"
+#include "member_load.hpp"
+
+namespace {
+
+namespace replication = artillery::replication;
+
+/// With `padding_mib`, it stands for an engine on disk: its snapshot has so many generated MiB, which it checks.
+class entry_counter final : public replication::state_machine {
+public:
+  explicit entry_counter(std::uint64_t padding_mib) noexcept : padding_mib_{padding_mib} {}
+
+  void apply(std::span<const replication::committed_entry> entries, std::vector<artillery::bytes>& results) override {
+    if ((count_ += entries.size()) != entries.back().index) peers::fail_member("apply", "the count is not the index");
+    results.resize(entries.size());
+  }
+  std::uint64_t last_applied() override { return count_; }
+  bool sync() override { return padding_mib_ > 0; }
+
+  void write_snapshot(replication::snapshot_writer& out) override {
+    const std::uint64_t count = count_;
+    out.resume_applying();
+    for (std::uint64_t i = 0; i < padding_mib_; ++i) out.write_text(padding(count + i));
+    out.write_text(std::to_string(count));
+  }
+  void load_snapshot(std::uint64_t index, replication::snapshot_reader& in) override {
+    std::string part = padding(0);
+    for (std::uint64_t i = 0; i < padding_mib_; ++i) {
+      if (in.read(std::as_writable_bytes(std::span{part})) != part.size() || part != padding(index + i))
+        peers::fail_member("load_snapshot", "it has other bytes than were written");
+    }
+    count_ = std::stoull(in.read_text());
+  }
+
+private:
+  static std::string padding(std::uint64_t number) {
+    std::string part = std::to_string(number);
+    part.resize(std::size_t{1} << 20U, part.back());
+    return part;
+  }
+
+  const std::uint64_t padding_mib_;
+  std::atomic<std::uint64_t> count_{0};
+};
+
+class log_member {
+public:
+  log_member(artillery::node_config config, std::uint64_t padding_mib)
+      : machine_{padding_mib}, node_{context_.get_executor(), std::move(config)} {}
+
+  void run() {
+    node_.async_run([](std::error_code error) { peers::fail_member("the node", error.message()); });
+    log_.async_run([this](std::error_code) { peers::fail_member("the log", log_.status().problem); });
+    when_readable(commands_, &log_member::obey);
+    when_readable(pace_, &log_member::submit_paced);
+    context_.run();
+  }
+
+private:
+  void when_readable(asio::posix::stream_descriptor& source, void (log_member::*handle)()) {
+    source.async_wait(asio::posix::descriptor_base::wait_read, [this, &source, handle](std::error_code error) {
+      if (error) peers::fail_member("waiting for input", error.message());
+      (this->*handle)();
+      when_readable(source, handle);
+    });
+  }
+
+  void obey() {
+    load_.read_command();
+    const replication::view chain = node_.chain().value_or(replication::view{});
+    const auto own = std::ranges::find(chain.replicas, node_.self().id, [](const auto& each) { return each.id.node; });
+    const replication::log_status status = log_.status();
+    const bool is_copy = own != chain.replicas.end() && status.state == replication::machine_state::complete;
+    load_.answer({{"ready", is_copy && chain.replicas.size() == 3},
+                  {"epoch", chain.epoch},
+                  {"place", own - chain.replicas.begin()},
+                  {"count", machine_.last_applied()},
+                  {"first", status.first},
+                  {"loaded", status.snapshots_loaded}});
+    submit(load_.begin_writes());
+    read();
+  }
+
+  void submit_paced() { submit(load_.begin_paced_writes()); }
+  void submit(std::uint64_t count) {
+    for (; count > 0; --count) {
+      log_.async_submit(entry_, [this](std::error_code error, const replication::submit_result& result) {
+        if (error || !result.value) peers::fail_member("async_submit", error.message() + ' ' + result.problem);
+        load_.end_write();
+        submit(load_.begin_writes());
+      });
+    }
+  }
+
+  void read() {
+    for (auto left = load_.begin_reads(); left > 0; --left) {
+      log_.async_barrier([this](std::error_code error, std::uint64_t /*index*/) {
+        if (error) peers::fail_member("async_barrier", error.message());
+        load_.end_read(machine_.last_applied());
+        read();
+      });
+    }
+  }
+
+  const std::string entry_ = std::string(peers::entry_size, 'e');  // each call copies it
+  peers::member_load load_;
+  asio::io_context context_{1};
+  asio::posix::stream_descriptor commands_{context_, STDIN_FILENO};
+  asio::posix::stream_descriptor pace_{context_, load_.pace()};
+  entry_counter machine_;
+  artillery::node node_;
+  replication::replicated_log log_{node_, machine_};
+};
+
+}  // namespace
+
+int main(int count, char** words) try {
+  if (count < 5) throw std::invalid_argument{"expected PADDING_MIB DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
+  artillery::node_config config;
+  config.directory = words[2];
+  config.bind = artillery::parse_endpoint(words[3]).value();
+  for (int i = 4; i < count; ++i) config.seeds.push_back(artillery::parse_endpoint(words[i]).value());
+  std::erase(config.seeds, config.bind);
+  config.expect = 3;
+  config.log = [](artillery::log_level level, std::string_view component, std::string_view message) {
+    if (level == artillery::log_level::debug) return;
+    const auto now = artillery::clock::now().time_since_epoch() / std::chrono::milliseconds{1};
+    std::cerr << now << " ms " << component << ": " << message << '\n';
+  };
+  log_member{std::move(config), std::stoull(words[1])}.run();
+} catch (const std::exception& failed) {
+  peers::fail_member("the member", failed.what());
+}

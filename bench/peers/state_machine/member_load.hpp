@@ -1,0 +1,95 @@
+#pragma once
+
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <initializer_list>
+#include <iostream>
+#include <string_view>
+#include <utility>
+
+namespace peers {
+
+inline constexpr std::size_t entry_size = 256;
+
+/// Ends the process. The benchmark then fails, and prints this line.
+[[noreturn]] inline void fail_member(std::string_view call, std::string_view problem) {
+  std::cerr << call << " failed: " << problem << '\n';
+  std::_Exit(1);
+}
+
+/// Decides when a member of either product starts a write or a read, and counts them.
+///
+/// Each line of the standard input sets the load: "<writes in flight> <reads in flight> <writes a second>". The member
+/// answers with a line of "name=number" words.
+class member_load {
+public:
+  /// A descriptor that is readable when a paced write is due. The timers of libuv are too coarse for that.
+  [[nodiscard]] int pace() const noexcept { return pace_; }
+
+  /// Call this when the standard input is readable.
+  void read_command() {
+    long rate = 0;
+    if (!(std::cin >> writers_ >> readers_ >> rate)) fail_member("reading a command", "expected three numbers");
+    if (std::exchange(rate_, rate) == rate) return;
+    const timespec interval{0, rate == 0 ? 0 : 999'999'999 / rate};
+    const itimerspec timer{interval, interval};
+    if (::timerfd_settime(pace_, 0, &timer, nullptr) != 0) fail_member("timerfd_settime", "no timer, or a bad rate");
+  }
+
+  void answer(std::initializer_list<std::pair<std::string_view, std::uint64_t>> state) {
+    const auto now = std::chrono::steady_clock::now();
+    std::cout << "ns=" << now.time_since_epoch().count() << " writes=" << writes_ << " reads=" << reads_
+              << " gap_ns=" << std::exchange(longest_gap_, {}).count();
+    for (const auto& [name, number] : state) std::cout << ' ' << name << '=' << number;
+    std::cout << '\n' << std::flush;
+  }
+
+  // These three return the number of calls that the member must start now.
+  [[nodiscard]] std::uint64_t begin_writes() noexcept { return fill(open_writes_, writers_); }
+  [[nodiscard]] std::uint64_t begin_reads() noexcept { return fill(open_reads_, readers_); }
+  [[nodiscard]] std::uint64_t begin_paced_writes() noexcept {
+    std::uint64_t due = 0;
+    if (::read(pace_, &due, sizeof due) < 0) return 0;
+    open_writes_ += due;
+    return due;
+  }
+
+  /// No effect if this member has no write in flight.
+  void end_write() noexcept {
+    if (open_writes_ == 0) return;
+    --open_writes_;
+    const auto now = std::chrono::steady_clock::now();
+    if (writes_++ > 0) longest_gap_ = std::max(longest_gap_, now - written_at_);
+    written_at_ = now;
+  }
+  void end_read(std::uint64_t state) {
+    if (std::exchange(last_read_, state) > state) fail_member("a read", "the state went back");
+    --open_reads_;
+    ++reads_;
+  }
+
+private:
+  static std::uint64_t fill(std::uint64_t& open, std::uint64_t wanted) noexcept {
+    return open < wanted ? wanted - std::exchange(open, wanted) : 0;
+  }
+
+  int pace_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK);
+  long rate_ = 0;
+  std::uint64_t writers_ = 0;
+  std::uint64_t readers_ = 0;
+  std::uint64_t open_writes_ = 0;
+  std::uint64_t open_reads_ = 0;
+  std::uint64_t writes_ = 0;
+  std::uint64_t reads_ = 0;
+  std::uint64_t last_read_ = 0;
+  std::chrono::steady_clock::time_point written_at_;
+  std::chrono::nanoseconds longest_gap_{0};  // since the last answer
+};
+
+}  // namespace peers

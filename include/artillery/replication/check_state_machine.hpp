@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "artillery/bytes.hpp"
+#include "artillery/replication/state_machine.hpp"
+
+// Checks whether your own state machine does what a `replicated_log` relies on. Call this function in your tests.
+
+namespace artillery::replication {
+
+/// Opens a machine that is to be checked. A new number gives an empty machine, and the same number opens the same data
+/// again. A machine in memory ignores the number. The check destroys a machine before it opens that number again.
+using machine_opener = std::function<std::shared_ptr<state_machine>(std::size_t number)>;
+
+/// Applies `entries` to several machines, and compares their results, indexes and digests. It groups the entries in
+/// different ways, reopens machines, and loads snapshots into empty, older and newer ones. If a snapshot calls
+/// `resume_applying`, another thread applies entries before the snapshot continues.
+///
+/// Returns what the machine did wrong, one text for each fault; nothing if there is no fault. Give at least two
+/// entries, and include bad ones. Without `digest`, only results show the state: so end with entries that read it.
+/// `seed` determines the groups and the places of the snapshots. The check does not end the process or cut the power.
+/// So it cannot find a machine that stores its index and its changes in two transactions.
+[[nodiscard]] std::vector<std::string> check_state_machine(const machine_opener& open,
+                                                           const std::vector<bytes>& entries, std::uint64_t seed = 1);
+
+}  // namespace artillery::replication

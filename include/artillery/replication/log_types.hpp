@@ -1,0 +1,88 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "artillery/bytes.hpp"
+#include "artillery/clock.hpp"
+#include "artillery/detail/enum_names.hpp"
+#include "artillery/node_id.hpp"
+
+// The plain values of a `replicated_log`.
+
+namespace artillery::replication {
+
+/// Maximum size of an entry in bytes. It does not depend on `value_size_max`.
+inline constexpr std::size_t entry_size_max = std::size_t{16} << 20U;
+
+/// Nodes may have different values.
+struct log_config {
+  /// Size in bytes of the newest entries, which each replica keeps in memory. While a disk lags, they may grow to five
+  /// times this size, plus one entry. From 1 KiB to 64 MiB.
+  std::size_t memory_bytes = std::size_t{8} << 20U;
+  /// Size in bytes of the applied entries that stay on disk. A node that has missed less returns without a snapshot.
+  /// A machine in memory writes a snapshot after as many bytes, or after the size of its last one if that is more.
+  std::uint64_t kept_bytes = std::uint64_t{64} << 20U;
+  /// A machine counts as stalled while one call of `apply` has lasted this long. Writers then no longer wait for it.
+  duration apply_timeout = std::chrono::seconds{3};
+  /// Likewise for its other functions, for which the writers at other nodes wait at most 200 ms.
+  duration snapshot_timeout = std::chrono::minutes{10};
+  /// Digests are compared at each multiple of this index, and when the log is idle.
+  std::uint64_t digest_interval = 100'000;
+  /// Maximum number of calls of one kind that wait at this node.
+  std::size_t waiting_max = 65'536;
+
+  /// Returns what is wrong, or an empty text.
+  [[nodiscard]] std::string validate() const;
+};
+
+struct submit_result {
+  std::uint64_t index = 0;
+  /// What this node's machine returned. Nothing if it did not apply the entry in time, or a snapshot skipped the entry.
+  std::optional<bytes> value{};
+  /// With an error, or without a value: the cause in words. Empty if there is nothing to add.
+  std::string problem{};
+};
+
+enum class machine_state : std::uint8_t {
+  unknown,      ///< the node does not answer
+  absent,       ///< the node runs no `replicated_log`
+  catching_up,  ///< it starts, or lacks older entries or a snapshot
+  complete,     ///< it counts as a copy
+  stalled,      ///< its machine or its disk makes no progress
+  failed        ///< its machine has thrown, and needs a snapshot
+};
+
+struct machine_status {
+  node_id node;
+  machine_state state = machine_state::unknown;
+  std::uint64_t applied = 0;
+  std::string problem{};  ///< cause and remedy; empty if there is none
+};
+
+struct log_status {
+  machine_state state = machine_state::catching_up;
+  std::uint64_t first = 1;      ///< oldest entry that this node keeps
+  std::uint64_t committed = 0;  ///< newest entry that it knows of
+  std::uint64_t applied = 0;
+  std::uint64_t disk_bytes = 0;  ///< of its entries and its snapshot
+  std::uint64_t snapshots_written = 0;
+  std::uint64_t snapshots_loaded = 0;
+  std::uint64_t snapshot_bytes_left = 0;  ///< of the snapshot that it receives
+  std::uint64_t diverged_at = 0;          ///< index at which two digests differ; 0: none
+  std::string problem{};                  ///< cause and remedy; empty if there is none
+  std::vector<machine_status> others{};   ///< the other replicas
+};
+
+/// Returns the name of an enumerator.
+template <class = void>
+[[nodiscard]] constexpr std::string_view to_string(detail::enumerator_of<machine_state> value) noexcept {
+  return value.name;
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,147 @@
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "artillery/detail/async.hpp"
+#include "artillery/metrics.hpp"
+#include "artillery/replication/log_types.hpp"
+#include "artillery/replication/options.hpp"
+#include "artillery/replication/state_machine.hpp"
+
+namespace artillery {
+class node;
+}
+
+namespace artillery::replication {
+
+class replica;
+class log_driver;
+
+using submit_signature = void(std::error_code, submit_result);
+using index_signature = void(std::error_code, std::uint64_t);
+using entries_signature = void(std::error_code, std::vector<committed_entry>);
+
+/// The log of a chain: entries of any bytes, in one order, beside the chain's objects. Each node applies them to its
+/// `state_machine`. Snapshots and trimming happen by themselves. Without machines, the entries stay until `async_trim`.
+///
+/// Give each node of the chain one such object: all with a machine, or all without. It keeps its files in the directory
+/// of its node or replica, and uses their keys and log sink. Calls wait until the log runs and the chain serves.
+///
+/// Thread safety: as for `replica`. Lifetime: the machine must outlive this object. The destructor cancels all
+/// operations, and waits for a call of the machine or a write of its files that is in progress. The node or replica
+/// may end first. It takes another log only after this one is destroyed.
+class replicated_log {
+public:
+  using executor_type = asio::any_io_executor;
+
+  replicated_log(node& at, state_machine& machine, log_config config = {});
+  replicated_log(replica& at, state_machine& machine, log_config config = {});
+  explicit replicated_log(node& at, log_config config = {});
+  explicit replicated_log(replica& at, log_config config = {});
+  replicated_log(replicated_log&& other) noexcept;
+  replicated_log& operator=(replicated_log&& other) noexcept;
+  ~replicated_log();
+
+  [[nodiscard]] const executor_type& get_executor() const noexcept;
+
+  /// Runs the log, beside `async_run` of its node or replica. Call it only once.
+  /// Completes: with `asio::error::operation_aborted` when it is cancelled, or its node or replica has ended; with
+  /// `errc::foreign_data` (the machine has entries that the chain lacks); with `errc::invalid_configuration`; with
+  /// `errc::already_running` (also if the replica has another log); with an error of its files.
+  /// `log_status::problem` then names cause and remedy.
+  /// Signature: void(std::error_code). Cancellation: all types.
+  template <class Token>
+  auto async_run(Token&& token) {
+    return start<void(std::error_code)>(&start_run, std::forward<Token>(token));
+  }
+
+  /// Appends an entry exactly once, also across failovers. Entries of this object keep the order of their calls, unless
+  /// they end with an error. Such an error does not stop later entries.
+  /// Completes: when every replica holds the entry, and this node's machine has applied it.
+  /// Signature: void(std::error_code, submit_result).
+  /// Errors: `errc::outcome_unknown` (the entry may still be appended). After all others, nothing was appended:
+  /// `errc::timed_out`, `errc::too_large`, `errc::would_overflow`, `errc::machine_failed` (at all replicas),
+  /// `errc::unsupported_version`, `errc::disk_full`, `errc::store_full`, `errc::not_running`,
+  /// `errc::not_serving` (the node finds two chains), `errc::invalid_argument` (the timeout is not above 0).
+  /// Cancellation: all types. An entry that was sent may still be appended.
+  template <class Token>
+  auto async_submit(bytes entry, duration timeout, Token&& token) {
+    return start<submit_signature>(&start_submit, std::forward<Token>(token), std::move(entry), timeout);
+  }
+  template <class Token>
+  auto async_submit(bytes entry, Token&& token) {
+    return async_submit(std::move(entry), default_timeout, std::forward<Token>(token));
+  }
+
+  /// Waits until this node's machine has every entry that was acknowledged or read anywhere before the call. A read of
+  /// the machine is then linearizable. A replica sends no message for it while nothing is in flight.
+  /// Signature: void(std::error_code, std::uint64_t), with the index of the newest such entry.
+  /// Errors: `errc::timed_out`, `errc::machine_failed`, `errc::would_overflow`, `errc::not_running`,
+  /// `errc::unsupported_version`, `errc::invalid_argument` (the timeout is not above 0).
+  /// Cancellation: all types.
+  template <class Token>
+  auto async_barrier(duration timeout, Token&& token) {
+    return start<index_signature>(&start_barrier, std::forward<Token>(token), timeout);
+  }
+  template <class Token>
+  auto async_barrier(Token&& token) {
+    return async_barrier(default_timeout, std::forward<Token>(token));
+  }
+  /// The same without waiting, on any thread. False means "not now": use `async_barrier`.
+  [[nodiscard]] bool try_barrier() const;
+
+  /// Returns the entries from an index on, at least one, until they exceed `bytes_max` (default: 1 MiB). It waits for
+  /// them without a time limit, so a loop follows the log. Index 0 stands for the oldest entry.
+  /// Signature: void(std::error_code, std::vector<committed_entry>).
+  /// Errors: `errc::compacted` (see `log_status::first`), `errc::would_overflow`, `errc::not_running`, errors of files.
+  /// Cancellation: all types.
+  template <class Token>
+  auto async_read(std::uint64_t from, std::size_t bytes_max, Token&& token) {
+    return start<entries_signature>(&start_read, std::forward<Token>(token), from, bytes_max);
+  }
+  template <class Token>
+  auto async_read(std::uint64_t from, Token&& token) {
+    return async_read(from, std::size_t{1} << 20U, std::forward<Token>(token));
+  }
+
+  /// Deletes the entries before an index, at all nodes. Only a log without machines takes this call.
+  /// Signature: void(std::error_code).
+  /// Errors: `errc::future_version` (there are not so many entries), `errc::invalid_argument`, those of `async_submit`.
+  template <class Token>
+  auto async_trim(std::uint64_t before, Token&& token) {
+    return start<void(std::error_code)>(&start_trim, std::forward<Token>(token), before);
+  }
+
+  [[nodiscard]] log_status status() const;
+  /// Reports all metrics to `visit`. Their names begin with "log.".
+  void visit_metrics(const metric_sink& visit) const;
+
+private:
+  using driver = std::shared_ptr<log_driver>;
+
+  template <class Signature, class Function, class Token, class... Arguments>
+  auto start(Function begin, Token&& token, Arguments... given) {
+    return detail::initiate<Signature>(
+        std::forward<Token>(token), get_executor(),
+        [begin, self = driver_, ... kept = std::move(given)](detail::completion<Signature> done) mutable {
+          begin(self, std::move(kept)..., std::move(done));
+        });
+  }
+  static void start_run(const driver& self, detail::completion<void(std::error_code)> done);
+  static void start_submit(const driver& self, bytes entry, duration timeout,
+                           detail::completion<submit_signature> done);
+  static void start_barrier(const driver& self, duration timeout, detail::completion<index_signature> done);
+  static void start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,
+                         detail::completion<entries_signature> done);
+  static void start_trim(const driver& self, std::uint64_t before, detail::completion<void(std::error_code)> done);
+
+  driver driver_;
+};
+
+}  // namespace artillery::replication

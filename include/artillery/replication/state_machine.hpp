@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "artillery/bytes.hpp"
+
+namespace artillery::replication {
+
+/// An entry of a `replicated_log`. Indexes begin at 1, and have no gaps.
+struct committed_entry {
+  std::uint64_t index = 0;
+  bytes data;
+};
+
+/// Receives the bytes of a snapshot, of any size. Its functions throw `std::system_error` if the disk fails or the log
+/// ends. Let that exception pass.
+class snapshot_writer {
+public:
+  virtual void write(bytes_view data) = 0;
+  void write_text(std::string_view text) { write(as_bytes(text)); }
+  /// Writes the content of a file. Pass a copy, not a file that your engine has open: closing it ends the process's
+  /// POSIX locks on it.
+  void write_file(const std::string& path);
+  /// Lets the machine's other functions run again, on another thread, while `write_snapshot` continues. Call this once
+  /// you hold a state that later entries do not change, such as a read transaction. `load_snapshot` still waits.
+  virtual void resume_applying() = 0;
+
+protected:
+  snapshot_writer() = default;
+  snapshot_writer(const snapshot_writer&) = default;
+  snapshot_writer& operator=(const snapshot_writer&) = default;
+  ~snapshot_writer() = default;
+};
+
+/// Supplies the bytes of a snapshot, which is complete and has passed its checksum. Throws like `snapshot_writer`.
+class snapshot_reader {
+public:
+  /// Fills `into`, and returns the number of bytes. That is less than its size only at the end of the snapshot.
+  [[nodiscard]] virtual std::size_t read(std::span<std::byte> into) = 0;
+  /// Returns all remaining bytes.
+  [[nodiscard]] std::string read_text();
+  /// Creates or replaces a file with all remaining bytes, and syncs it. If it is your engine's file, first close the
+  /// engine and remove its write-ahead log.
+  void read_to_file(const std::string& path);
+
+protected:
+  snapshot_reader() = default;
+  snapshot_reader(const snapshot_reader&) = default;
+  snapshot_reader& operator=(const snapshot_reader&) = default;
+  ~snapshot_reader() = default;
+};
+
+/// The application's state, of which each node has a copy. A `replicated_log` applies the same entries to all copies,
+/// in the same order. The state may be in memory or on disk. Test your class with `check_state_machine`.
+///
+/// Threads: the log calls one function at a time, on threads of its own. The functions may block. Your own reads of the
+/// state run at the same time, so protect it, for example with a mutex.
+///
+/// Exceptions: a machine that throws receives no more entries until it has loaded a snapshot of another node. Only
+/// `write_snapshot` is simply tried again.
+class state_machine {
+public:
+  virtual ~state_machine() = default;
+
+  /// Applies the next entries, and adds one result for each to `results`, which is empty at first. The outcome must
+  /// depend only on the state and the entries: not on the time, on chance, or on how they are grouped. Report a bad
+  /// entry in its result, and throw only if this machine cannot continue. A machine on disk stores the last index
+  /// atomically with the changes. It need not sync.
+  virtual void apply(std::span<const committed_entry> entries, std::vector<bytes>& results) = 0;
+  /// Returns the index of the newest entry in the state; 0 for a new machine. The log continues after it.
+  [[nodiscard]] virtual std::uint64_t last_applied() = 0;
+  /// Writes the whole state.
+  virtual void write_snapshot(snapshot_writer& out) = 0;
+  /// Replaces the whole state. `last_applied` is then `index`. If a crash interrupts the call, it is repeated at the
+  /// next start.
+  virtual void load_snapshot(std::uint64_t index, snapshot_reader& in) = 0;
+
+  /// A machine on disk makes its state durable, and returns true. Otherwise the log keeps a snapshot of it on disk.
+  /// Called at the start, and before old entries are deleted.
+  [[nodiscard]] virtual bool sync() { return false; }
+  /// Returns a hash of the state, if the machine offers one. The nodes compare it, and report a divergence.
+  [[nodiscard]] virtual std::optional<std::uint64_t> digest() { return std::nullopt; }
+
+protected:
+  state_machine() = default;
+  state_machine(const state_machine&) = default;
+  state_machine& operator=(const state_machine&) = default;
+};
+
+}  // namespace artillery::replication

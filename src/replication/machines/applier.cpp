@@ -1,0 +1,205 @@
+#include "replication/machines/applier.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <iterator>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "replication/machines/mutant.hpp"
+
+namespace artillery::replication::machines {
+
+namespace {
+
+constexpr duration machine_pause_min = std::chrono::seconds{1};
+constexpr duration machine_pause_max = std::chrono::minutes{1};
+
+}  // namespace
+
+void applier::flush(local_log& log, const log_step& step) {
+  if (!running_ && !log.is_being_replaced()) begin_next(log, step);
+  if (!running_ || is_stalled()) return;
+  const bool applies = running_ == machine_job::kind::apply;
+  if (!step.is_due(began_at_ + (applies ? step.setup.config.apply_timeout : step.setup.config.snapshot_timeout)))
+    return;
+  stall_ =
+      "the machine stalls after entry " + std::to_string(applied_) + ", and does not count until its call returns. " +
+      "If it hangs, restart this node. If it needs so long, raise " + (applies ? "apply_timeout" : "snapshot_timeout");
+}
+
+void applier::run(machine_job job, const log_step& step) {
+  running_ = job.what;
+  given_ = job.entries.size();
+  began_at_ = step.now;
+  step.out.run(std::move(job));
+}
+
+void applier::begin_next(local_log& log, const log_step& step) {
+  if (should_load(log)) {
+    if (is_writing_ || !log.is_settled()) return;
+    if (synced_ && !log.stored().must_load) return log.change(disk::mark_loaded{false});  // L6, for its own snapshot
+    phase_ = phase::loading;
+    ready_.clear();
+    return run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at}, step);
+  }
+  if (phase_ == phase::starting && (!log.stored().must_load || mutant(log_mutation::forgets_partial_load)))
+    return sync(step);
+  if (phase_ == phase::starting || (works() && applied_ + 1 < log.stored().first)) {
+    phase_ = phase::lacking;
+    stall_.clear();
+  }
+  if (!works()) return;
+  // The machine has loaded the snapshot, or has passed it.
+  if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{});
+  if (wants_digest(log, step)) return run({machine_job::kind::digest}, step);
+  apply_next(log, step);
+}
+
+bool applier::should_load(const local_log& log) const noexcept {
+  const std::optional<snapshot_info> snapshot = log.usable_snapshot();
+  if (!snapshot) return false;
+  if (phase_ == phase::starting) return log.stored().must_load && !mutant(log_mutation::forgets_partial_load);
+  if (!works()) return log.stored().must_load && snapshot->at.index >= std::max(applied_, failed_at_);
+  return snapshot->at.index > applied_ && (!synced_ || applied_ + 1 < log.stored().first || log.stored().must_load);
+}
+
+bool applier::wants_digest(const local_log& log, const log_step& step) const noexcept {
+  if (!has_digests_ || applied_ == (digests_.empty() ? 0 : digests_.back().index)) return false;
+  return applied_ % step.setup.config.digest_interval == 0 || (applied_ >= log.end().index && step.is_due(digests_at_));
+}
+
+void applier::apply_next(const local_log& log, const log_step& step) {
+  if (applied_ >= log.applicable()) return;
+  if (ready_.empty()) prepare(log.in_memory(applied_ + 1, step.setup.piece_size()), log);
+  if (ready_.empty()) {
+    if (reading_ == 0 && step.is_due(reads_at_)) reading_ = step.run(disk::read{applied_ + 1, step.setup.piece_size()});
+    return;
+  }
+  const std::uint64_t interval = step.setup.config.digest_interval;
+  const auto count = std::min<std::uint64_t>({ready_.size(), credit_.at_once(), interval - applied_ % interval});
+  const auto end = ready_.begin() + static_cast<std::ptrdiff_t>(count);
+  machine_job job{machine_job::kind::apply, {std::make_move_iterator(ready_.begin()), std::make_move_iterator(end)}};
+  ready_.erase(ready_.begin(), end);
+  run(std::move(job), step);
+}
+
+void applier::prepare(const std::vector<batch>& batches, const local_log& log) {
+  if (batches.empty() || !batches.front().holds(applied_ + 1)) return;
+  ready_epoch_ = batches.front().last.epoch;
+  for (const batch& each : batches) {
+    if (each.last.epoch != ready_epoch_ || each.last.index > log.applicable()) return;
+    bytes_applied_ += each.encoded.size();
+    for (committed_entry& entry : each.entries_from(mutant(log_mutation::applies_whole_batch) ? 0 : applied_ + 1))
+      ready_.push_back(std::move(entry));
+  }
+}
+
+void applier::on_read(ticket which, const disk_result& result, const local_log& log, time_point now) {
+  if (which != reading_) return;
+  reading_ = 0;
+  // Writers must not wait for a machine whose entries cannot be read. Damage leads to a snapshot instead.
+  if (!running_) stall_ = works() && result.error && result.error != errc::damaged_data ? result.problem : "";
+  if (result.batches.empty()) reads_at_ = now + machine_pause_min;
+  if (works() && ready_.empty() && running_ != machine_job::kind::apply) prepare(result.batches, log);
+}
+
+void applier::write_snapshot(const local_log& log, const log_step& step) {
+  is_writing_ = true;
+  const position at{log.end().log, applied_ == log.end().index ? log.end().epoch : epoch_, applied_};
+  run({.what = machine_job::kind::write_snapshot, .at = at}, step);
+  if (mutant(log_mutation::applies_in_snapshot)) resume();
+}
+
+void applier::resume() noexcept {
+  if (running_ != machine_job::kind::write_snapshot) return;
+  running_.reset();
+  stall_.clear();
+}
+
+void applier::finished(const machine_result& result, local_log& log, const log_step& step) {
+  if (result.of == machine_job::kind::write_snapshot) {
+    is_writing_ = false;
+    if (!result.error) ++snapshots_written_;
+    return resume();
+  }
+  running_.reset();
+  stall_.clear();
+  if (result.error) return fail(result, log, step.now);
+  const duration took = step.now - began_at_;
+  if (result.of == machine_job::kind::apply) {
+    credit_.note(applied_, applied_ + result.results.size(), took);
+    applied_ += result.results.size();
+    epoch_ = ready_epoch_;
+    digests_at_ = std::max(digests_at_, step.now + machine_pause_min);
+    return;
+  }
+  if (result.of == machine_job::kind::digest) {
+    has_digests_ = result.digest.has_value();
+    if (digests_.size() == machine_report::digests_max) digests_.erase(digests_.begin());
+    if (result.digest) digests_.push_back({applied_, *result.digest});
+    digests_at_ = step.now + 100 * took;
+    return;
+  }
+  if (works() && result.last_applied != applied_)
+    return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
+  if (result.of == machine_job::kind::load_snapshot) {
+    ++snapshots_loaded_;
+    epoch_ = log.stored().snapshot.value_or(snapshot_info{}).at.epoch;
+    failure_.clear();
+    digests_.clear();
+    step.out.report(log_level::info,
+                    "the machine has loaded a snapshot of entry " + std::to_string(result.last_applied));
+  }
+  phase_ = phase::working;
+  applied_ = result.last_applied;
+  synced_ = result.is_durable ? std::optional{applied_} : std::nullopt;
+}
+
+void applier::fail(const machine_result& result, local_log& log, time_point now) {
+  ready_.clear();
+  if (result.of == machine_job::kind::load_snapshot) log.distrust_snapshot();
+  const bool repeats = now < returns_at_ + machine_pause_max;
+  pause_ = repeats ? std::min(2 * pause_, machine_pause_max) : machine_pause_min;
+  returns_at_ = now + pause_;
+  if (result.error == errc::damaged_data) {
+    phase_ = phase::lacking;
+    failure_ = result.problem;
+    return;
+  }
+  phase_ = phase::failed;
+  const bool applies = result.of == machine_job::kind::apply;
+  if (applies) failed_at_ = applied_ + 1 + std::min(result.results.size(), given_ - 1);
+  const std::string where =
+      applies ? "at entry " + std::to_string(failed_at_) : "after entry " + std::to_string(applied_);
+  failure_ = "the machine has failed " + where + ": " + result.problem + ". It waits for a snapshot of another node. " +
+             "If all machines have failed, correct the program and restart the nodes: the entries are kept";
+}
+
+std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {
+  const bool lacks = (phase_ == phase::lacking || has_failed()) && step.is_due(returns_at_);
+  return lacks ? std::max<std::uint64_t>({applied_, failed_at_, 1}) : 0;
+}
+
+void applier::update_credit(bool counts, std::uint64_t newest, const local_log& log, const log_step& step) noexcept {
+  // Erasing a large file takes seconds, in which a machine that lags gets no entries from the journal.
+  if (log.is_erasing_snapshot()) return credit_.suspend();
+  // A suspension forgets the lag. So frequent short calls must not cause one.
+  constexpr duration short_call = std::chrono::milliseconds{200};
+  const bool applies = running_.value_or(machine_job::kind::apply) == machine_job::kind::apply;
+  if (!counts || (!applies && step.is_due(began_at_ + short_call))) return credit_.suspend();
+  credit_.update(applied_, newest);
+}
+
+void applier::describe(machine_report& into) const {
+  into.allows = credit_.limit().value_or(machine_report::no_limit);
+  into.digests = digests_;
+}
+
+void applier::describe(log_status& into) const {
+  into.snapshots_written = snapshots_written_;
+  into.snapshots_loaded = snapshots_loaded_;
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "replication/machines/local_log.hpp"
+#include "replication/machines/log_effects.hpp"
+#include "replication/machines/peer_message.hpp"
+#include "replication/machines/write_credit.hpp"
+
+namespace artillery::replication::machines {
+
+/// Makes all calls of the machine (L2, L6), and knows its state.
+class applier {
+public:
+  /// Starts the machine, loads a snapshot, or applies the next entries.
+  void flush(local_log& log, const log_step& step);
+  void finished(const machine_result& result, local_log& log, const log_step& step);
+  void on_read(ticket which, const disk_result& result, const local_log& log, time_point now);
+  // These two need `is_idle()`.
+  void sync(const log_step& step) { run({machine_job::kind::sync}, step); }
+  void write_snapshot(const local_log& log, const log_step& step);
+  void resume() noexcept;
+  /// Sets the writers' limit. `counts`: this node is complete.
+  void update_credit(bool counts, std::uint64_t newest, const local_log& log, const log_step& step) noexcept;
+
+  /// Whether `applied()` is known, or does not matter since the state will be replaced.
+  [[nodiscard]] bool has_started() const noexcept { return phase_ != phase::starting; }
+  [[nodiscard]] bool works() const noexcept { return phase_ == phase::working; }
+  [[nodiscard]] bool has_failed() const noexcept { return phase_ == phase::failed; }
+  [[nodiscard]] bool is_stalled() const noexcept { return !stall_.empty(); }
+  [[nodiscard]] bool is_idle() const noexcept { return works() && !running_; }
+  [[nodiscard]] bool is_writing_snapshot() const noexcept { return is_writing_; }
+  /// Whether the machine writes or loads a snapshot, or will load one next.
+  [[nodiscard]] bool uses_snapshot(const local_log& log) const noexcept {
+    return is_writing_ || phase_ == phase::loading || should_load(log);
+  }
+  [[nodiscard]] std::uint64_t applied() const noexcept { return applied_; }
+  /// Returns the index up to which the machine has synced. Nothing for a machine in memory.
+  [[nodiscard]] std::optional<std::uint64_t> synced() const noexcept { return synced_; }
+  /// Returns the size of all entries that it was given.
+  [[nodiscard]] std::uint64_t bytes_applied() const noexcept { return bytes_applied_; }
+  /// Returns the lowest index of a snapshot that must now come from another node; 0 if none must.
+  [[nodiscard]] std::uint64_t lacks_snapshot(const log_step& step) const noexcept;
+
+  [[nodiscard]] const std::string& problem() const noexcept { return is_stalled() ? stall_ : failure_; }
+  void describe(machine_report& into) const;
+  void describe(log_status& into) const;
+
+private:
+  enum class phase : std::uint8_t { starting, loading, working, lacking, failed };
+
+  void run(machine_job job, const log_step& step);
+  void begin_next(local_log& log, const log_step& step);
+  [[nodiscard]] bool should_load(const local_log& log) const noexcept;
+  [[nodiscard]] bool wants_digest(const local_log& log, const log_step& step) const noexcept;
+  void apply_next(const local_log& log, const log_step& step);
+  void prepare(const std::vector<batch>& batches, const local_log& log);
+  void fail(const machine_result& result, local_log& log, time_point now);
+
+  phase phase_ = phase::starting;
+  std::optional<machine_job::kind> running_;  // keeps all other calls out
+  std::size_t given_ = 0;                     // entries in that call
+  bool is_writing_ = false;
+  time_point began_at_{};
+  std::uint64_t applied_ = 0;
+  std::uint64_t epoch_ = 0;  // of that entry; 0: not known
+  std::optional<std::uint64_t> synced_;
+  std::uint64_t bytes_applied_ = 0;
+  write_credit credit_;
+
+  std::deque<committed_entry> ready_;  // the next ones
+  std::uint64_t ready_epoch_ = 0;
+  ticket reading_ = 0;
+  time_point reads_at_ = time_point::min();
+
+  bool has_digests_ = true;
+  std::vector<state_digest> digests_;
+  time_point digests_at_{};  // if nothing else is to be done
+
+  std::string failure_;
+  std::string stall_;
+  std::uint64_t failed_at_ = 0;
+  duration pause_{};
+  time_point returns_at_ = time_point::min();
+  std::uint64_t snapshots_written_ = 0;
+  std::uint64_t snapshots_loaded_ = 0;
+};
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,82 @@
+#include "replication/machines/compaction.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "replication/machines/mutant.hpp"
+
+namespace artillery::replication::machines {
+
+std::uint64_t compaction::base(const applier& machine, const local_log& log, const log_setup& setup) noexcept {
+  if (!setup.has_directory) return machine.applied();
+  return machine.synced().value_or(log.usable_snapshot().value_or(snapshot_info{}).at.index);
+}
+
+void compaction::flush(file_demand demand, applier& machine, local_log& log, const log_step& step) {
+  if (machine.is_writing_snapshot() && step.is_due(snapshot_began_at_ + step.setup.config.snapshot_timeout))
+    problem_ =
+        "write_snapshot lasts longer than snapshot_timeout, so the log grows on disk. If it hangs, restart this node";
+  if (!machine.works() || machine.is_writing_snapshot() || !log.is_settled() || log.stored().must_load) return;
+  const snapshot_info snapshot = log.usable_snapshot().value_or(snapshot_info{});
+  if (machine.applied() + 1 < log.stored().first || machine.applied() < snapshot.at.index) return;
+  // A node that never catches up must not fill this disk.
+  constexpr std::uint64_t lent_times = 16;
+  const std::uint64_t kept = step.setup.config.kept_bytes;
+  if (log.stored().journal_bytes > lent_times * kept + 2 * snapshot.size && !demand.is_backup)
+    demand = {.snapshot_from = demand.snapshot_from};
+  if (demand.is_backup && snapshot.size != 0) return;
+
+  const bool is_in_memory = !machine.synced() && step.setup.has_directory;
+  const bool is_full = !log.problem().empty();
+  const std::uint64_t durable = base(machine, log, step.setup);
+  const std::uint64_t since = machine.bytes_applied() - bytes_at_base_;
+  const bool is_due =
+      durable < machine.applied() && (durable + 1 < log.stored().first || is_full ||
+                                      since >= (is_in_memory ? std::max(kept, snapshot.size) : kept / 2));
+  const bool is_asked =
+      demand.is_backup || (snapshot.at.index < demand.snapshot_from && demand.snapshot_from <= machine.applied());
+  const bool wants_snapshot = (is_asked || (is_due && is_in_memory)) && machine.applied() > 0;
+  if (!wants_snapshot) problem_.clear();
+  if (machine.is_idle() && wants_snapshot && (!demand.reads_snapshot || snapshot.size == 0) &&
+      step.is_due(retries_at_)) {
+    next_base_ = is_in_memory ? machine.bytes_applied() : bytes_at_base_;
+    snapshot_began_at_ = step.now;
+    return machine.write_snapshot(log, step);
+  }
+  if (machine.is_idle() && is_due && !is_in_memory) {
+    bytes_at_base_ = machine.bytes_applied();
+    machine.sync(step);
+  }
+  if (demand.is_backup) return;
+  if (log.stored().snapshot && !is_in_memory && !demand.reads_snapshot && demand.snapshot_from == 0)
+    return log.change(disk::erase_snapshot{});
+  std::uint64_t last = snapshot.size == 0 ? durable : std::min(durable, snapshot.at.index);
+  if (mutant(log_mutation::trims_behind_applied)) last = machine.applied();
+  trim({std::min(last + 1, demand.entries_from), is_full ? 0 : kept}, log, step);
+}
+
+void compaction::trim(disk::trim what, local_log& log, const log_step& step) {
+  const std::uint64_t size = log.stored().journal_bytes;
+  if (!log.is_settled() || what.before <= log.stored().first || size <= what.kept_bytes) return;
+  const bool differs =
+      what.before != last_trim_.before || what.kept_bytes != last_trim_.kept_bytes || size > bytes_at_trim_;
+  bytes_at_trim_ = std::min(bytes_at_trim_, size);
+  if (!differs || !step.is_due(trims_at_)) return;
+  last_trim_ = what;
+  bytes_at_trim_ = size;
+  trims_at_ = step.now + std::chrono::milliseconds{100};
+  log.change(what);
+}
+
+void compaction::snapshot_written(const machine_result& result, local_log& log, time_point now) {
+  if (result.error) {
+    problem_ = "no snapshot can be written: " + result.problem + ". The log grows on disk until that is repaired";
+    retries_at_ = now + std::chrono::seconds{5};
+    return;
+  }
+  problem_.clear();
+  bytes_at_base_ = next_base_;
+  log.change(disk::accept_written{});
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "replication/machines/applier.hpp"
+#include "replication/machines/local_log.hpp"
+#include "replication/machines/log_effects.hpp"
+
+namespace artillery::replication::machines {
+
+/// What other nodes and backups need of this node's files.
+struct file_demand {
+  std::uint64_t entries_from = UINT64_MAX;
+  std::uint64_t snapshot_from = 0;  ///< a snapshot of at least this index; 0: none
+  bool reads_snapshot = false;
+  bool is_backup = false;
+};
+
+/// Decides when the machine syncs or writes a snapshot, and what is deleted then (L5).
+class compaction {
+public:
+  void flush(file_demand demand, applier& machine, local_log& log, const log_step& step);
+  void snapshot_written(const machine_result& result, local_log& log, time_point now);
+  /// Deletes the entries before this one.
+  void trim(disk::trim what, local_log& log, const log_step& step);
+
+  /// Returns the newest entry that the machine does not need after a power cut.
+  [[nodiscard]] static std::uint64_t base(const applier& machine, const local_log& log,
+                                          const log_setup& setup) noexcept;
+  [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
+
+private:
+  std::uint64_t bytes_at_base_ = 0;  // of `applier::bytes_applied`
+  std::uint64_t next_base_ = 0;      // likewise, for the snapshot that is being written
+  disk::trim last_trim_;
+  std::uint64_t bytes_at_trim_ = 0;  // of the journal: the least since then
+  time_point trims_at_ = time_point::min();
+  time_point retries_at_ = time_point::min();
+  time_point snapshot_began_at_{};
+  std::string problem_;
+};
+
+}  // namespace artillery::replication::machines

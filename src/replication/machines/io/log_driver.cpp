@@ -1,0 +1,273 @@
+#include "replication/machines/io/log_driver.hpp"
+
+#include <algorithm>
+#include <asio/error.hpp>
+#include <asio/post.hpp>
+#include <cstddef>
+#include <variant>
+
+#include "artillery/replication/backup.hpp"
+#include "base/entropy.hpp"
+#include "base/metrics.hpp"
+#include "replication/deadline.hpp"
+#include "replication/io/replica_driver.hpp"
+#include "replication/machines/io/folder_files.hpp"
+
+namespace artillery::replication {
+
+namespace {
+
+std::string machine_folder_of(const log_host& host) {
+  if (host.own == nullptr) return {};
+  const std::string& directory = detail::replica_access::of(*host.own)->options().directory;
+  return directory.empty() ? directory : machines::machine_folder_in(directory);
+}
+
+/// The core has a limit for each of the four kinds, and explains it.
+std::size_t log_calls_max(const log_config& config) noexcept {
+  return 4 * std::clamp<std::size_t>(config.waiting_max, 1024, SIZE_MAX / 4);
+}
+
+}  // namespace
+
+std::shared_ptr<log_driver> make_log_driver(const log_host& host, state_machine* machine, const log_config& config) {
+  auto made = std::make_shared<log_driver>(host, machine, config);
+  const std::weak_ptr<log_driver> weak = made;
+  const auto own = host.own == nullptr ? nullptr : detail::replica_access::of(*host.own);
+  if (own != nullptr) made->port_ = own->log_port();
+  made->inputs_ = std::make_shared<machines::log_inbox>(made->executor(), [weak] {
+    if (const auto alive = weak.lock()) alive->wake();
+  });
+  made->chain_.emplace(own, host.calls, made->inputs_, [weak](std::error_code why) {
+    if (const auto alive = weak.lock()) net::submit(alive, [why](log_driver& self) { self.stop(why); });
+  });
+  return made;
+}
+
+log_driver::log_driver(const log_host& host, state_machine* machine, const log_config& config)
+    : driver_base{host.executor, {.component = "log", .log = host.log}},
+      machine_{machine},
+      config_{config},
+      fault_{host.own == nullptr ? host.problem : config.validate()},
+      folder_{machine_folder_of(host)},
+      calls_{log_calls_max(config)},
+      core_{{.config = config,
+             .has_machine = machine != nullptr,
+             .has_directory = !folder_.empty(),
+             .submitter = detail::entropy() | 1U}} {}
+
+// --- life ---
+
+std::error_code log_driver::on_start() {
+  const std::lock_guard guard{mutex_};
+  if (!chain_) return asio::error::operation_aborted;
+  if (!fault_.empty()) {
+    end_with(errc::invalid_configuration, fault_);
+  } else if (!port_->claim(inputs_)) {
+    end_with(errc::already_running, "this replica has a replicated_log already: use that one, or destroy it first");
+  } else {
+    threads_ = std::make_unique<machines::log_threads>(machine_, folder_, config_, inputs_);
+  }
+  return ending_ ? ending_->error : std::error_code{};
+}
+
+/// Call this under the mutex.
+void log_driver::end_with(std::error_code error, std::string problem) {
+  if (error != asio::error::operation_aborted) report(log_level::error, problem);
+  ending_ = {error, std::move(problem)};
+}
+
+void log_driver::on_stop(std::error_code why) {
+  std::error_code ended = errc::not_running;
+  {
+    const std::lock_guard guard{mutex_};
+    if (!chain_) ended = asio::error::operation_aborted;
+    if (!ending_) ending_ = {why, "the log has ended: " + why.message()};
+    applied_.publish({});
+    if (!is_broken_) core_.stop({clock::now(), *this});
+    if (threads_ != nullptr) threads_->stop();
+    if (threads_ != nullptr) port_->refuse_backups();
+    chain_.reset();
+  }
+  inputs_->close();
+  pass_on_results(ended);
+  // A core that has thrown answers nothing.
+  submits_.fail_all(errc::outcome_unknown);
+  trims_.fail_all(errc::outcome_unknown);
+  barriers_.fail_all(ended);
+  reads_.fail_all(ended);
+  refuse_calls(ended);
+}
+
+void log_driver::let_go() noexcept {
+  std::unique_lock guard{mutex_};
+  chain_.reset();
+  std::unique_ptr<machines::log_threads> threads = std::move(threads_);
+  guard.unlock();
+  inputs_->close();
+  shut_down();
+  if (threads == nullptr) return;
+  threads.reset();  // not under the mutex: the machine may ask for the status
+  port_->release();
+}
+
+// --- steps ---
+
+void log_driver::wake() {
+  if (!input([this](time_point now) { take_step(now); })) refuse_calls(errc::not_running);
+}
+
+void log_driver::take_step(time_point now) {
+  const std::lock_guard guard{mutex_};
+  wakes_at_.reset();
+  if (!chain_) return;
+  const machines::log_context at{now, *this};
+  inputs_->take(taken_inputs_);  // first, so that a later change of the host causes another step
+  if (const auto host = running() ? port_->take_change() : std::nullopt) follow(*host);
+  for (const machines::log_inbox::input& each : taken_inputs_) each(core_, at);
+  taken_inputs_.clear();
+  calls_.take(taken_calls_);
+  for (machines::log_call& each : taken_calls_) begin(each, at);
+  taken_calls_.clear();
+  if (!running() || ending_) return;
+  core_.flush(at);
+  ending_ = core_.ending();
+  applied_.publish(core_.applied_position());
+  chain_->set_stored(core_.stored_position());
+  if (const auto answer = core_.backup().take_answer()) port_->answer_backup(*answer);
+  chain_->expire(now);
+  wakes_at_ = earlier_of(core_.next_deadline(), chain_->next_deadline());
+}
+
+void log_driver::follow(const machines::host_state& host) {
+  if (host.ended)
+    return end_with(asio::error::operation_aborted, "its node or replica has ended: " + host.ended.message());
+  if (host.bound.is_none()) return;
+  core_.set_chain(host.chain);
+  chain_->follow(host);
+  try {
+    threads_->start();
+  } catch (const std::system_error& failed) {
+    end_with(failed.code(), "the log cannot start a thread: raise the limit on threads (ulimit -u)");
+  }
+}
+
+void log_driver::hand_on_events() {
+  if (ending_) return stop(ending_->error);
+  pass_on_results(errc::not_running);
+}
+
+void log_driver::pass_on_results(std::error_code ended) {
+  for (const auto& [level, text] : std::exchange(reports_, {})) log(level, text);
+  submits_.complete(ended);
+  barriers_.complete(ended);
+  reads_.complete(ended);
+  trims_.complete(ended);
+}
+
+void log_driver::append(ticket which, machines::log_append what, std::optional<time_point> deadline) {
+  ++appends_;
+  chain_->append(which, std::move(what), deadline);
+}
+
+void log_driver::submitted(ticket request, std::error_code error, submit_result result) {
+  ++(error ? submit_errors_ : submitted_);
+  submits_.answer(request, error, std::move(result));
+}
+
+// --- the user's calls ---
+
+void log_driver::put(machines::log_call asked) {
+  const auto shared = [this] { return std::static_pointer_cast<log_driver>(shared_from_this()); };
+  asked.number = next_call_.fetch_add(1, std::memory_order_relaxed);
+  const auto slot = std::visit([](const auto& each) { return each.done.slot(); }, asked.what);
+  if (slot.is_connected())
+    detail::on_cancel(slot, shared(), [number = asked.number](log_driver& self) { self.cancel(number); });
+  const auto taken = calls_.put(asked);
+  if (taken == inbox<machines::log_call>::taken::full) return asked.fail(errc::would_overflow);
+  // The step runs after all handlers that are ready now, so their calls share it.
+  if (taken == inbox<machines::log_call>::taken::first)
+    asio::post(executor(), detail::task::of([self = shared()] { self->wake(); }));
+}
+
+void log_driver::begin(machines::log_call& asked, const machines::log_context& at) {
+  const auto deadline = deadline_after(at.now, asked.timeout);
+  if (auto* submit = std::get_if<machines::submit_call>(&asked.what)) {
+    submits_.add(asked.number, std::move(submit->done));
+    core_.submit(asked.number, std::move(submit->entry), deadline, at);
+  } else if (auto* barrier = std::get_if<machines::barrier_call>(&asked.what)) {
+    ++waited_barriers_;
+    barriers_.add(asked.number, std::move(barrier->done));
+    core_.barrier(asked.number, deadline, at);
+  } else if (auto* entries = std::get_if<machines::entries_call>(&asked.what)) {
+    reads_.add(asked.number, std::move(entries->done));
+    core_.read(asked.number, entries->from, entries->bytes_max, at);
+  } else if (auto* trim = std::get_if<machines::trim_call>(&asked.what)) {
+    trims_.add(asked.number, std::move(trim->done));
+    core_.trim(asked.number, trim->before, deadline, at);
+  }
+}
+
+void log_driver::cancel(ticket number) {
+  input([this, number](time_point now) {
+    take_step(now);  // the call may still be in the inbox
+    const std::lock_guard guard{mutex_};
+    core_.cancel(number);
+    submits_.fail(number, asio::error::operation_aborted);
+    barriers_.fail(number, asio::error::operation_aborted);
+    reads_.fail(number, asio::error::operation_aborted);
+    trims_.fail(number, asio::error::operation_aborted);
+  });
+}
+
+/// Fails the calls that have not reached the core.
+void log_driver::refuse_calls(std::error_code why) {
+  for (machines::log_call& each : std::exchange(taken_calls_, {})) each.fail(why);  // of a step that has thrown
+  calls_.take(taken_calls_);
+  for (machines::log_call& each : std::exchange(taken_calls_, {})) each.fail(why);
+}
+
+// --- other threads ---
+
+std::optional<std::uint64_t> log_driver::try_barrier() const {
+  const auto end = port_ == nullptr ? std::nullopt : port_->try_read_end();
+  return end && applied_.equals(*end) ? std::optional{end->index} : std::nullopt;
+}
+
+log_status log_driver::status() const {
+  const std::lock_guard guard{mutex_};
+  log_status now = core_.status();
+  if (!ending_) return now;
+  now.state = ending_->error == asio::error::operation_aborted ? machine_state::absent : machine_state::failed;
+  now.problem = ending_->problem;
+  return now;
+}
+
+void log_driver::visit_metrics(const metric_sink& visit) const {
+  using detail::counter;
+  using detail::gauge;
+  const log_status now = status();
+  const std::uint64_t own = now.state == machine_state::complete ? 1 : 0;
+  const auto others = std::ranges::count(now.others, machine_state::complete, &machine_status::state);
+  std::unique_lock guard{mutex_};
+  const std::vector<metric> all{
+      gauge("log.complete", own, "1 if this node counts as a copy of the log, else 0"),
+      gauge("log.complete_others", static_cast<std::uint64_t>(others), "Other replicas that count as copies"),
+      gauge("log.problem", now.problem.empty() ? 0 : 1, "1 if the log's status names a problem, else 0"),
+      gauge("log.diverged_at", now.diverged_at, "Index at which the digests of two machines differ; 0 if none"),
+      gauge("log.first", now.first, "Oldest entry that this node keeps"),
+      gauge("log.committed", now.committed, "Newest entry that this node knows of"),
+      gauge("log.applied", now.applied, "Newest entry that this node's machine has applied"),
+      gauge("log.disk_bytes", now.disk_bytes, "Bytes of this node's entries and snapshot on disk"),
+      gauge("log.snapshot_bytes_left", now.snapshot_bytes_left, "Bytes of a snapshot that this node still awaits"),
+      counter("log.snapshots_written", now.snapshots_written, "Snapshots that this node's machine has written"),
+      counter("log.snapshots_loaded", now.snapshots_loaded, "Snapshots that this node's machine has loaded"),
+      counter("log.submitted", submitted_, "Entries of this node that were acknowledged"),
+      counter("log.submit_errors", submit_errors_, "Entries of this node that ended with an error"),
+      counter("log.appends", appends_, "Writes to the chain, each with all entries that waited"),
+      counter("log.waited_barriers", waited_barriers_, "Barriers that could not pass at once")};
+  guard.unlock();
+  for (const metric& each : all) visit(each);
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "net/mailbox.hpp"
+#include "replication/io/inbox.hpp"
+
+namespace artillery::replication::machines {
+
+class log_core;
+struct log_context;
+
+/// Passes the inputs of a log's core from any thread to its strand, in order. All that arrive together share one flush.
+/// It does not own the driver, and may outlive the execution context. The senders limit the number of inputs.
+class log_inbox {
+public:
+  using input = std::function<void(log_core&, const log_context&)>;
+
+  /// `wake` is posted to the strand, and must call `take`.
+  log_inbox(const net::strand& to, std::function<void()> wake)
+      : mailbox_{net::mailbox::open(to)}, wake_{std::move(wake)} {}
+
+  void put(input next) {
+    if (inputs_.put(next) == inbox<input>::taken::first) mailbox_->post(wake_);
+  }
+  /// Causes a step without an input.
+  void wake() {
+    put([](log_core& /*core*/, const log_context& /*at*/) {});
+  }
+  void take(std::vector<input>& into) { inputs_.take(into); }
+  void close() noexcept { mailbox_->close(); }
+
+private:
+  const std::shared_ptr<net::mailbox> mailbox_;
+  const std::function<void()> wake_;
+  inbox<input> inputs_{SIZE_MAX};
+};
+
+}  // namespace artillery::replication::machines

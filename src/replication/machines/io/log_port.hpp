@@ -1,0 +1,98 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "replication/core_effects.hpp"
+#include "replication/io/read_front.hpp"
+#include "replication/machines/backup_source.hpp"
+#include "replication/machines/log_effects.hpp"
+
+namespace artillery::replication::machines {
+
+class log_inbox;
+
+/// What a replica publishes for its log.
+struct host_state {
+  endpoint bound;  ///< none until the replica has locked and read its directory
+  chain_facts chain;
+  std::vector<std::pair<endpoint, endpoint>> detours;
+  std::error_code ended;
+};
+
+/// The replica's end of its connection to a `replicated_log`. Both own it, since either may end first.
+class log_port {
+public:
+  log_port(const read_front& front, const replica_config& config) noexcept : front_{&front} {
+    state_.chain.replicas_min = config.replicas_min;
+  }
+
+  // --- the replica, on its strand ---
+  /// Call this at each flush, once the replica listens.
+  void observe(const view& in_force, const member& self, const endpoint& bound) {
+    if (in_force.epoch != epoch_ || self != self_) publish(in_force, self, bound);
+  }
+  void committed(const window_bounds& bounds, const std::optional<batch>& appended);
+  void called(std::uint64_t caller, const bytes& request);
+  /// Returns the number for `core::call`. The answer goes to this inbox, and never to a later log.
+  [[nodiscard]] request_id begin_call(std::shared_ptr<log_inbox> from, ticket which);
+  void call_ended(request_id request, std::error_code error, const bytes& answer);
+  /// See `backup_source`. `done` is called on any thread, also if there is no log. It must not call this object.
+  void ask_backup(const std::optional<backup_window>& window, std::function<void(const backup_group&)> done);
+  void end_backup();
+
+  // --- the replica or its node, on any thread ---
+  void set_detours(std::vector<std::pair<endpoint, endpoint>> detours);
+  /// Ends the log. The replica's store is not read after this call.
+  void close(std::error_code why);
+
+  // --- the log, on any thread ---
+  /// Returns false if another log has the port.
+  [[nodiscard]] bool claim(std::shared_ptr<log_inbox> inputs);
+  void release();
+  void answer_backup(const backup_answer& answer);
+  /// The log has ended.
+  void refuse_backups();
+  /// Returns the state after `claim`, and after each change.
+  [[nodiscard]] std::optional<host_state> take_change();
+  /// Reads the end of the log strongly. Returns nothing if that needs the replica's core.
+  [[nodiscard]] std::optional<position> try_read_end() const;
+
+private:
+  struct alignas(64) reader_lock {
+    mutable std::shared_mutex mutex;
+  };
+
+  void publish(const view& in_force, const member& self, const endpoint& bound);
+  void note_change();
+
+  std::atomic<const read_front*> front_;  // null after `close`, which waits for `readers_`
+  std::array<reader_lock, reader_stripes> readers_;
+
+  std::mutex mutex_;
+  host_state state_;
+  bool has_changed_ = false;
+  std::shared_ptr<log_inbox> inputs_;
+  bool takes_backups_ = false;
+  bool holds_files_ = false;  // of the log that runs now
+  std::uint64_t backup_request_ = 0;
+  std::function<void(const backup_group&)> backup_done_;
+
+  // used only on the replica's strand
+  std::optional<std::uint64_t> epoch_;
+  member self_;
+  request_id last_call_ = 0;
+  std::map<request_id, std::pair<std::shared_ptr<log_inbox>, ticket>> calls_;
+};
+
+}  // namespace artillery::replication::machines

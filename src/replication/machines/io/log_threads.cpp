@@ -1,0 +1,126 @@
+#include "replication/machines/io/log_threads.hpp"
+
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "net/file/locked_directory.hpp"
+#include "replication/machines/disk_worker.hpp"
+#include "replication/machines/io/folder_files.hpp"
+#include "replication/machines/log_core.hpp"
+#include "replication/machines/machine_worker.hpp"
+
+namespace artillery::replication::machines {
+
+struct log_threads::workers {
+  workers(std::string folder, const log_config& config, std::shared_ptr<log_inbox> to)
+      : path{std::move(folder)}, on_disk{*content, config}, results{std::move(to)} {}
+
+  /// The folder has a lock of its own, since a job may outlast the replica and its lock.
+  [[nodiscard]] disk_result run(const disk_job& job) {
+    const std::error_code error = path.empty() || lock.is_open() ? std::error_code{} : lock.open(path);
+    if (!error) return on_disk.run(job);
+    if (error == std::errc::device_or_resource_busy)
+      return {errc::directory_in_use,
+              "another replicated_log still uses the folder " + path + ": destroy that one first"};
+    return {error, "the folder " + path + " cannot be opened: " + error.message() + ". Check its disk and its rights"};
+  }
+
+  void deliver(machine_result result) const {
+    results->put(
+        [kept = std::move(result)](log_core& to, const log_context& at) mutable { to.finished(std::move(kept), at); });
+  }
+  void resume() const {
+    results->put([](log_core& to, const log_context& /*at*/) { to.snapshot_fixed(); });
+  }
+
+  const std::string path;
+  net::locked_directory lock;
+  const std::unique_ptr<files> content = path.empty() ? temporary_files() : folder_files(path);
+  disk_worker on_disk;
+  std::optional<machine_worker> on_machine;
+  const std::shared_ptr<log_inbox> results;
+};
+
+log_threads::log_threads(state_machine* machine, const std::string& folder, const log_config& config,
+                         std::shared_ptr<log_inbox> results)
+    : workers_{std::make_shared<workers>(folder, config, std::move(results))} {
+  if (machine != nullptr) workers_->on_machine.emplace(*machine, *workers_->content);
+}
+
+log_threads::~log_threads() {
+  stop();
+  if (snapshot_.joinable()) snapshot_.join();
+}
+
+void log_threads::start() {
+  disk_.start();
+  if (workers_->on_machine) machine_.start();
+}
+
+void log_threads::run(ticket which, disk_job job) {
+  disk_.add([with = workers_, which, next = std::move(job)] {
+    with->results->put(
+        [which, result = with->run(next)](log_core& to, const log_context& at) { to.finished(which, result, at); });
+  });
+}
+
+void log_threads::run(machine_job job) {
+  const machine_job::kind what = job.what;
+  std::function<void()> work = [with = workers_, next = std::move(job)] {
+    with->deliver(with->on_machine->run(next, [&with] { with->resume(); }));
+  };
+  if (what != machine_job::kind::write_snapshot) return machine_.add(std::move(work));
+  if (snapshot_.joinable()) snapshot_.join();  // it has delivered its result
+  try {
+    snapshot_ = std::thread{std::move(work)};
+  } catch (const std::system_error& failed) {
+    workers_->deliver({what, failed.code(), "no thread can be started for it: raise the limit on threads (ulimit -u)"});
+  }
+}
+
+void log_threads::stop() noexcept {
+  if (workers_ != nullptr && workers_->on_machine) workers_->on_machine->stop();
+  disk_.stop();
+  machine_.stop();
+  workers_.reset();
+}
+
+log_threads::job_queue::~job_queue() {
+  if (thread_.joinable()) thread_.join();
+}
+
+void log_threads::job_queue::start() {
+  if (thread_.joinable()) return;
+  thread_ = std::thread{[this] {
+    while (const auto job = await_job()) job();
+  }};
+}
+
+void log_threads::job_queue::add(std::function<void()> job) {
+  {
+    const std::lock_guard guard{mutex_};
+    jobs_.push_back(std::move(job));
+  }
+  changed_.notify_one();
+}
+
+void log_threads::job_queue::stop() noexcept {
+  const std::lock_guard guard{mutex_};
+  is_stopped_ = true;
+  jobs_.clear();
+  changed_.notify_one();
+}
+
+/// Returns an empty function after `stop`.
+std::function<void()> log_threads::job_queue::await_job() {
+  std::unique_lock guard{mutex_};
+  changed_.wait(guard, [this] { return is_stopped_ || !jobs_.empty(); });
+  if (is_stopped_) return {};
+  std::function<void()> next = std::move(jobs_.front());
+  jobs_.pop_front();
+  return next;
+}
+
+}  // namespace artillery::replication::machines

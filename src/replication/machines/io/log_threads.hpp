@@ -1,0 +1,61 @@
+#pragma once
+
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+
+#include "replication/machines/io/log_inbox.hpp"
+#include "replication/machines/log_effects.hpp"
+
+namespace artillery::replication::machines {
+
+/// Runs the jobs of a log: one thread has those of the disk, one the machine's, and one a snapshot while it is written.
+/// The results go to the inbox. Thread safety: one call at a time.
+class log_threads {
+public:
+  /// `machine` may be null. Without `folder`, the files are temporary.
+  log_threads(state_machine* machine, const std::string& folder, const log_config& config,
+              std::shared_ptr<log_inbox> results);
+  log_threads(const log_threads&) = delete;
+  log_threads& operator=(const log_threads&) = delete;
+  /// Waits for the jobs that have begun.
+  ~log_threads();
+
+  /// Jobs wait for the first call. Throws `std::system_error`.
+  void start();
+  void run(ticket which, disk_job job);
+  void run(machine_job job);
+  /// Drops the jobs that have not begun, without waiting. The folder stays locked until the others have ended.
+  void stop() noexcept;
+
+private:
+  struct workers;
+
+  class job_queue {
+  public:
+    ~job_queue();
+    void start();
+    void add(std::function<void()> job);
+    void stop() noexcept;
+
+  private:
+    [[nodiscard]] std::function<void()> await_job();
+
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    std::deque<std::function<void()>> jobs_;
+    bool is_stopped_ = false;
+    std::thread thread_;
+  };
+
+  std::shared_ptr<workers> workers_;  // shared with the jobs; null after `stop`
+  job_queue disk_;
+  job_queue machine_;
+  std::thread snapshot_;
+};
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,378 @@
+#include "replication/machines/log_core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "replication/machines/mutant.hpp"
+
+namespace artillery::replication::machines {
+
+namespace {
+
+log_ending lost_position(const position& own, const position& last) {
+  std::string found = "this node has entries up to " + std::to_string(own.index) + ", but ";
+  if (own.log != 0 && own.log != last.log) {
+    found += "they are not from this chain's log";
+  } else if (own.index > last.index) {
+    found += "the chain's log ends at " + std::to_string(last.index);
+  } else {
+    found += "the chain was continued without the last of them";
+  }
+  return {errc::foreign_data, found +
+                                  ". Nothing was erased. Check that it belongs to this chain. If so, move the "
+                                  "machine's data and the node's folder 'machine' away, and start it again"};
+}
+
+std::string unchecked_state(std::uint64_t index) {
+  return "the machine continues after entry " + std::to_string(index) +
+         ", but the log's files lack that entry, so only its index was checked. If the chain was forced or restored "
+         "since then, start this node with an empty machine";
+}
+
+}  // namespace
+
+log_step log_core::make_step(const log_context& given) noexcept {
+  return {given, setup_, chain_, last_ticket_, wakes_at_};
+}
+
+// --- the user's calls ---
+
+void log_core::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given) {
+  submissions_.submit(request, std::move(entry), deadline, make_step(given));
+}
+
+void log_core::trim(ticket request, std::uint64_t before, std::optional<time_point> deadline,
+                    const log_context& given) {
+  if (setup_.has_machine) return given.out.trimmed(request, errc::invalid_argument);
+  peers_.follow_view(make_step(given));
+  log_append what = next_append(own_report());
+  what.kept_from = before;
+  submissions_.trim(request, std::move(what), deadline, make_step(given));
+}
+
+void log_core::barrier(ticket request, std::optional<time_point> deadline, const log_context& given) {
+  barriers_.add(request, deadline, make_step(given));
+}
+
+void log_core::read(ticket request, std::uint64_t from, std::size_t bytes_max, const log_context& given) {
+  reads_.add(request, from, bytes_max, make_step(given));
+}
+
+void log_core::cancel(ticket request) {
+  submissions_.cancel(request);
+  barriers_.cancel(request);
+  reads_.cancel(request);
+}
+
+void log_core::stop(const log_context& given) {
+  const log_step step = make_step(given);
+  if (ending_) given.out.report(log_level::error, ending_->problem);
+  if (ending_) submissions_.refuse(errc::not_running, ending_->problem, step);
+  submissions_.stop(step);
+  barriers_.fail(errc::not_running, step);
+  reads_.fail(errc::not_running, step);
+}
+
+// --- the chain and the other nodes ---
+
+void log_core::committed(const window_bounds& bounds, const std::optional<batch>& appended, const log_context& given) {
+  follower_.note(bounds);
+  if (follower_.checked_in() != 0) check_kind(bounds);
+  if (appended) take(*appended, make_step(given));
+}
+
+void log_core::appended(ticket which, const append_outcome& outcome, const log_context& given) {
+  if (!outcome.error) follower_.note_trim(submissions_.trims_before(which));
+  submissions_.appended(which, outcome, make_step(given));
+  follower_.hint(submissions_.newest());
+}
+
+void log_core::queried(ticket which, std::error_code error, const window_page& page, const log_context& given) {
+  const log_step step = make_step(given);
+  const position asked = follower_.answered(which, error, page, step);
+  barriers_.answered(which, error ? std::nullopt : std::optional{page.bounds.last.index}, step.now);
+  if (error == errc::unsupported_version) {
+    submissions_.refuse(error, "a replica runs a release without a replicated log: upgrade it", step);
+    barriers_.fail(error, step);
+  }
+  if (error) return;
+  check_kind(page.bounds);
+  if (!page.has_position && !mutant(log_mutation::ignores_lost_position))
+    ending_ = lost_position(asked, page.bounds.last);
+  for (const batch& each : page.batches) take(each, step);
+}
+
+void log_core::check_kind(const window_bounds& bounds) {
+  if (bounds.last.log == 0 || bounds.has_machines == setup_.has_machine) return;
+  ending_ = {errc::invalid_configuration,
+             bounds.has_machines ? "the log of this chain has state machines: give this node one, too"
+                                 : "the log of this chain has no state machines: run it without one here, too"};
+}
+
+void log_core::take(const batch& next, const log_step& step) {
+  submissions_.recognise(next, step);
+  if (!takes_entries() || !next.holds(log_.end().index + 1)) return;
+  // What the machine has beyond the journal is of the journal's last epoch.
+  const bool fits_machine = own_position() == log_.end() || next.last.epoch == log_.end().epoch;
+  if ((!next.continues(log_.end()) || !fits_machine) && !mutant(log_mutation::ignores_lost_position))
+    return follower_.doubt();
+  log_.take(next, step);
+}
+
+void log_core::called(std::uint64_t caller, const bytes& request, const log_context& given) {
+  const machine_report own = own_report();
+  const peer_message message = receive(request, own, given.now).value_or(peer_message{});
+  const bool can_snapshot = setup_.has_machine && own.state == machine_state::complete && compaction_.problem().empty();
+  donor_.serve(caller, message, own, can_snapshot, log_, make_step(given));
+}
+
+void log_core::call_ended(ticket which, std::error_code error, const bytes& answer, const log_context& given) {
+  const log_step step = make_step(given);
+  const std::optional<peer_message> reply = error ? std::nullopt : receive(answer, own_report(), step.now);
+  const std::uint64_t before = log_.end().index;
+  for (std::size_t i = 0; reply && i < reply->batches.size(); ++i) take(reply->batches[i], step);
+  peers_.call_ended(which, error);
+  repair_.call_ended(which, reply, log_.end().index > before, step);
+}
+
+/// Returns nothing for a message that is malformed, or of another log.
+std::optional<peer_message> log_core::receive(const bytes& encoded, const machine_report& own, time_point now) {
+  std::optional<peer_message> message = decode_peer_message(encoded);
+  if (!message || (own.log != 0 && message->from.log != 0 && message->from.log != own.log)) return std::nullopt;
+  peers_.note(message->from, own, now);
+  if (message->from.checked_in < chain_.epoch) return message;
+  follower_.hint(message->from.last);
+  if (message->from.kept_from > own.kept_from) follower_.doubt();
+  return message;
+}
+
+// --- jobs ---
+
+void log_core::finished(ticket which, const disk_result& result, const log_context& given) {
+  const log_step step = make_step(given);
+  log_.finished(which, result, step);
+  if (!log_.is_open()) ending_ = {result.error, result.problem};
+  applier_.on_read(which, result, log_, step.now);
+  reads_.on_read(which, result, step);
+  backup_.on_read(which, result);
+  repair_.on_written(which, result, log_, step);
+  if (donor_.awaits(which)) donor_.on_read(which, result, own_report(), step);
+}
+
+void log_core::finished(machine_result result, const log_context& given) {
+  const log_step step = make_step(given);
+  const std::uint64_t next = applier_.applied() + 1;
+  applier_.finished(result, log_, step);
+  if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
+  if (result.of == machine_job::kind::apply && !result.error)
+    submissions_.complete(next, std::move(result.results), step);
+}
+
+// --- decisions ---
+
+void log_core::flush(const log_context& given) {
+  wakes_at_ = time_point::max();
+  if (ending_) return;
+  const log_step step = make_step(given);
+  peers_.follow_view(step);
+  if (log_.is_open()) tend_copy(step);
+  const machine_report own = own_report();
+  if (has_started()) catch_up(own, step);
+  log_.flush(applied(), step);
+  serve_calls(own, step);
+  if (backup_.is_asked()) {
+    const bool may_wait = own.state == machine_state::complete && compaction_.problem().empty();
+    backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
+  }
+  peers_.flush(own, step);
+  if (problem() == reported_) return;
+  reported_ = problem();
+  step.out.report(reported_.empty() ? log_level::info : log_level::warning,
+                  reported_.empty() ? "the log's last problem is over" : reported_);
+}
+
+void log_core::tend_copy(const log_step& step) {
+  const bool is_checked = follower_.checked_in() != 0;
+  if (!setup_.has_machine) {
+    if (is_checked && !holds_files_) compaction_.trim({follower_.bounds().kept_from, 0}, log_, step);
+    return;
+  }
+  file_demand demand = donor_.demand(step);
+  demand.entries_from = peers_.oldest_needed(log_.stored().first);
+  demand.is_backup = holds_files_;
+  if (is_checked && !repair_.download().is_active() && applied() <= log_.end().index)
+    compaction_.flush(demand, applier_, log_, step);
+  applier_.flush(log_, step);
+  applier_.update_credit(state() == machine_state::complete, follower_.newest(), log_, step);
+}
+
+/// Gets what this node lacks: from the window, from another node's journal, or as a snapshot.
+void log_core::catch_up(const machine_report& own, const log_step& step) {
+  const std::uint64_t next = log_.end().index + 1;
+  follower_.poll_window(own_position(), takes_entries() ? next : 0, step);
+  if (follower_.checked_in() == 0 || log_.is_being_replaced()) return;
+  if (const auto at = new_beginning()) {
+    if (setup_.has_machine && setup_.has_directory && at->epoch == 0)
+      step.out.report(log_level::warning, unchecked_state(at->index));
+    return log_.change(disk::reset{*at});
+  }
+  repair_.flush({.entries_from = takes_entries() && next < follower_.bounds().first ? next : 0,
+                 .snapshot_from = applier_.lacks_snapshot(step),
+                 .lost_from = has_lost_start() ? first() : 0,
+                 .uses_snapshot = applier_.uses_snapshot(log_) || !log_.is_settled()},
+                own, peers_, step);
+}
+
+/// Returns where the journal must begin anew, if it must.
+std::optional<position> log_core::new_beginning() const {
+  const window_bounds& window = follower_.bounds();
+  const position own = own_position();
+  const std::uint64_t next = log_.end().index + 1;
+  if (own.index >= next && (own.epoch == 0 || next < window.first))
+    return position{window.last.log, own.epoch, own.index};
+  const auto has_all = [&](const machine_report& each) {
+    return each.state == machine_state::complete && each.first <= window.kept_from;
+  };
+  const bool copies_again =
+      has_lost_start() && (window.first <= window.kept_from || peers_.source({}, chain_, has_all));
+  if (next < window.kept_from || copies_again) return position{window.last.log, 0, window.kept_from - 1};
+  return std::nullopt;
+}
+
+void log_core::serve_calls(const machine_report& own, const log_step& step) {
+  const bool is_checked = follower_.checked_in() != 0;
+  submissions_.skip_to(applier_.has_failed() ? UINT64_MAX : applied(), applier_.problem(), step);
+  submissions_.expire(problem(), step);
+  if (submissions_.sendable() > 0 && is_checked) {
+    if (const auto failure = peers_.common_failure(own)) submissions_.refuse(errc::machine_failed, *failure, step);
+    const std::uint64_t allowed = peers_.allowed(own);
+    submissions_.send(allowed - std::min(allowed, follower_.newest()), next_append(own), step);
+  }
+  peers_.wait_for(submissions_.sendable() > 0 ? follower_.newest() + 1 : 0);
+
+  if (applier_.has_failed()) barriers_.fail(errc::machine_failed, step);
+  if (is_checked && barriers_.needs_query(step)) barriers_.asked(follower_.ask({own_position()}, step));
+  const std::uint64_t reached = mutant(log_mutation::barrier_skips_apply) ? log_.end().index : applied();
+  barriers_.flush(works() ? std::optional{reached} : std::nullopt, step);
+  if (is_checked && !log_.is_being_replaced()) reads_.flush(first(), log_, step);
+}
+
+log_append log_core::next_append(const machine_report& own) const {
+  return {.log = own.log,
+          .has_machines = setup_.has_machine,
+          .origin = {setup_.submitter},
+          .stored = peers_.stored_by_all(own, chain_),
+          .stored_in = chain_.epoch,
+          .kept_weight = setup_.config.memory_bytes};
+}
+
+std::optional<time_point> log_core::next_deadline() const noexcept {
+  return wakes_at_ == time_point::max() ? std::nullopt : std::optional{wakes_at_};
+}
+
+// --- the state ---
+
+bool log_core::has_started() const noexcept {
+  return setup_.has_machine ? applier_.has_started() : log_.is_open();
+}
+
+bool log_core::works() const noexcept {
+  return !ending_ && (setup_.has_machine ? applier_.works() : log_.is_open());
+}
+
+/// Whether damage has cost a log without machines some entries that the user has not trimmed.
+bool log_core::has_lost_start() const noexcept {
+  return !setup_.has_machine && follower_.checked_in() != 0 && log_.stored().first > first();
+}
+
+bool log_core::takes_entries() const noexcept {
+  return !ending_ && follower_.checked_in() != 0 && log_.has_room(setup_) && !applier_.has_failed() &&
+         !applier_.is_stalled();
+}
+
+std::uint64_t log_core::first() const noexcept {
+  return setup_.has_machine ? log_.stored().first : follower_.bounds().kept_from;
+}
+
+std::uint64_t log_core::applied() const noexcept {
+  return setup_.has_machine ? applier_.applied() : log_.end().index;
+}
+
+/// After a crash, the machine or its snapshot may be ahead of the journal.
+position log_core::own_position() const noexcept {
+  position own = log_.end();
+  own.index = std::max({own.index, applied(), log_.usable_snapshot().value_or(snapshot_info{}).at.index});
+  return own;
+}
+
+std::optional<position> log_core::applied_position() const noexcept {
+  if (!works() || follower_.checked_in() == 0 || applied() != log_.end().index) return std::nullopt;
+  const position& last = follower_.bounds().last;
+  return log_.end().epoch == 0 && last.index == applied() ? last : log_.end();
+}
+
+std::optional<position> log_core::stored_position() const noexcept {
+  if (!works() || applier_.is_stalled() || has_lost_start()) return std::nullopt;
+  const std::uint64_t base = setup_.has_machine ? compaction::base(applier_, log_, setup_) : log_.stored().synced;
+  if (base + 1 < log_.stored().first && !mutant(log_mutation::trims_behind_applied)) return std::nullopt;
+  const std::uint64_t synced = mutant(log_mutation::window_ignores_sync) ? log_.end().index : log_.stored().synced;
+  if (std::max(base, synced) + 1 < follower_.bounds().first) return std::nullopt;  // a spare's replica cannot tell
+  return position{log_.end().log, 0, std::max(base, synced)};
+}
+
+std::optional<stored_state> log_core::held_files() const {
+  if (!holds_files_ || state() != machine_state::complete || !log_.is_settled() || applier_.uses_snapshot(log_))
+    return std::nullopt;
+  if (setup_.has_machine && applied() > 0 && !log_.usable_snapshot()) return std::nullopt;
+  return log_.stored();
+}
+
+machine_state log_core::state() const noexcept {
+  if (applier_.has_failed() || ending_) return machine_state::failed;
+  if (applier_.is_stalled() || !log_.problem().empty()) return machine_state::stalled;
+  const bool is_complete = follower_.checked_in() != 0 && stored_position();
+  return is_complete ? machine_state::complete : machine_state::catching_up;
+}
+
+const std::string& log_core::problem() const noexcept {
+  if (ending_) return ending_->problem;
+  if (!applier_.has_failed() && !repair_.problem().empty()) return repair_.problem();
+  for (const std::string* each : {&applier_.problem(), &log_.problem(), &peers_.problem()}) {
+    if (!each->empty()) return *each;
+  }
+  return compaction_.problem();
+}
+
+machine_report log_core::own_report() const {
+  machine_report own{.self = chain_.self,
+                     .log = follower_.bounds().last.log,
+                     .checked_in = ending_ ? 0 : follower_.checked_in(),
+                     .state = state(),
+                     .has_directory = setup_.has_directory,
+                     .first = log_.stored().first,
+                     .last = log_.end().index,
+                     .stored = stored_position().value_or(position{}).index,
+                     .applied = applied(),
+                     .needs = repair_.download().continues_at(),
+                     .kept_from = follower_.bounds().kept_from,
+                     .problem = problem()};
+  if (own.needs == 0 && own.state == machine_state::catching_up) own.needs = own.last + 1;
+  applier_.describe(own);
+  return own;
+}
+
+log_status log_core::status() const {
+  log_status now{.state = state(),
+                 .first = first(),
+                 .committed = follower_.newest(),
+                 .applied = applied(),
+                 .disk_bytes = log_.stored().journal_bytes + log_.stored().snapshot.value_or(snapshot_info{}).size,
+                 .snapshot_bytes_left = repair_.download().bytes_left(),
+                 .problem = problem()};
+  applier_.describe(now);
+  peers_.describe(now);
+  return now;
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,133 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "replication/machines/applier.hpp"
+#include "replication/machines/backup_source.hpp"
+#include "replication/machines/barriers.hpp"
+#include "replication/machines/compaction.hpp"
+#include "replication/machines/donor.hpp"
+#include "replication/machines/entry_reads.hpp"
+#include "replication/machines/follower.hpp"
+#include "replication/machines/gap_repair.hpp"
+#include "replication/machines/local_log.hpp"
+#include "replication/machines/log_effects.hpp"
+#include "replication/machines/peer_reports.hpp"
+#include "replication/machines/submissions.hpp"
+
+namespace artillery::replication::machines {
+
+/// Why a log cannot continue.
+struct log_ending {
+  std::error_code error;
+  std::string problem;
+};
+
+/// The pure core of a `replicated_log`: see docs/internals/replicated-log.md. It coordinates its parts. Inputs only
+/// note what has happened. Call `flush` at the start, after each group of inputs, and at the deadline.
+class log_core {
+public:
+  explicit log_core(const log_setup& setup) : setup_{setup} {}
+
+  // --- the user's calls ---
+
+  void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given);
+  void trim(ticket request, std::uint64_t before, std::optional<time_point> deadline, const log_context& given);
+  void barrier(ticket request, std::optional<time_point> deadline, const log_context& given);
+  /// Waits until there is an entry. `from` 0 is the oldest one.
+  void read(ticket request, std::uint64_t from, std::size_t bytes_max, const log_context& given);
+  /// The call gets no answer.
+  void cancel(ticket request);
+  /// Answers all calls. No input may follow.
+  void stop(const log_context& given);
+
+  // --- the chain ---
+
+  void set_chain(chain_facts facts) { chain_ = std::move(facts); }
+  /// This node's replica has committed an append. It may skip any.
+  void committed(const window_bounds& bounds, const std::optional<batch>& appended, const log_context& given);
+  void appended(ticket which, const append_outcome& outcome, const log_context& given);
+  void queried(ticket which, std::error_code error, const window_page& page, const log_context& given);
+  void called(std::uint64_t caller, const bytes& request, const log_context& given);
+  void call_ended(ticket which, std::error_code error, const bytes& answer, const log_context& given);
+
+  // --- jobs ---
+
+  void finished(ticket which, const disk_result& result, const log_context& given);
+  void finished(machine_result result, const log_context& given);
+  /// The machine has called `snapshot_writer::resume_applying`.
+  void snapshot_fixed() noexcept { applier_.resume(); }
+
+  // --- backups ---
+
+  /// While this is set, the files come to hold the whole state, and then only grow.
+  void hold_files(bool holds) {
+    holds_files_ = holds;
+    backup_ = {};
+  }
+  /// Returns the state of the files once they are held: the snapshot, if there is one, and all entries after it.
+  [[nodiscard]] std::optional<stored_state> held_files() const;
+  /// The replica asks this part while the files are held. The driver takes the answer after each flush.
+  [[nodiscard]] backup_source& backup() noexcept { return backup_; }
+
+  void flush(const log_context& given);
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
+
+  /// If this is set, the driver calls `stop`.
+  [[nodiscard]] const std::optional<log_ending>& ending() const noexcept { return ending_; }
+  /// L3 without a message: a barrier has passed if a strong read of the window's end returns this position.
+  [[nodiscard]] std::optional<position> applied_position() const noexcept;
+  /// Returns the position up to which this node needs no other one. Nothing if its machine does not work, or lags
+  /// behind the window.
+  [[nodiscard]] std::optional<position> stored_position() const noexcept;
+  [[nodiscard]] log_status status() const;
+
+private:
+  [[nodiscard]] log_step make_step(const log_context& given) noexcept;
+  void check_kind(const window_bounds& bounds);
+  void take(const batch& next, const log_step& step);
+  [[nodiscard]] std::optional<peer_message> receive(const bytes& encoded, const machine_report& own, time_point now);
+  void tend_copy(const log_step& step);
+  void catch_up(const machine_report& own, const log_step& step);
+  [[nodiscard]] std::optional<position> new_beginning() const;
+  void serve_calls(const machine_report& own, const log_step& step);
+  [[nodiscard]] log_append next_append(const machine_report& own) const;
+
+  [[nodiscard]] bool has_started() const noexcept;
+  [[nodiscard]] bool works() const noexcept;
+  [[nodiscard]] bool has_lost_start() const noexcept;
+  [[nodiscard]] bool takes_entries() const noexcept;
+  [[nodiscard]] std::uint64_t first() const noexcept;
+  [[nodiscard]] std::uint64_t applied() const noexcept;
+  [[nodiscard]] position own_position() const noexcept;
+  [[nodiscard]] machine_state state() const noexcept;
+  [[nodiscard]] const std::string& problem() const noexcept;
+  [[nodiscard]] machine_report own_report() const;
+
+  log_setup setup_;
+  chain_facts chain_;
+  ticket last_ticket_ = 0;
+  time_point wakes_at_ = time_point::max();
+  bool holds_files_ = false;
+  std::optional<log_ending> ending_;
+  std::string reported_;  // the last problem
+
+  local_log log_;
+  follower follower_;
+  applier applier_;
+  compaction compaction_;
+  gap_repair repair_;
+  donor donor_;
+  peer_reports peers_;
+  submissions submissions_;
+  barriers barriers_;
+  entry_reads reads_;
+  backup_source backup_;
+};
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,210 @@
+#include "replication/machines/machine_worker.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <optional>
+#include <span>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "replication/machines/snapshot_file.hpp"
+
+namespace artillery::replication::machines {
+
+namespace {
+
+/// Turns any exception into `errc::machine_failed`.
+template <class Call>
+auto call_machine(const char* function, const Call& call) {
+  try {
+    return call();
+  } catch (const std::exception& error) {
+    throw job_failure{errc::machine_failed, std::string{function} + " threw an exception: " + error.what()};
+  } catch (...) {
+    throw job_failure{errc::machine_failed, std::string{function} + " threw an exception of an unknown type"};
+  }
+}
+
+/// Keeps the first error of a snapshot's file, since the machine may swallow or replace the exception.
+class snapshot_access {
+public:
+  explicit snapshot_access(const std::atomic<bool>& is_stopped) noexcept : is_stopped_{is_stopped} {}
+
+  template <class Use>
+  void attempt(const Use& use) {
+    if (!failure_ && is_stopped_)
+      failure_.emplace(std::make_error_code(std::errc::operation_canceled), "the log has ended");
+    try {
+      if (!failure_) use();
+    } catch (const std::exception&) {
+      failure_.emplace(current_file_failure());
+    }
+    if (failure_) throw std::system_error{failure_->code(), failure_->what()};
+  }
+
+  /// Makes a call that contains attempts. Their error takes precedence over its outcome.
+  template <class Call>
+  void supervise(const Call& call) const {
+    try {
+      call();
+    } catch (const std::exception&) {
+      if (!failure_) throw;
+    }
+    if (failure_) throw job_failure{*failure_};
+  }
+
+private:
+  const std::atomic<bool>& is_stopped_;
+  std::optional<job_failure> failure_;
+};
+
+class file_snapshot_writer final : public snapshot_writer {
+public:
+  file_snapshot_writer(snapshot_output& file, snapshot_access& access, std::function<void()> resume)
+      : file_{file}, access_{access}, resume_{std::move(resume)} {}
+
+  void write(bytes_view data) override {
+    do {  // in parts, so that one large call does not delay a shutdown
+      const bytes_view part = data.first(std::min(data.size(), file_chunk_size));
+      access_.attempt([&] { file_.write(part); });
+      data = data.subspan(part.size());
+    } while (!data.empty());
+  }
+  void resume_applying() override {
+    if (resume_) std::exchange(resume_, nullptr)();
+  }
+
+private:
+  snapshot_output& file_;
+  snapshot_access& access_;
+  std::function<void()> resume_;
+};
+
+/// Throws before the last bytes if the checksum is wrong.
+class file_snapshot_reader final : public snapshot_reader {
+public:
+  file_snapshot_reader(files& folder, std::string name, const snapshot_info& info, snapshot_access& access)
+      : folder_{folder}, name_{std::move(name)}, check_{info}, access_{access} {}
+
+  std::size_t read(std::span<std::byte> into) override {
+    std::size_t filled = 0;
+    do {
+      access_.attempt([this] {
+        if (unread_.empty() && !check_.is_complete()) fetch();
+      });
+      const std::size_t count = std::min(into.size() - filled, unread_.size());
+      if (count == 0) break;
+      std::copy_n(unread_.data(), count, into.data() + filled);
+      unread_ = unread_.subspan(count);
+      filled += count;
+    } while (filled < into.size());
+    return filled;
+  }
+  void check_rest() {
+    while (!check_.is_complete()) access_.attempt([this] { fetch(); });
+  }
+
+private:
+  void fetch() {
+    const std::uint64_t offset = check_.offset;
+    const std::uint64_t left = check_.of.size - offset;
+    const bool is_last = left <= file_chunk_size + snapshot_trailer_size;
+    chunk_ = read_snapshot_part(folder_, name_, offset, is_last ? static_cast<std::size_t>(left) : file_chunk_size);
+    check_.add(chunk_);
+    if (is_last && !check_.has_passed()) throw damaged_snapshot(folder_, name_);
+    unread_ = chunk_.view().subspan(offset == 0 ? file_header_size : 0);
+    if (is_last) unread_ = unread_.first(unread_.size() - snapshot_trailer_size);
+  }
+
+  files& folder_;
+  std::string name_;
+  snapshot_check check_;
+  snapshot_access& access_;
+  bytes chunk_;
+  bytes_view unread_;
+};
+
+}  // namespace
+
+machine_result machine_worker::run(const machine_job& job, const std::function<void()>& resume_applying) {
+  machine_result result{.of = job.what};
+  try {
+    switch (job.what) {
+      case machine_job::kind::sync: sync(result); break;
+      case machine_job::kind::apply: apply(job, result); break;
+      case machine_job::kind::digest:
+        result.digest = call_machine("digest", [this] { return machine_.digest(); });
+        break;
+      case machine_job::kind::load_snapshot: load_snapshot(result); break;
+      case machine_job::kind::write_snapshot: write_snapshot(job.at, resume_applying); break;
+    }
+  } catch (const std::exception&) {
+    const job_failure failed = current_file_failure();
+    result.error = failed.code();
+    result.problem = failed.what();
+  }
+  return result;
+}
+
+void machine_worker::sync(machine_result& result) {
+  result.is_durable = call_machine("sync", [this] { return machine_.sync(); });
+  result.last_applied = call_machine("last_applied", [this] { return machine_.last_applied(); });
+}
+
+void machine_worker::apply(const machine_job& job, machine_result& result) {
+  if (job.entries.empty()) return;
+  try {
+    call_machine("apply", [&] {
+      result.results.reserve(job.entries.size());
+      machine_.apply(job.entries, result.results);
+    });
+  } catch (const job_failure&) {
+    if (result.results.size() > job.entries.size()) result.results.clear();
+    throw;
+  }
+  if (const std::size_t count = result.results.size(); count != job.entries.size()) {
+    result.results.clear();  // they cannot be matched with their entries
+    throw job_failure{errc::machine_failed, "apply added " + std::to_string(count) + " results for " +
+                                                std::to_string(job.entries.size()) + " entries: expected one for each"};
+  }
+  result.last_applied = job.entries.back().index;
+}
+
+void machine_worker::load_snapshot(machine_result& result) {
+  const std::string name = snapshot_name(has_file(folder_, snapshot_names::unloaded));
+  const std::optional<snapshot_info> info = read_snapshot_info(folder_, name);
+  if (!info) throw damaged_snapshot(folder_, name);
+  snapshot_access access{is_stopped_};
+  access.supervise([&] { file_snapshot_reader{folder_, name, *info, access}.check_rest(); });
+  file_snapshot_reader in{folder_, name, *info, access};
+  try {
+    access.supervise([&] {
+      call_machine("load_snapshot", [&] { machine_.load_snapshot(info->at.index, in); });
+      in.check_rest();
+    });
+  } catch (const std::exception& error) {
+    throw job_failure{errc::machine_failed, error.what()};  // whatever the cause, its state is now unknown
+  }
+  sync(result);
+  if (result.last_applied != info->at.index) {
+    throw job_failure{errc::machine_failed, "last_applied is " + std::to_string(result.last_applied) +
+                                                " after load_snapshot: expected " + std::to_string(info->at.index)};
+  }
+}
+
+void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying) {
+  try {
+    snapshot_output file{folder_, at};
+    snapshot_access access{is_stopped_};
+    file_snapshot_writer out{file, access, resume_applying};
+    access.supervise([&] { call_machine("write_snapshot", [&] { machine_.write_snapshot(out); }); });
+    file.finish();
+  } catch (...) {
+    discard_snapshot(folder_, snapshot_names::writing);
+    throw;
+  }
+}
+
+}  // namespace artillery::replication::machines

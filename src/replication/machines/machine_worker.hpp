@@ -1,0 +1,33 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+
+#include "artillery/replication/state_machine.hpp"
+#include "replication/machines/files.hpp"
+#include "replication/machines/jobs.hpp"
+
+namespace artillery::replication::machines {
+
+/// Calls the user's machine. One thread may run a `write_snapshot` while another one runs other jobs.
+class machine_worker {
+public:
+  machine_worker(state_machine& machine, files& folder) noexcept : machine_{machine}, folder_{folder} {}
+
+  /// Blocks. All errors are in the result. Calls `resume_applying` at most once, and only if the machine does so.
+  [[nodiscard]] machine_result run(const machine_job& job, const std::function<void()>& resume_applying = {});
+  /// From now on, each read or write of a snapshot throws. Any thread may call this.
+  void stop() noexcept { is_stopped_ = true; }
+
+private:
+  void sync(machine_result& result);
+  void apply(const machine_job& job, machine_result& result);
+  void load_snapshot(machine_result& result);
+  void write_snapshot(const position& at, const std::function<void()>& resume_applying);
+
+  state_machine& machine_;
+  files& folder_;
+  std::atomic<bool> is_stopped_{false};
+};
+
+}  // namespace artillery::replication::machines

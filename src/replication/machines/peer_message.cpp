@@ -1,0 +1,84 @@
+#include "replication/machines/peer_message.hpp"
+
+#include <array>
+#include <utility>
+
+#include "base/codec/cursor.hpp"
+
+namespace artillery::replication::machines {
+
+namespace {
+
+/// Returns the numbers of a message in their order on the wire.
+template <class Message>
+auto numbers_of(Message& all) {
+  auto& from = all.from;
+  return std::array{&from.self.id.incarnation,
+                    &from.log,
+                    &from.checked_in,
+                    &from.first,
+                    &from.last,
+                    &from.stored,
+                    &from.applied,
+                    &from.allows,
+                    &from.needs,
+                    &from.kept_from,
+                    &all.index,
+                    &all.snapshot.at.log,
+                    &all.snapshot.at.epoch,
+                    &all.snapshot.at.index,
+                    &all.snapshot.size,
+                    &all.offset};
+}
+
+}  // namespace
+
+bytes encode_peer_message(const peer_message& message) {
+  const machine_report& from = message.from;
+  std::vector<std::byte> encoded;
+  detail::writer out{encoded};
+  out.put(static_cast<std::uint8_t>(message.what)).put(static_cast<std::uint8_t>(from.state)).put(from.has_directory);
+  out.put(from.self.id.node).put(from.self.at).put(message.snapshot.checksum);
+  for (const std::uint64_t* number : numbers_of(message)) out.put_varint(*number);
+  out.put_varint(from.digests.size());
+  for (const state_digest& each : from.digests) out.put(each.index).put(each.value);
+  out.put_sized(from.problem.substr(0, machine_report::problem_size_max));
+  out.put_varint(message.batches.size());
+  for (const batch& each : message.batches) out.put_sized(each.encoded.view());
+  out.put_sized(message.piece.view());
+  return bytes::copy(encoded);
+}
+
+std::optional<peer_message> decode_peer_message(const bytes& in) {
+  detail::reader body{in};
+  const auto take_bytes = [&] {
+    const std::size_t size = body.take_sized(in.size()).size();
+    return in.slice(in.size() - body.left() - size, size);
+  };
+  peer_message message;
+  machine_report& from = message.from;
+  message.what = static_cast<peer_message::kind>(body.take<std::uint8_t>());
+  from.state = static_cast<machine_state>(body.take<std::uint8_t>());
+  if (message.what > peer_message::kind::preparing || from.state > machine_state::failed) return std::nullopt;
+  from.has_directory = body.take<bool>();
+  from.self.id.node = body.take_node_id();
+  from.self.at = body.take_endpoint();
+  message.snapshot.checksum = body.take<std::uint32_t>();
+  for (std::uint64_t* number : numbers_of(message)) *number = body.take_varint();
+  from.digests.resize(body.take_count(machine_report::digests_max, sizeof(state_digest)));
+  for (state_digest& each : from.digests) {
+    each.index = body.take<std::uint64_t>();
+    each.value = body.take<std::uint64_t>();
+  }
+  from.problem = as_text(body.take_sized(machine_report::problem_size_max));
+  for (std::size_t left = body.take_count(in.size(), 1); left > 0; --left) {
+    auto next = decode_batch(take_bytes());
+    if (!next) return std::nullopt;
+    message.batches.push_back(*std::move(next));
+  }
+  message.piece = take_bytes();
+  if (body.failed()) return std::nullopt;  // later releases may append fields
+  return message;
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "artillery/replication/log_types.hpp"
+#include "artillery/replication/view.hpp"
+#include "replication/machines/jobs.hpp"
+
+namespace artillery::replication::machines {
+
+struct state_digest {
+  std::uint64_t index = 0;
+  std::uint64_t value = 0;
+};
+
+/// What a node tells the others about its copy.
+struct machine_report {
+  static constexpr std::size_t digests_max = 4;
+  static constexpr std::size_t problem_size_max = 1000;
+  static constexpr std::uint64_t no_limit = UINT64_MAX;
+
+  member self{};
+  std::uint64_t log = 0;
+  std::uint64_t checked_in = 0;  ///< epoch of the view in which it has checked its position
+  machine_state state = machine_state::unknown;
+  bool has_directory = false;
+  std::uint64_t first = 1;  ///< of its journal
+  std::uint64_t last = 0;
+  std::uint64_t stored = 0;  ///< newest entry that outlasts a power cut
+  std::uint64_t applied = 0;
+  std::uint64_t allows = no_limit;  ///< newest index that may be appended
+  std::uint64_t needs = 0;          ///< it will ask for the entries from this one on; 0: none
+  std::uint64_t kept_from = 1;
+  std::vector<state_digest> digests{};
+  std::string problem{};
+};
+
+/// A request or a reply between two logs (docs/internals/replicated-log.md, "Messages").
+struct peer_message {
+  enum class kind : std::uint8_t {
+    report = 0,    // as a reply also: it does not have what was asked for
+    entries = 1,   // request: `index`; reply: `batches`
+    snapshot = 2,  // request: the lowest `index`, and `snapshot` and `offset` to continue; reply: these two and `piece`
+    damaged = 3,   // request: `snapshot` has failed its check
+    preparing = 4  // reply: ask for the snapshot again soon
+  };
+
+  kind what = kind::report;
+  machine_report from{};
+  std::uint64_t index = 0;
+  snapshot_info snapshot{};
+  std::uint64_t offset = 0;
+  bytes piece{};
+  std::vector<batch> batches{};
+};
+
+[[nodiscard]] bytes encode_peer_message(const peer_message& message);
+/// The result shares the memory of `in`.
+[[nodiscard]] std::optional<peer_message> decode_peer_message(const bytes& in);
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,158 @@
+#include "replication/machines/peer_reports.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <iterator>
+#include <vector>
+
+#include "artillery/error.hpp"
+
+namespace artillery::replication::machines {
+
+namespace {
+
+constexpr duration report_lifetime = std::chrono::seconds{3};
+constexpr duration idle_report_interval = std::chrono::seconds{1};
+constexpr duration busy_report_interval = std::chrono::milliseconds{50};
+constexpr duration urgent_report_interval = std::chrono::milliseconds{5};
+constexpr std::size_t reporting_nodes_max = 256;
+
+}  // namespace
+
+void peer_reports::flush(const machine_report& own, const log_step& step) {
+  for (auto& [node, each] : peers_) {
+    if (each.is_replica) ask(each, own, step);
+  }
+}
+
+void peer_reports::follow_view(const log_step& step) {
+  const std::vector<member>& replicas = step.chain.replicas;
+  is_replica_ = std::ranges::count(replicas, step.chain.self.id, &member::id) > 0;
+  for (auto& [node, each] : peers_) each.is_replica = false;
+  for (const member& listed : replicas) {
+    if (listed.id.node == step.chain.self.id.node) continue;
+    peer& known = peers_[listed.id.node];
+    if (known.who.id != listed.id) known = {.who = listed, .heard_at = step.now};
+    known.who = listed;
+    known.is_replica = true;
+  }
+  for (auto at = peers_.begin(); at != peers_.end();) {
+    peer& each = at->second;
+    const bool is_silent = step.is_due(each.heard_at + report_lifetime);
+    if (is_silent && each.report.state != machine_state::absent) each.report = {};
+    if (is_silent) each.is_new = false;
+    at = is_silent && !each.is_replica ? peers_.erase(at) : std::next(at);
+  }
+}
+
+void peer_reports::ask(peer& whom, const machine_report& own, const log_step& step) const {
+  const bool is_outdated = whom.report.state == machine_state::complete && whom.report.checked_in < step.chain.epoch;
+  const bool has_news = whom.told_applied != own.applied || whom.told_state != own.state;
+  duration interval =
+      has_news || is_outdated || whom.is_new || awaited_ != 0 ? busy_report_interval : idle_report_interval;
+  if (whom.report.allows < awaited_) interval = urgent_report_interval;
+  if (whom.call != 0 || !step.is_due(whom.asked_at + interval)) return;
+  whom.call = step.next_ticket();
+  whom.asked_at = step.now;
+  whom.told_applied = own.applied;
+  whom.told_state = own.state;
+  step.out.call(whom.call, whom.who.at, encode_peer_message({.from = own}));
+}
+
+void peer_reports::note(const machine_report& report, const machine_report& own, time_point now) {
+  const node_id& node = report.self.id.node;
+  if (node == own.self.id.node || (peers_.size() >= reporting_nodes_max && !peers_.contains(node))) return;
+  peer& known = peers_[node];
+  if (!known.is_replica) known.who = report.self;
+  known.heard_at = now;
+  known.is_new = false;
+  known.report = report;
+  if (report.checked_in == own.checked_in) compare_digests(report, own);
+}
+
+void peer_reports::call_ended(ticket which, std::error_code error) {
+  for (auto& [node, each] : peers_) {
+    if (each.call != which) continue;
+    each.call = 0;
+    if (error != errc::not_running && error != errc::unsupported_version) continue;
+    each.is_new = false;
+    each.report = {.state = machine_state::absent,
+                   .problem = error == errc::not_running ? "it runs no replicated_log: give it one, or replace it"
+                                                         : "its release has no replicated log: upgrade it"};
+  }
+}
+
+void peer_reports::compare_digests(const machine_report& other, const machine_report& own) {
+  for (const state_digest& mine : own.digests) {
+    const auto theirs = std::ranges::find(other.digests, mine.index, &state_digest::index);
+    if (theirs == other.digests.end()) continue;
+    const bool is_named = other.self.id.node == diverged_from_ || !peers_.contains(diverged_from_);
+    if (theirs->value == mine.value && is_named && mine.index >= diverged_at_) {
+      diverged_at_ = 0;
+      problem_.clear();
+    }
+    if (theirs->value == mine.value || diverged_at_ != 0) continue;
+    diverged_at_ = mine.index;
+    diverged_from_ = other.self.id.node;
+    problem_ = "after entry " + std::to_string(mine.index) + ", the state of this machine differs from that at " +
+               to_string(other.self.at) + ". Make apply deterministic. Then start the node that differs from the " +
+               "others with an empty machine, and without its folder 'machine'";
+  }
+}
+
+template <class Visitor>
+void peer_reports::visit_replicas(const machine_report& own, Visitor visit) const {
+  if (is_replica_) visit(own);
+  for (const auto& [node, each] : peers_) {
+    if (each.is_replica) visit(each.report);
+  }
+}
+
+std::uint64_t peer_reports::allowed(const machine_report& own) const {
+  std::uint64_t least = own.allows;
+  visit_replicas(own, [&](const machine_report& each) { least = std::min(least, each.allows); });
+  return least;
+}
+
+std::uint64_t peer_reports::stored_by_all(const machine_report& own, const chain_facts& chain) const {
+  std::uint64_t least = machine_report::no_limit;
+  std::size_t copies = 0;
+  visit_replicas(own, [&](const machine_report& each) {
+    if (each.state != machine_state::complete) return;
+    least = std::min(least, each.checked_in == chain.epoch ? each.stored : 0);
+    if (each.has_directory || !chain.waits_for_disks) ++copies;
+  });
+  return knows_all() && copies >= std::max<std::size_t>(chain.replicas_min, 1) ? least : 0;
+}
+
+std::uint64_t peer_reports::oldest_needed(std::uint64_t first) const {
+  std::uint64_t oldest = machine_report::no_limit;
+  for (const auto& [node, each] : peers_) {
+    if (each.report.needs >= first) oldest = std::min(oldest, each.report.needs);
+  }
+  return oldest;
+}
+
+std::optional<std::string> peer_reports::common_failure(const machine_report& own) const {
+  const machine_report* failed = nullptr;
+  bool may_work = false;
+  visit_replicas(own, [&](const machine_report& each) {
+    if (each.state == machine_state::failed) failed = &each;
+    if (each.state != machine_state::failed && each.state != machine_state::absent) may_work = true;
+  });
+  return failed == nullptr || may_work ? std::nullopt : std::optional{failed->problem};
+}
+
+bool peer_reports::knows_all() const {
+  return std::ranges::none_of(peers_, [](const auto& each) { return each.second.is_replica && each.second.is_new; });
+}
+
+void peer_reports::describe(log_status& into) const {
+  into.diverged_at = diverged_at_;
+  for (const auto& [node, each] : peers_) {
+    if (each.is_replica) into.others.push_back({node, each.report.state, each.report.applied, each.report.problem});
+  }
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <system_error>
+
+#include "replication/machines/log_effects.hpp"
+#include "replication/machines/peer_message.hpp"
+
+namespace artillery::replication::machines {
+
+/// Exchanges reports with the replicas, and draws the conclusions from them.
+class peer_reports {
+public:
+  /// Call this before any conclusion is drawn. It also forgets old reports.
+  void follow_view(const log_step& step);
+  void flush(const machine_report& own, const log_step& step);
+  /// Takes the report in any message.
+  void note(const machine_report& report, const machine_report& own, time_point now);
+  void call_ended(ticket which, std::error_code error);
+
+  /// Returns the newest index that may be appended.
+  [[nodiscard]] std::uint64_t allowed(const machine_report& own) const;
+  /// Asks more often while a replica allows less than this. 0: nothing waits.
+  void wait_for(std::uint64_t index) noexcept { awaited_ = index; }
+  /// L4: returns the newest entry that may leave the window.
+  [[nodiscard]] std::uint64_t stored_by_all(const machine_report& own, const chain_facts& chain) const;
+  /// Returns the oldest entry from `first` on that another node will ask for.
+  [[nodiscard]] std::uint64_t oldest_needed(std::uint64_t first) const;
+  /// Returns the problem of one machine, if those of all replicas have failed.
+  [[nodiscard]] std::optional<std::string> common_failure(const machine_report& own) const;
+  /// Whether each replica has answered, or had the time for it.
+  [[nodiscard]] bool knows_all() const;
+  /// Returns a node whose report fits, and that has checked its position in this view. They take turns, after `former`.
+  template <class Condition>
+  [[nodiscard]] std::optional<member> source(const node_id& former, const chain_facts& chain, Condition fits) const {
+    std::optional<member> found;
+    for (const auto& [node, each] : peers_) {
+      if (each.report.checked_in < chain.epoch || !fits(each.report)) continue;
+      if (node > former) return each.who;
+      if (!found) found = each.who;
+    }
+    return found;
+  }
+
+  [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
+  void describe(log_status& into) const;
+
+private:
+  struct peer {
+    member who;
+    time_point heard_at;
+    bool is_replica = false;
+    bool is_new = true;  // it has not answered yet, but still may
+    machine_report report{};
+    ticket call = 0;
+    time_point asked_at = time_point::min();
+    std::uint64_t told_applied = 0;
+    machine_state told_state = machine_state::unknown;
+  };
+
+  void ask(peer& whom, const machine_report& own, const log_step& step) const;
+  void compare_digests(const machine_report& other, const machine_report& own);
+  template <class Visitor>
+  void visit_replicas(const machine_report& own, Visitor visit) const;
+
+  std::map<node_id, peer> peers_;
+  bool is_replica_ = false;
+  std::uint64_t awaited_ = 0;
+  std::uint64_t diverged_at_ = 0;
+  node_id diverged_from_;
+  std::string problem_;
+};
+
+}  // namespace artillery::replication::machines

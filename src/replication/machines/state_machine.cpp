@@ -1,0 +1,16 @@
+#include "artillery/replication/state_machine.hpp"
+
+#include <array>
+
+// The functions that use real files are in io/user_files.cpp.
+
+namespace artillery::replication {
+
+std::string snapshot_reader::read_text() {
+  std::string text;
+  std::array<std::byte, 4096> buffer{};
+  while (const std::size_t count = read(buffer)) text += as_text({buffer.data(), count});
+  return text;
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,164 @@
+#include "replication/machines/submissions.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "replication/machines/mutant.hpp"
+
+namespace artillery::replication::machines {
+
+void submissions::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step) {
+  constexpr std::size_t waiting_bytes_max = 16 * entry_size_max;
+  item next{request, std::move(entry), deadline.value_or(time_point::max())};
+  if (next.data.size() > entry_size_max) {
+    return answer(next, errc::too_large,
+                  "the entry has " + std::to_string(next.data.size()) + " bytes, and the limit is " +
+                      std::to_string(entry_size_max) + ": split it",
+                  step);
+  }
+  if (waiting_.size() + sent_.size() + placed_.size() >= step.setup.config.waiting_max ||
+      waiting_bytes_ >= waiting_bytes_max)
+    return answer(next, errc::would_overflow,
+                  "log_config::waiting_max entries, or 256 MiB, are open: wait for earlier ones", step);
+  waiting_bytes_ += next.data.size();
+  expires_at_ = std::min(expires_at_, next.deadline);
+  waiting_.push_back(std::move(next));
+}
+
+void submissions::trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step) {
+  what.origin.number = step.next_ticket();
+  const ticket which = trims_.emplace(what.origin.number, open_trim{request, what.kept_from}).first->first;
+  step.out.append(which, std::move(what), deadline);
+}
+
+void submissions::cancel(ticket request) {
+  std::erase_if(trims_, [request](const auto& each) { return each.second.request == request; });
+  for (std::deque<item>* list : {&waiting_, &sent_, &placed_}) {
+    const auto found = std::ranges::find(*list, request, &item::request);
+    if (found != list->end()) found->request = 0;
+  }
+  drop_answered();
+}
+
+void submissions::drop_answered() {
+  for (std::deque<item>* list : {&waiting_, &placed_})
+    std::erase_if(*list, [](const item& each) { return each.request == 0; });
+  waiting_bytes_ = 0;
+  for (const item& each : waiting_) waiting_bytes_ += each.data.size();
+}
+
+void submissions::send(std::uint64_t count_max, log_append what, const log_step& step) {
+  if (sendable() == 0 || !step.is_due(sends_at_)) return;
+  if (count_max == 0) {
+    delay_ = "a slow machine holds the writers back: see log_status::others";
+    return;
+  }
+  std::vector<bytes> entries;
+  std::size_t size = 0;
+  time_point deadline = time_point::min();
+  while (!waiting_.empty() && entries.size() < std::min<std::uint64_t>(count_max, batch_entries_max)) {
+    item& next = waiting_.front();
+    if (!entries.empty() && size + next.data.size() > step.setup.piece_size()) break;
+    size += next.data.size();
+    deadline = std::max(deadline, next.deadline);
+    entries.push_back(next.data);
+    sent_.push_back(std::move(next));
+    waiting_.pop_front();
+  }
+  waiting_bytes_ -= size;
+  in_flight_ = what.origin.number = step.next_ticket();
+  what.packed = pack_entries(entries);
+  step.out.append(in_flight_, std::move(what), deadline == time_point::max() ? std::nullopt : std::optional{deadline});
+}
+
+void submissions::appended(ticket which, const append_outcome& outcome, const log_step& step) {
+  if (auto trimmed = trims_.extract(which)) return step.out.trimmed(trimmed.mapped().request, outcome.error);
+  if (which != in_flight_) return;
+  if (!outcome.error) return place(outcome.first, step);
+  in_flight_ = 0;
+  if (outcome.error == errc::busy || outcome.error == errc::timed_out || mutant(log_mutation::repeats_unknown)) {
+    delay_ = outcome.problem;
+    sends_at_ = step.now + std::chrono::milliseconds{20};
+    waiting_.insert(mutant(log_mutation::retry_goes_last) ? waiting_.end() : waiting_.begin(), sent_.begin(),
+                    sent_.end());
+    drop_answered();
+  } else {
+    for (item& each : sent_) answer(each, outcome.error, outcome.problem, step);
+  }
+  sent_.clear();
+}
+
+void submissions::recognise(const batch& committed, const log_step& step) {
+  if (committed.origin == batch_origin{step.setup.submitter, in_flight_}) return place(committed.first(), step);
+  if (committed.origin.submitter == step.setup.submitter) return;
+  const auto own = std::ranges::lower_bound(placed_, committed.first(), {}, &item::index);
+  if (own != placed_.end() && committed.holds(own->index)) lose_from(own->index, step);
+}
+
+/// After a force, other entries may get the same indexes. Their results must not answer these.
+void submissions::lose_from(std::uint64_t index, const log_step& step) {
+  for (; !placed_.empty() && placed_.back().index >= index; placed_.pop_back())
+    answer(placed_.back(), errc::outcome_unknown, "the chain was continued from a copy without this entry", step);
+}
+
+void submissions::place(std::uint64_t first, const log_step& step) {
+  lose_from(first, step);
+  for (const item& each : sent_) {
+    if (each.request != 0) placed_.push_back({each.request, {}, each.deadline, first});
+    ++first;
+  }
+  sent_.clear();
+  in_flight_ = 0;
+  delay_.clear();
+}
+
+void submissions::complete(std::uint64_t first, std::vector<bytes> results, const log_step& step) {
+  skip_to(first - 1, {}, step);
+  for (; !placed_.empty() && placed_.front().index - first < results.size(); placed_.pop_front()) {
+    const item& next = placed_.front();
+    step.out.submitted(next.request, {},
+                       {next.index, std::move(results[static_cast<std::size_t>(next.index - first)])});
+  }
+}
+
+void submissions::skip_to(std::uint64_t index, const std::string& problem, const log_step& step) {
+  for (; !placed_.empty() && placed_.front().index <= index; placed_.pop_front())
+    answer(placed_.front(), {}, problem, step);
+}
+
+void submissions::refuse(std::error_code error, const std::string& problem, const log_step& step) {
+  for (item& each : waiting_) answer(each, error, problem, step);
+  drop_answered();
+}
+
+void submissions::expire(const std::string& problem, const log_step& step) {
+  if (!step.is_due(expires_at_)) return;
+  expires_at_ = time_point::max();
+  const auto expire_in = [&](std::deque<item>& list, std::error_code error, const std::string& cause) {
+    for (item& each : list) {
+      if (step.is_due(each.deadline)) answer(each, error, cause, step);
+      if (each.request != 0) expires_at_ = std::min(expires_at_, each.deadline);
+    }
+  };
+  expire_in(placed_, {},
+            problem.empty() ? "the entry is appended, but this node's machine has not reached it yet" : problem);
+  expire_in(sent_, errc::outcome_unknown, delay_);
+  expire_in(waiting_, errc::timed_out, delay_.empty() ? problem : delay_);
+  drop_answered();
+}
+
+void submissions::stop(const log_step& step) {
+  skip_to(UINT64_MAX, "the log has ended", step);
+  for (item& each : sent_) answer(each, errc::outcome_unknown, {}, step);
+  refuse(errc::not_running, {}, step);
+  for (const auto& [which, each] : std::exchange(trims_, {})) step.out.trimmed(each.request, errc::outcome_unknown);
+}
+
+void submissions::answer(item& one, std::error_code error, const std::string& problem, const log_step& step) {
+  if (one.request != 0)
+    step.out.submitted(std::exchange(one.request, 0), error, {.index = one.index, .problem = problem});
+}
+
+}  // namespace artillery::replication::machines

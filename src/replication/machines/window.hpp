@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "replication/machines/batch.hpp"
+
+// The part of the log that the chain holds: its newest batches, as reserved objects. One write and one query are all
+// that the log needs of the chain.
+
+namespace artillery::replication::machines {
+
+struct window_bounds {
+  position last{};              ///< all 0 if the chain has no log yet
+  std::uint64_t first = 1;      ///< oldest entry in the window
+  std::uint64_t weight = 0;     ///< of its batches
+  std::uint64_t kept_from = 1;  ///< without machines: the user has trimmed the entries before this one
+  bool has_machines = false;    ///< as at the first append
+  std::uint64_t batches = 0;    ///< their number
+};
+
+/// The write. The head first erases old batches, also if it then refuses the entries with `errc::busy`.
+struct log_append {
+  /// The head refuses entries while the window exceeds this multiple of `kept_weight`.
+  static constexpr std::uint64_t overfull = 5;
+
+  std::uint64_t log = 0;  ///< 0: any. The first append takes `origin.submitter` as the log's id
+  bool has_machines = false;
+  batch_origin origin{};
+  bytes packed{};               ///< see `pack_entries`; may be empty
+  std::uint64_t kept_from = 0;  ///< raises that of the bounds
+  /// Enough nodes have the entries up to this one in their own files. It counts only in the view `stored_in`.
+  std::uint64_t stored = 0;
+  std::uint64_t stored_in = 0;
+  std::uint64_t kept_weight = 0;  ///< a batch is erased only if the window is heavier than this
+};
+
+/// The query. It is a strong read.
+struct window_query {
+  position own{};             ///< to be checked; fields that are 0 match any
+  std::uint64_t from = 0;     ///< asks for the batch with this entry, and later ones; 0: none
+  std::size_t bytes_max = 0;  ///< the last batch may exceed it
+};
+
+struct window_page {
+  window_bounds bounds{};
+  std::uint64_t epoch = 0;       ///< of the view in which it was read
+  bool has_position = false;     ///< `window_query::own` is a position of this log
+  std::vector<batch> batches{};  ///< none if the window lacks the entry
+};
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,263 @@
+#include "replication/model/log_window.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/codec/crc32c.hpp"
+#include "replication/machines/log_effects.hpp"
+#include "replication/model/draft.hpp"
+#include "replication/model/look_up.hpp"
+#include "replication/model/model_fields.hpp"
+#include "replication/model/reserved.hpp"
+#include "replication/mutant.hpp"
+#include "replication/store/store_failure.hpp"
+
+namespace artillery::replication {
+namespace {
+
+static_assert(window_bounds_key.substr(0, window_bounds_key.size() - 1) == reserved_prefix &&
+              window_bounds_key.back() == static_cast<char>(reserved_kind::window));
+
+/// Limits of the batches that one record erases, or one query returns. An engine reads each of them from its disk.
+constexpr std::size_t batches_at_once_max = 4096;
+constexpr std::size_t batch_bytes_at_once_max = std::size_t{16} << 20U;
+static_assert(batches_at_once_max < scan_options::limit_max);
+/// So that a page fits into a frame.
+constexpr std::size_t packed_size_max = 2 * entry_size_max;
+
+constexpr std::size_t epoch_starts_max = 1024;
+constexpr std::size_t epoch_start_size = 2 * sizeof(std::uint64_t);
+
+bytes encode_window_bounds(const machines::window_bounds& bounds) {
+  std::vector<std::byte> row;
+  detail::direct_writer out{row, 8 * varint_size_max};
+  out.put_u64(bounds.last.log).put_varint(bounds.last.epoch).put_varint(bounds.last.index);
+  out.put_varint(bounds.first).put_varint(bounds.weight).put_varint(bounds.batches).put_varint(bounds.kept_from);
+  out.put(static_cast<std::uint8_t>(bounds.has_machines)).finish();
+  return bytes::copy(row);
+}
+
+[[noreturn]] void throw_damaged_window(const std::string& part) {
+  throw plan_refused{{errc::store_failed, "the head's store has lost or damaged " + part +
+                                              " of the replicated log. Remove that replica from the chain"}};
+}
+
+void put_window_row(bytes key, bytes value, record& into) {
+  const std::uint32_t checksum = detail::crc32c(value);
+  into.effects.push_back({object_effect::kind::put, std::move(key), std::move(value), checksum});
+}
+
+objection check_log_append(const machines::log_append& plan, const machines::window_bounds& bounds) {
+  if (plan.log != 0 && plan.log != bounds.last.log) {
+    return {errc::foreign_data,
+            "this node has entries of the log " + std::to_string(plan.log) + ", but the chain has " +
+                (bounds.last.log == 0 ? "none" : "the log " + std::to_string(bounds.last.log)) +
+                ". Move the node's data and that of its machine away, or connect it to its own chain"};
+  }
+  if (bounds.last.log != 0 && plan.has_machines != bounds.has_machines) {
+    return {errc::invalid_configuration,
+            bounds.has_machines ? "the chain's log has state machines, but this node has none. Give it one"
+                                : "the chain's log has no state machines, but this node has one. Run it without"};
+  }
+  if (plan.kept_from > bounds.last.index + 1) {
+    return {errc::future_version, "cannot trim the entries before " + std::to_string(plan.kept_from) +
+                                      ": the log ends at " + std::to_string(bounds.last.index)};
+  }
+  if (plan.packed.size() <= packed_size_max) return {};
+  return {errc::too_large, "the entries of one append have " + std::to_string(plan.packed.size()) +
+                               " bytes; the limit is " + std::to_string(packed_size_max)};
+}
+
+/// L4. A report of another view may not cover the replicas of this one.
+void erase_stored_batches(const machines::log_append& plan, const head_state& on, machines::window_bounds& bounds,
+                          record& into) {
+  if (plan.stored_in != on.next.epoch && !mutant(mutation::trims_by_earlier_view)) return;
+  const std::uint64_t erasable = std::min(plan.stored, bounds.last.index);
+  std::size_t size = 0;
+  while (bounds.first <= erasable && bounds.weight > plan.kept_weight && into.effects.size() < batches_at_once_max &&
+         size < batch_bytes_at_once_max) {
+    bytes key = batch_key(bounds.first);
+    const auto oldest = machines::parse_batch(on.objects.fetch(key.text()).value.value_or(bytes{}));
+    if (!oldest || oldest->first() != bounds.first) throw_damaged_window("entry " + std::to_string(bounds.first));
+    if (oldest->last.index > erasable) return;
+    into.effects.push_back({object_effect::kind::erase, std::move(key), {}, 0});
+    size += oldest->encoded.size();
+    bounds.first = oldest->last.index + 1;
+    bounds.weight -= oldest->weight();
+    --bounds.batches;
+  }
+}
+
+objection check_window_room(const machines::log_append& plan, const machines::window_bounds& bounds) {
+  constexpr std::uint64_t factor = machines::log_append::overfull;
+  const std::uint64_t limit = factor * std::min(plan.kept_weight, std::numeric_limits<std::uint64_t>::max() / factor);
+  if (bounds.weight <= limit) return {};
+  return {errc::busy, "the chain holds " + std::to_string(bounds.weight) + " bytes of entries; the limit is " +
+                          std::to_string(limit) + ". Too few replicas have stored entry " +
+                          std::to_string(bounds.first) + ": check their machines and disks"};
+}
+
+objection check_store_admits(const bytes& key, const bytes& value, const store& objects) try {
+  const std::error_code error = objects.admits(key.text(), value);
+  if (!error) return {};
+  return {error == errc::too_large ? errc::too_large : errc::invalid_argument,
+          "the store does not accept entries of " + std::to_string(value.size()) + " bytes: " + error.message()};
+} catch (const store_failure& failure) {
+  if (failure.why() != store_failure::kind::full) throw;
+  return {errc::store_full, "the store is full. Erase objects, raise store_bytes_max, or lower the log's memory_bytes"};
+}
+
+void put_epoch_start(const machines::batch& first, const store& objects, record& into) {
+  bytes key = reserved_key(reserved_kind::epochs);
+  const bytes before = objects.fetch(key.text()).value.value_or(bytes{});
+  const bytes_view kept = before.view().last(std::min(before.size(), (epoch_starts_max - 1) * epoch_start_size));
+  std::vector<std::byte> row{kept.begin(), kept.end()};
+  writer{row}.put(first.last.epoch).put(first.first());
+  put_window_row(std::move(key), bytes::copy(row), into);
+}
+
+objection put_next_batch(const machines::log_append& plan, const head_state& on, machines::window_bounds& bounds,
+                         record& into) {
+  if (objection why = check_window_room(plan, bounds)) return why;
+  machines::position previous = bounds.last;
+  if (previous.log == 0) previous.log = plan.origin.submitter;
+  const auto next = machines::make_batch(previous, on.next.epoch, plan.origin, plan.packed);
+  if (!next || previous.log == 0) return {errc::invalid_argument, "the entries or their origin are malformed"};
+  bytes key = batch_key(next->first());
+  if (objection why = check_store_admits(key, next->encoded, on.objects)) return why;
+  put_window_row(std::move(key), next->encoded, into);
+  // A store may refuse only the first effect of a record.
+  std::iter_swap(into.effects.begin(), into.effects.end() - 1);
+  if (previous.epoch != next->last.epoch) put_epoch_start(*next, on.objects, into);
+  bounds.last = next->last;
+  bounds.weight += next->weight();
+  bounds.has_machines = plan.has_machines;
+  ++bounds.batches;
+  return {};
+}
+
+void add_to_window_page(stored row, query_result& page) {
+  if (row.value) page.checksums.push_back(row.checksum);
+  page.found.objects.push_back({bytes{}, std::move(row.value), row.version});
+}
+
+void look_up_batches(const machines::window_query& asked, const machines::window_bounds& bounds,
+                     const look_up_context& in, query_result& page) {
+  const auto row_at = [&in](std::uint64_t index) { return in.objects.fetch_at(batch_key(index).text(), in.watermark); };
+  std::uint64_t next = asked.from;
+  stored row = row_at(next);
+  while (!row.value && next > bounds.first && asked.from - next < machines::batch_entries_max) row = row_at(--next);
+  const std::size_t size_max = std::min({asked.bytes_max, in.bytes_max, batch_bytes_at_once_max});
+  for (std::size_t size = 0;; row = row_at(next)) {
+    const auto found = machines::parse_batch(row.value.value_or(bytes{}));
+    if (!found || found->first() != next)
+      throw store_failure{store_failure::kind::refused, "it has lost entry " + std::to_string(next) + " of the log"};
+    add_to_window_page(std::move(row), page);
+    size += found->encoded.size();
+    next = found->last.index + 1;
+    if (next > bounds.last.index || size >= size_max || page.found.objects.size() > batches_at_once_max) return;
+  }
+}
+
+}  // namespace
+
+/// Later releases may append fields.
+std::optional<machines::window_bounds> decode_window_bounds(bytes_view in) noexcept {
+  reader body{in};
+  machines::window_bounds row;
+  row.last.log = body.take<std::uint64_t>();
+  for (std::uint64_t* each : {&row.last.epoch, &row.last.index, &row.first, &row.weight, &row.batches, &row.kept_from})
+    *each = body.take_varint();
+  row.has_machines = body.take<bool>();
+  return body.failed() || row.first == 0 || row.first > row.last.index + 1 ? std::nullopt : std::optional{row};
+}
+
+machines::append_outcome append_outcome_of(const bytes& outcome) {
+  auto decoded = decode_outcome(outcome);
+  if (decoded && decoded->refusal) return {decoded->refusal.error, std::move(decoded->refusal.text)};
+  if (!decoded || decoded->numbers.empty()) return {errc::outcome_unknown, "the answer of the head is malformed"};
+  return {.first = static_cast<std::uint64_t>(decoded->numbers.front())};
+}
+
+machines::append_outcome append_outcome_of(std::error_code error) {
+  if (error == errc::would_overflow) return {errc::busy, "too many operations wait at this node's client"};
+  return {.error = error};
+}
+
+std::optional<machines::window_page> window_page_of(const query_result& result) {
+  const std::vector<entry>& rows = result.found.objects;
+  if (result.refusal || rows.empty()) return std::nullopt;
+  const auto bounds = rows.front().value ? decode_window_bounds(*rows.front().value) : machines::window_bounds{};
+  if (!bounds) return std::nullopt;
+  machines::window_page page{.bounds = *bounds, .epoch = result.found.as_of.epoch, .has_position = result.count != 0};
+  page.batches.reserve(rows.size() - 1);
+  for (auto row = rows.begin() + 1; row != rows.end(); ++row) {
+    auto next = machines::decode_batch(row->value.value_or(bytes{}));
+    if (!next) return std::nullopt;
+    page.batches.push_back(*std::move(next));
+  }
+  return page;
+}
+
+bool is_on_log(const machines::position& asked, const machines::position& last, const bytes& starts) {
+  if (asked.index == 0 || asked == last) return true;
+  if (asked.index > last.index || (asked.log != 0 && asked.log != last.log)) return false;
+  if (asked.epoch == 0) return true;
+  for (std::size_t i = starts.size() / epoch_start_size; i-- > 0;) {
+    reader start{starts.view().subspan(i * epoch_start_size)};
+    const auto epoch = start.take<std::uint64_t>();
+    if (start.take<std::uint64_t>() <= asked.index) return epoch == asked.epoch;
+  }
+  return true;  // it is older than all epochs that are remembered
+}
+
+objection objection_to_release(const node_id& older) {
+  return {errc::unsupported_version, "the replica " + to_string(older) +
+                                         " runs an older release, which has no replicated log. Upgrade that node, or "
+                                         "remove it from the chain"};
+}
+
+plan_outcome append_to_window(const machines::log_append& plan, const head_state& on, record& into) {
+  const stored row = on.objects.fetch(window_bounds_key);
+  auto bounds = row.value ? decode_window_bounds(*row.value) : machines::window_bounds{};
+  if (!bounds) throw_damaged_window("the bounds");
+  expect_no(check_log_append(plan, *bounds));
+  constexpr std::size_t usual_effects = 4;
+  into.effects.reserve(usual_effects);
+  erase_stored_batches(plan, on, *bounds, into);
+  plan_outcome outcome{.numbers = {static_cast<std::int64_t>(bounds->last.index + 1)}};
+  if (!plan.packed.empty()) outcome.refusal = put_next_batch(plan, on, *bounds, into);
+  const bool trims = !outcome.refusal && plan.kept_from > bounds->kept_from;
+  if (trims) bounds->kept_from = plan.kept_from;
+  if (trims || !into.effects.empty()) put_window_row(window_bounds_key, encode_window_bounds(*bounds), into);
+  return outcome;
+}
+
+/// Each change of the window changes its bounds. So the query is dirty exactly if they are.
+void look_up_window(const machines::window_query& asked, const look_up_context& in, looked_up& into) {
+  stored row = in.objects.fetch(window_bounds_key);
+  if (!mutant(mutation::window_ignores_dirty)) into.newest = row.version.seq;
+  if (row.version.seq > in.watermark) row = in.objects.fetch_at(window_bounds_key, in.watermark);
+  const auto bounds = row.value ? decode_window_bounds(*row.value) : machines::window_bounds{};
+  if (!bounds) throw store_failure{store_failure::kind::refused, "it has damaged the bounds of the log"};
+  add_to_window_page(std::move(row), into.result);
+  const stored starts = asked.own == bounds->last
+                            ? stored{}
+                            : in.objects.fetch_at(reserved_key(reserved_kind::epochs).text(), in.watermark);
+  into.result.count = is_on_log(asked.own, bounds->last, starts.value.value_or(bytes{})) ? 1 : 0;
+  if (bounds->first <= asked.from && asked.from <= bounds->last.index) look_up_batches(asked, *bounds, in, into.result);
+}
+
+std::optional<machines::batch> batch_appended_by(const record& next) {
+  const object_effect& first = *next.effects.begin();
+  if (first.what != object_effect::kind::put || !is_reserved(first.key.text(), reserved_kind::batch))
+    return std::nullopt;
+  return machines::parse_batch(first.value.compact());  // it may be a slice of a large frame
+}
+
+}  // namespace artillery::replication

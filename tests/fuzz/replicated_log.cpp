@@ -1,0 +1,89 @@
+// The decoders of a replicated log. Each input goes to all of them.
+#include <cstdint>
+#include <string>
+
+#include "artillery/error.hpp"
+#include "base/codec/crc32c.hpp"
+#include "base/codec/cursor.hpp"
+#include "fuzz/targets.hpp"
+#include "replication/machines/disk_worker.hpp"
+#include "replication/machines/peer_message.hpp"
+#include "sim/protocols/simulated_files.hpp"
+
+namespace fuzz {
+namespace {
+
+namespace machines = artillery::replication::machines;
+
+/// The input is the only file of a log.
+void open_log_file(const std::string& name, bytes_view data) {
+  artillery::sim::simulated_files folder;
+  folder.append(name, data);
+  machines::disk_worker worker{folder, {}};
+  const machines::disk_result opened = worker.run(machines::disk::open{});
+  if (opened.error == artillery::errc::newer_format) return;
+  check(!opened.error, "damage does not prevent a start");
+  const auto batches = worker.run(machines::disk::read{opened.stored.first, data.size()}).batches;
+  check((batches.empty() ? opened.stored.first - 1 : batches.back().last.index) == opened.stored.last.index,
+        "all entries that opening has found can be read");
+  check(worker.run(machines::disk::open{}).stored.last == opened.stored.last, "a second start finds the same entries");
+  if (!opened.stored.snapshot) return;
+  const auto sent = worker.run(machines::disk::read_piece{0, data.size()});
+  const auto received =
+      worker.run(machines::disk::write_piece{*opened.stored.snapshot, 0, artillery::bytes::copy(data)});
+  check(sent.error == received.error, "sender and receiver agree whether a snapshot is damaged");
+}
+
+input journal_with(const machines::batch& only) {
+  input file = machines::encode_file_header(machines::journal_magic, {});
+  machines::journal_segment{}.encode(only, file.size(), file);
+  machines::journal_segment{}.encode_mark(file.size(), file);
+  return file;
+}
+
+/// The input is a batch without its checksum.
+void run_log_batch(bytes_view data) {
+  input encoded;
+  artillery::detail::writer{encoded}.put(artillery::detail::crc32c(data)).put_raw(data);
+  const auto found = machines::decode_batch(artillery::bytes::copy(encoded));
+  if (!found) return;
+  check(found->entries_from(0).size() == found->last.index - found->previous.index,
+        "a batch has an entry for each index");
+  open_log_file(machines::journal_segment{}.name(), journal_with(*found));
+}
+
+void run_replicated_log(bytes_view data) {
+  run_log_batch(data);
+  open_log_file(machines::journal_segment{}.name(), data);
+  open_log_file(machines::snapshot_names::accepted, data);
+  check_round_trip(
+      data, [](bytes_view in) { return machines::decode_peer_message(artillery::bytes::copy(in)); },
+      machines::encode_peer_message);
+}
+
+std::vector<input> replicated_log_examples() {
+  const std::vector<artillery::bytes> entries{"one", "", "three"};
+  const machines::batch first = machines::make_batch({7, 0, 0}, 1, {7, 1}, machines::pack_entries(entries)).value();
+  artillery::sim::simulated_files folder;
+  machines::snapshot_output out{folder, first.last};
+  out.write(artillery::as_bytes("state"));
+  out.finish();
+  const artillery::bytes file = machines::read_file_part(folder, machines::snapshot_names::writing, 0, 1000);
+  std::vector<input> all{copy_of(first.encoded.slice(4)), journal_with(first), copy_of(file)};
+  using message_kind = machines::peer_message::kind;
+  machines::peer_message message{
+      .index = 1, .snapshot = {first.last, file.size(), 1}, .piece = file, .batches = {first}};
+  message.from.digests = {{3, 9}};
+  message.from.problem = "slow";
+  for (const message_kind each : {message_kind::report, message_kind::entries, message_kind::snapshot}) {
+    message.what = each;
+    all.push_back(copy_of(machines::encode_peer_message(message)));
+  }
+  return all;
+}
+
+}  // namespace
+
+const target replicated_log{"replicated_log", run_replicated_log, replicated_log_examples};
+
+}  // namespace fuzz

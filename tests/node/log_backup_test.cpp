@@ -1,0 +1,231 @@
+// Backups of a chain with a replicated log, and its last copy.
+#include "replication/machines/log_backup.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <list>
+#include <map>
+#include <span>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "artillery/node/backup.hpp"
+#include "base/codec/cursor.hpp"
+#include "node/storing_nodes.hpp"
+#include "replication/io/running_log.hpp"
+
+namespace log_tests {
+namespace {
+
+/// The log keeps no snapshot of such a machine.
+struct syncing_text_machine final : state_machine {
+  void apply(std::span<const committed_entry> entries, std::vector<bytes>& results) override {
+    state.apply(entries, results);
+  }
+  std::uint64_t last_applied() override { return state.last_applied(); }
+  void write_snapshot(snapshot_writer& out) override { state.write_snapshot(out); }
+  void load_snapshot(std::uint64_t index, snapshot_reader& in) override { state.load_snapshot(index, in); }
+  bool sync() override { return true; }
+
+  text_machine state;
+};
+
+/// A node that is a chain of its own, and the nodes that continue with its backup.
+struct log_to_back_up {
+  explicit log_to_back_up(log_kind with = log_kind::with_machine) : kind{with} {}
+
+  running_log& attach(node_world::watched& at) { return logs.emplace_back(of.all.context, *at.node, config, kind); }
+  std::pair<std::error_code, backup_info> back_up() {
+    return of.all.result_of<backup_info>([&](auto done) { host.node->async_back_up(file, done); });
+  }
+  /// Makes a backup whose sink waits at the first piece, until `meanwhile` has returned.
+  std::error_code back_up_around(const std::function<void()>& meanwhile) {
+    std::ofstream out{file, std::ios::binary};
+    std::function<void(std::error_code)> first;
+    const log_answer<backup_info> done{of.all.context};
+    const backup_sink sink = [&](const bytes& piece, const std::function<void(std::error_code)>& taken) {
+      out << piece.text();
+      if (first) return taken({});
+      first = taken;
+    };
+    host.node->async_back_up(sink, done);
+    REQUIRE(of.all.until([&] { return first != nullptr; }));
+    meanwhile();
+    first({});
+    return done.error();
+  }
+  /// Lets the objects take more pieces than a backup holds in memory.
+  void add_objects() {
+    for (int i = 0; i < 16; ++i) of.put(host, std::to_string(i), std::string(500'000, 'o'));
+  }
+  void stop() {
+    source.log.reset();
+    if (host.node != nullptr) of.kill(host);
+  }
+  running_log& restore(std::size_t expect) {
+    stop();
+    REQUIRE(restore_backup(file, of.folder("new")).explanation == "");
+    return attach(of.start("new", expect));
+  }
+  void outgrow_journal() {
+    const std::uint64_t end = source.log->status().committed + 1;
+    source.submit_until([&] { return source.log->status().first > end; });
+  }
+  void submit_many() {
+    for (int i = 0; i < 30; ++i) source.submit(std::string(500, 'm')).result();
+  }
+  [[nodiscard]] int format() const { return std::ifstream{file, std::ios::binary}.seekg(16).get(); }
+
+  log_kind kind;
+  log_config config = small_log;
+  node_world::storing_nodes of;
+  std::list<running_log> logs;
+  std::string file = of.folder("backup");
+  node_world::watched& host = of.start("old", 1);
+  running_log& source = attach(host);
+};
+
+}  // namespace
+
+TEST_CASE("a backup restores the machines of a new chain, with the entries that came during it",
+          "[node][log][backup]") {
+  log_to_back_up one;
+  one.source.submit(std::string(1'500'000, 's')).result();  // the snapshot takes several groups
+  one.add_objects();
+  REQUIRE_FALSE(one.back_up_around([&] { one.submit_many(); }));
+  const std::string state = one.source.text();
+  CHECK(check_backup(one.file).info.log_index == 31);
+
+  one.config = {};  // the snapshot travels in larger pieces
+  running_log& restored = one.restore(2);
+  running_log& other = one.attach(one.of.start("other", 2));
+  CHECK(other.submit("next").result().index == 32);
+  CHECK((restored.text() == state + "next"));
+  CHECK((other.text() == state + "next"));
+}
+
+TEST_CASE("only a backup with a log has the new format, and the log is trimmed again after it", "[node][log][backup]") {
+  log_to_back_up one;
+  one.of.put(one.host, "k", "v");
+  REQUIRE_FALSE(one.back_up().first);
+  CHECK(one.format() == 2);
+  one.source.submit("a").result();
+  const backup_info made = one.back_up().second;
+  CHECK(made == check_backup(one.file).info);
+  CHECK(one.format() == 3);
+  one.outgrow_journal();
+  CHECK(one.restore(1).text() == "a");
+}
+
+TEST_CASE("a machine on disk writes a snapshot for a backup", "[node][log][backup]") {
+  syncing_text_machine on_disk;
+  log_to_back_up one;
+  one.source.log.emplace(*one.host.node, on_disk, small_log).async_run([](std::error_code) {});
+  one.outgrow_journal();
+  one.add_objects();
+  REQUIRE_FALSE(one.back_up_around([&] { one.submit_many(); }));
+  CHECK(one.source.log->status().snapshots_written == 1);
+  CHECK(one.restore(1).text() == on_disk.state.text());
+}
+
+TEST_CASE("a backup of a log without machines has the entries that were not trimmed", "[node][log][backup]") {
+  log_to_back_up one{log_kind::alone};
+  one.submit_many();
+  const std::uint64_t kept_from = GENERATE(1U, 7U, 30U);
+  one.source.trim(kept_from).result();
+  REQUIRE_FALSE(one.back_up().first);
+  running_log& restored = one.restore(1);
+  CHECK(restored.barrier().result() == 30);
+  CHECK(restored.read(0).result().front().index == kept_from);
+}
+
+TEST_CASE("a node that cannot supply the log makes no backup, and says why", "[node][log][backup]") {
+  log_to_back_up one;
+  one.source.machine.in_snapshot = [](snapshot_writer&) { throw std::runtime_error{"no snapshot today"}; };
+  one.source.submit("a").result();
+  const bool runs = GENERATE(true, false);
+  if (!runs) one.source.log.reset();
+  const auto [error, info] = one.back_up();
+  CHECK(error == errc::machine_failed);
+  CHECK(info.problem.find(runs ? "no snapshot today" : "runs no replicated_log") != std::string::npos);
+  CHECK_FALSE(std::filesystem::exists(one.file));
+}
+
+TEST_CASE("a backup fails if the log begins or ends during it", "[node][log][backup]") {
+  log_to_back_up one;
+  one.add_objects();
+  CHECK(one.back_up_around([&] { one.submit_many(); }) == errc::machine_failed);
+  CHECK(check_backup(one.file).error == errc::damaged_data);
+  CHECK(one.back_up_around([&] { one.source.log.reset(); }) == errc::machine_failed);
+  CHECK(check_backup(one.file).error == errc::damaged_data);
+}
+
+TEST_CASE("a backup of a directory has the whole log, or is refused", "[node][log][backup]") {
+  log_to_back_up one;
+  one.outgrow_journal();
+  one.submit_many();
+  const std::string state = one.source.text();
+  one.stop();
+  const std::string directory = one.of.folder("old");
+  const auto sizes = [&] {
+    std::map<std::string, std::uintmax_t> found;
+    for (const auto& each : std::filesystem::directory_iterator{directory + "/alone/machine"})
+      found[each.path()] = each.file_size();
+    return found;
+  };
+  const auto before = sizes();
+  REQUIRE(back_up_directory(directory, one.file).explanation == "");
+  CHECK(sizes() == before);
+  for (const char* lost : {"/alone/machine/snapshot", "/alone/machine"}) {
+    std::filesystem::remove_all(directory + lost);
+    CHECK(back_up_directory(directory, one.file).error == errc::machine_failed);
+  }
+  CHECK(one.restore(1).text() == state);
+}
+
+TEST_CASE("the groups of a backup must reach its window, on the same branch", "[log][backup]") {
+  using namespace machines;
+  std::vector<std::byte> starts;
+  detail::writer{starts}.put(std::uint64_t{1}).put(std::uint64_t{1});
+  const backup_window window{{.last = {7, 1, 2}, .first = 2}, bytes::copy(starts)};
+  const auto after = [](const machines::position& previous, std::uint64_t epoch) {
+    return *make_batch(previous, epoch, {}, pack_entries(std::vector<bytes>{"entry"}));
+  };
+  log_export sound{{}, window};
+  CHECK_FALSE(sound.next_group({.batches = {after({7, 0, 0}, 1), after({7, 1, 1}, 1), after({7, 1, 2}, 1)}}).error);
+  const backup_group last = sound.next_group({});
+  CHECK(last.is_last);
+  CHECK_FALSE(log_import{window}.take(last.content));
+
+  CHECK(log_export{{}, window}.next_group({}).error);
+  CHECK(log_export{{}, window}.next_group({.batches = {after({8, 0, 0}, 1)}}).error);
+  CHECK(log_export{{}, window}.next_group({.batches = {after({7, 0, 0}, 2)}}).error);
+  const stored_state ahead{.snapshot = snapshot_info{{7, 1, 3}, 100}};
+  CHECK(log_export{ahead, window}.next_group({.stored = ahead, .piece = "state"}).error);
+}
+
+TEST_CASE("a spare node with the only machine stays until a replica has one", "[node][log][leave]") {
+  node_world::storing_nodes of;
+  const std::vector<node_world::watched*> three{&of.start("a", 3), &of.start("b", 3), &of.start("c", 3)};
+  REQUIRE(of.all.until([&] { return node_world::have_formed_chain(three); }));
+  node& spare = *of.start("d", 3).node;
+  running_log only{of.all.context, spare, small_log};
+  only.submit("a").result();
+  REQUIRE(of.all.until([&] { return spare.status().replica.machine == machine_state::complete; }));
+  const auto remark = of.all.result_of<std::string>([&](auto done) { spare.async_can_stop(10s, done); }).second;
+  CHECK(remark.find("runs no replicated_log") != std::string::npos);
+
+  const auto leave = [&](duration timeout) {
+    return of.all.error_of([&](auto done) { spare.async_leave("", leave_options{}.timeout(timeout), done); });
+  };
+  CHECK(leave(100ms) == errc::last_copy);
+  running_log heir{of.all.context, *three[1]->node, small_log};
+  CHECK_FALSE(leave(15s));
+  CHECK(heir.text() == "a");
+}
+
+}  // namespace log_tests

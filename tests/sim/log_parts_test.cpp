@@ -1,0 +1,133 @@
+// Parts of the log's core, in situations that simulated nodes reach rarely or never.
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "artillery/error.hpp"
+#include "catch.hpp"
+#include "replication/machines/log_core.hpp"
+
+namespace artillery::replication::machines {
+namespace {
+
+/// Keeps the effects that the tests look at.
+struct noted_effects final : log_effects {
+  void append(ticket /*which*/, log_append /*what*/, std::optional<time_point> /*deadline*/) override {}
+  void query(ticket which, const window_query& /*what*/) override { last = which; }
+  void call(ticket /*which*/, const endpoint& /*to*/, bytes /*request*/) override {}
+  void run(ticket which, disk_job job) override {
+    last = which;
+    last_job = std::move(job);
+  }
+  void run(machine_job /*job*/) override {}
+  void reply(std::uint64_t /*caller*/, bytes /*answer*/) override {}
+  void submitted(ticket request, std::error_code error, submit_result result) override {
+    errors[request] = error;
+    problem = result.problem;
+  }
+  void trimmed(ticket /*request*/, std::error_code /*error*/) override {}
+  void barrier_passed(ticket request, std::error_code error, std::uint64_t /*index*/) override {
+    errors[request] = error;
+  }
+  void entries_read(ticket /*request*/, std::error_code /*error*/, std::vector<committed_entry> /*entries*/) override {}
+  void report(log_level /*level*/, const std::string& /*text*/) override {}
+  virtual ~noted_effects() = default;
+
+  log_step step() { return {{time_point{}, *this}, setup, chain, last, wakes_at}; }
+  /// Opens a journal of ten entries, and starts a machine on disk.
+  void start(local_log& log, applier& machine, std::uint64_t applied) {
+    log.flush(0, step());
+    log.finished(last, {.stored = {.last = {1, 1, 10}, .synced = 10}}, step());
+    machine.flush(log, step());
+    machine.finished({.last_applied = applied, .is_durable = true}, log, step());
+  }
+
+  log_setup setup;
+  chain_facts chain;
+  ticket last = 0;
+  time_point wakes_at = time_point::max();
+  disk_job last_job;
+  std::map<ticket, std::error_code> errors;
+  std::string problem;
+};
+
+}  // namespace
+
+TEST_CASE("a chain with an older release ends the log's calls with the remedy", "[log]") {
+  noted_effects out;
+  log_core core{{.has_machine = false}};
+  core.set_chain({.epoch = 1});
+  core.submit(1, "entry", {}, out.step());
+  core.barrier(2, {}, out.step());
+  core.flush(out.step());
+  core.finished(out.last, {}, out.step());
+  core.flush(out.step());
+  core.queried(out.last, errc::unsupported_version, {}, out.step());
+  CHECK(out.errors.at(1) == errc::unsupported_version);
+  CHECK(out.errors.at(2) == errc::unsupported_version);
+  CHECK(out.problem.ends_with("upgrade it"));
+  CHECK(!core.ending());
+}
+
+TEST_CASE("an entry that a force has lost does not get the result of its successor", "[log]") {
+  noted_effects out;
+  submissions calls;
+  calls.submit(1, "entry", {}, out.step());
+  calls.send(1, {}, out.step());
+  calls.appended(out.last, {.first = 5}, out.step());
+  calls.recognise({{1, 1, 4}, {1, 2, 5}, {out.setup.submitter + 1, 1}, {}}, out.step());
+  calls.complete(5, {bytes{"of another entry"}}, out.step());
+  CHECK(out.errors.at(1) == errc::outcome_unknown);
+}
+
+TEST_CASE("a received snapshot that the machine has passed counts as loaded", "[log]") {
+  noted_effects out;
+  local_log log;
+  applier machine;
+  out.start(log, machine, 10);
+  stored_state stored = log.stored();
+  stored.snapshot = {{1, 1, 8}, 100};
+  stored.must_load = true;
+  log.finished(out.last, {.stored = stored}, out.step());
+  machine.flush(log, out.step());
+  log.flush(10, out.step());
+  CHECK(machine.works());
+  CHECK(std::holds_alternative<disk::mark_loaded>(out.last_job));
+}
+
+TEST_CASE("writers do not wait for a node while it erases a snapshot", "[log]") {
+  noted_effects out;
+  local_log log;
+  applier machine;
+  out.start(log, machine, 5);
+  const auto limits_writers = [&] {
+    machine_report report;
+    machine.update_credit(true, 10, log, out.step());
+    machine.describe(report);
+    return report.allows != machine_report::no_limit;
+  };
+  CHECK(limits_writers());
+  log.change(disk::erase_snapshot{});
+  log.flush(5, out.step());
+  CHECK(!limits_writers());
+  log.finished(out.last, {.stored = log.stored()}, out.step());
+  CHECK(limits_writers());
+}
+
+TEST_CASE("a machine whose entries cannot be read counts as stalled", "[log]") {
+  noted_effects out;
+  local_log log;
+  applier machine;
+  out.start(log, machine, 5);
+  machine.flush(log, out.step());
+  machine.on_read(out.last, {std::make_error_code(std::errc::permission_denied), "no access"}, log, {});
+  CHECK(machine.is_stalled());
+  CHECK(machine.problem() == "no access");
+}
+
+}  // namespace artillery::replication::machines

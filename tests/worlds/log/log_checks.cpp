@@ -1,0 +1,144 @@
+#include "worlds/log/log_checks.hpp"
+
+#include <algorithm>
+#include <ranges>
+
+#include "artillery/error.hpp"
+#include "replication/machines/disk_worker.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+std::uint64_t number_of_entry(const replication::committed_entry& entry) {
+  return std::stoull(std::string{entry.data.text()});
+}
+
+auto place_of(const logs::position& at) noexcept {
+  return std::tuple{at.index, at.epoch, at.index == 0 ? 0 : at.log};
+}
+
+template <class Map>
+auto values_at(const Map& all, const typename Map::key_type& key) {
+  const auto [first, last] = all.equal_range(key);
+  return std::ranges::subrange{first, last} | std::views::values;
+}
+
+}  // namespace
+
+// --- what the chain says ---
+
+void log_checks::on_window(const machine& at, const logs::window_bounds& bounds, std::uint64_t epoch) {
+  if (std::pair{epoch, bounds.last.index} > std::pair{newest_.epoch, newest_.index})
+    newest_ = {epoch, bounds.last.index};
+  if (bounds.weight > (logs::log_append::overfull + 1) * at.log.config.memory_bytes)
+    fail(at, "has a window of " + std::to_string(bounds.weight) + " bytes");
+}
+
+void log_checks::on_page(const machine& at, const logs::position& own, const logs::window_page& page) {
+  on_window(at, page.bounds, page.epoch);
+  for (const logs::batch& each : page.batches) on_batch(each);
+  if (!page.has_position)
+    suspect(own.epoch, page.epoch, "the chain has lost entry " + std::to_string(own.index) + " of " + at.config.name);
+}
+
+void log_checks::on_batch(const logs::batch& committed) {
+  const place before = place_of(committed.previous);
+  const auto rivals = values_at(batches_, before);
+  if (std::ranges::count(rivals, committed.encoded, &logs::batch::encoded) > 0) return;
+  for (const logs::batch& each : rivals)
+    suspect(each.last.epoch, committed.last.epoch, "two entries have the index " + std::to_string(committed.first()));
+  batches_.emplace(before, committed);
+  for (const replication::committed_entry& each : committed.entries_from(0)) {
+    for (const known_entry& same : values_at(entries_, number_of_entry(each)))
+      suspect(same.epoch, committed.last.epoch,
+              "entry " + std::to_string(each.index) + " repeats entry " + std::to_string(same.index));
+    entries_.emplace(number_of_entry(each), known_entry{committed.last.epoch, each.index});
+  }
+  const auto found = values_at(ends_, before);
+  for (const hashed_state& each : std::vector<hashed_state>{found.begin(), found.end()}) add_states(committed, each);
+}
+
+void log_checks::add_states(const logs::batch& next, hashed_state state) {
+  for (const replication::committed_entry& each : next.entries_from(0)) {
+    state = state.after(each);
+    states_.emplace(state, number_of_entry(each));
+  }
+  ends_.emplace(place_of(next.last), state);
+  for (const logs::batch& later : values_at(batches_, place_of(next.last))) add_states(later, state);
+}
+
+// --- what users see ---
+
+void log_checks::on_state(const machine& at, const hashed_state& state) {
+  if (!states_.contains(state))
+    fail(at, "has a state that the entries up to " + std::to_string(state.index) + " do not yield");
+}
+
+void log_checks::on_submitted(std::uint64_t submitter, std::uint64_t number, std::error_code error,
+                              replication::submit_result result) {
+  if (result.value) {
+    const auto state = states_.find({result.index, std::stoull(std::string{result.value->text()})});
+    if (state == states_.end() || state->second != number)
+      of_nodes_.fail("entry " + std::to_string(result.index) + " has a wrong result");
+  }
+  if (error != errc::outcome_unknown) submissions_.emplace(number, submission{submitter, error, std::move(result)});
+}
+
+void log_checks::on_barrier(const machine& at, const progress& before, const progress& seen) {
+  if (seen.index < before.index)
+    suspect(before.epoch, seen.epoch,
+            "a barrier at " + at.config.name + " misses entry " + std::to_string(before.index));
+}
+
+void log_checks::on_read(const machine& at, const replication::committed_entry& found) {
+  if (std::ranges::count(values_at(entries_, number_of_entry(found)), found.index, &known_entry::index) == 0)
+    fail(at, "returns a wrong entry " + std::to_string(found.index));
+}
+
+void log_checks::check_submissions() {
+  std::map<std::uint64_t, known_entry> last_of_submitter;
+  for (const auto& [number, each] : submissions_) {
+    const auto places = values_at(entries_, number);
+    if (each.error && !places.empty())
+      of_nodes_.fail("entry " + std::to_string(places.front().index) + " was refused: " + each.error.message());
+    if (each.error) continue;
+    const std::string name = "the acknowledged entry " + std::to_string(each.result.index);
+    const auto found = std::ranges::find(places, each.result.index, &known_entry::index);
+    if (found == places.end()) {
+      // No log has seen it, so it can be of any epoch.
+      suspect(of_nodes_.first_epoch(), newest_.epoch, name + " is not in the log");
+      continue;
+    }
+    const known_entry earlier = std::exchange(last_of_submitter[each.submitter], *found);
+    if (earlier.index >= each.result.index)
+      suspect(earlier.epoch, (*found).epoch, name + " has overtaken an earlier call");
+  }
+}
+
+// --- files ---
+
+void log_checks::check_recovery(const machine& at, std::uint64_t index, std::uint64_t kept_from) {
+  if (!at.has_directory() || at.directory.entries.is_damaged) return;
+  log_directory copy = at.directory.entries;
+  copy.files.power_cut();
+  copy.files.set_capacity(std::nullopt);
+  const logs::disk_result opened = logs::disk_worker{copy.files, at.log.config}.run(logs::disk::open{});
+  if (!opened.problem.empty()) return fail(at, "would be damaged by a power cut: " + opened.problem);
+  const logs::stored_state& found = opened.stored;
+  std::uint64_t reached = at.log.kind == log_kind::alone ? kept_from - 1 : copy.synced.index;
+  if (found.snapshot) reached = std::max(reached, found.snapshot->at.index);
+  if (reached + 1 >= found.first) reached = std::max(reached, found.last.index);
+  if (reached < index)
+    fail(at, "counts as a copy up to entry " + std::to_string(index) + ", but a power cut would leave " +
+                 std::to_string(reached));
+}
+
+void log_checks::finish() {
+  check_submissions();
+  for (const auto& [epochs, what] : suspects_) {
+    if (of_nodes_.is_one_history(epochs.first, epochs.second)) of_nodes_.fail(what);
+  }
+}
+
+}  // namespace artillery::sim

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <system_error>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "replication/machines/window.hpp"
+#include "worlds/nodes/node_checks.hpp"
+
+namespace artillery::sim {
+
+namespace logs = replication::machines;
+
+/// What must hold for the replicated log of simulated nodes (docs/internals/simulating.md, "The replicated log").
+///
+/// The committed entries form a tree, which branches only where a history of the chain ends. Each entry begins with a
+/// number, which rises with each call.
+class log_checks {
+public:
+  /// The newest entry that is committed in an epoch.
+  struct progress {
+    std::uint64_t epoch = 0;
+    std::uint64_t index = 0;
+  };
+
+  explicit log_checks(node_checks& of_nodes) noexcept : of_nodes_{of_nodes} {}
+
+  // --- what the chain says ---
+  void on_window(const machine& at, const logs::window_bounds& bounds, std::uint64_t epoch);
+  void on_batch(const logs::batch& committed);
+  void on_page(const machine& at, const logs::position& own, const logs::window_page& page);
+  [[nodiscard]] const progress& newest() const noexcept { return newest_; }
+
+  // --- what users see ---
+  void on_state(const machine& at, const hashed_state& state);
+  void on_submitted(std::uint64_t submitter, std::uint64_t number, std::error_code error,
+                    replication::submit_result result);
+  /// `before`: `newest()` at the call.
+  void on_barrier(const machine& at, const progress& before, const progress& seen);
+  void on_read(const machine& at, const replication::committed_entry& found);
+
+  /// Checks that the node would reach this entry alone after a power cut. `kept_from`: of a log without machines.
+  void check_recovery(const machine& at, std::uint64_t index, std::uint64_t kept_from);
+  void finish();
+  void fail(const machine& at, const std::string& what) { of_nodes_.fail("the log of " + at.config.name + " " + what); }
+
+private:
+  using place = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;  // index, epoch, log
+  struct known_entry {
+    std::uint64_t epoch = 0;
+    std::uint64_t index = 0;
+  };
+  struct submission {
+    std::uint64_t submitter = 0;
+    std::error_code error;
+    replication::submit_result result;
+  };
+
+  void add_states(const logs::batch& next, hashed_state state);
+  /// Notes a violation, unless a history turns out to end between these epochs.
+  void suspect(std::uint64_t one, std::uint64_t other, const std::string& what) {
+    suspects_.try_emplace({one, other}, what);
+  }
+  void check_submissions();
+
+  node_checks& of_nodes_;
+  progress newest_;
+  std::multimap<place, logs::batch> batches_;  // by the place before them
+  std::multimap<place, hashed_state> ends_{
+      {place{}, hashed_state{}}};  // of the batches whose predecessors are all known
+  std::map<hashed_state, std::uint64_t> states_{{hashed_state{}, 0}};  // with the number of the last entry
+  std::multimap<std::uint64_t, known_entry> entries_;                  // by number
+  std::map<std::uint64_t, submission> submissions_;                    // by number
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> suspects_;
+};
+
+}  // namespace artillery::sim

@@ -1,0 +1,179 @@
+#include "worlds/log/log_process.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "base/assert.hpp"
+#include "node/module_configs.hpp"
+#include "replication/model/log_window.hpp"
+#include "worlds/nodes/node_process.hpp"
+
+namespace artillery::sim {
+
+using namespace std::chrono_literals;
+using logs::log_context;
+using logs::log_core;
+
+log_process::log_process(world& where, node_process& node, machine& on, log_checks& checks, detail::random random)
+    : world_{where},
+      node_{node},
+      on_{on},
+      checks_{checks},
+      submitter_{random.next() | 1U},
+      core_{{on.log.config, on.log.kind != log_kind::alone, on.has_directory(), submitter_}},
+      workers_{where, node.modules(), on, checks, random, [this](const log_input& what) { input(what); }} {
+  node.modules().ask_replica([this](replica_program& replica, auto&&...) {
+    replica.on_log_committed = [this](const logs::window_bounds& bounds, const std::optional<logs::batch>& appended) {
+      checks_.on_window(on_, bounds, node_.modules().replica()->core().in_force().epoch);
+      if (appended) checks_.on_batch(*appended);
+      node_.modules().post([this, bounds, appended] {
+        input([&](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
+      });
+    };
+    replica.on_called = [this](std::uint64_t caller, const bytes& request) {
+      node_.modules().post([this, caller, request] {
+        input([&](log_core& to, const log_context& at) { to.called(caller, request, at); });
+      });
+    };
+  });
+  tell_replica();
+  watch_view();
+}
+
+// --- steps ---
+
+void log_process::input(const log_input& what) {
+  if (has_stopped_) return;
+  follow_view();
+  if (what) what(core_, {world_.now(), *this});
+  if (!std::exchange(is_flush_posted_, true)) node_.modules().post([this] { flush(); });
+}
+
+void log_process::flush() {
+  if (++steps_ > steps_max_) return checks_.fail(on_, "runs in a busy loop");
+  is_flush_posted_ = false;
+  core_.flush({world_.now(), *this});
+  has_stopped_ = core_.ending().has_value();
+  if (has_stopped_) core_.stop({world_.now(), *this});
+  if (has_stopped_ || stored_ != core_.stored_position()) tell_replica();
+  const auto deadline = core_.next_deadline();
+  ARTILLERY_INVARIANT(!deadline || *deadline > world_.now());
+  if (!deadline || (timer_ && *timer_ <= *deadline)) return;
+  timer_ = deadline;
+  node_.modules().schedule(*deadline, [this, deadline] {
+    if (timer_ != deadline) return;
+    timer_.reset();
+    input({});
+  });
+}
+
+/// Causes no step unless the view has changed, since that would hide a lost wake-up.
+void log_process::watch_view() {
+  steps_max_ = steps_ + 3000;
+  if (follow_view()) input({});
+  node_.modules().schedule(world_.now() + 100ms, [this] { watch_view(); });
+}
+
+bool log_process::follow_view() {
+  const replication::core& replica = node_.modules().replica()->core();
+  const replication::view& view = replica.in_force();
+  if (view.epoch == chain_.epoch && replica.self() == chain_.self.id) return false;
+  chain_ = {.self = {replica.self(), on_.at(machine::port::replica)},
+            .epoch = view.epoch,
+            .replicas = view.replicas,
+            .replicas_min = detail::replica_config_of(node_.modules().config(), 1).replicas_min,
+            .waits_for_disks = view.storage != replication::storage_mode::memory};
+  core_.set_chain(chain_);
+  return true;
+}
+
+void log_process::tell_replica() {
+  stored_ = core_.stored_position();
+  node_.modules().with_replica(
+      [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, stored_); });
+}
+
+// --- the user's calls ---
+
+void log_process::begin(const user_call& what, handler done) {
+  requests_.emplace(++last_request_, std::move(done));
+  node_.modules().post([this, what, request = last_request_] {
+    if (has_stopped_) return complete(request, {errc::not_running});
+    input([&](log_core& to, const log_context& at) { what(to, request, at); });
+  });
+}
+
+void log_process::complete(logs::ticket request, const log_answer& answer) {
+  auto open = requests_.extract(request);
+  open.empty() ? checks_.fail(on_, "answers a call twice") : open.mapped()(answer);
+}
+
+void log_process::try_barrier(const handler& done) {
+  node_.modules().ask_replica(
+      [](replica_program& replica, replication::request_id id, time_point now, network_effects&) {
+        replica.try_read({{id, std::string{replication::window_bounds_key}}}, now);
+      },
+      [this, done](const call_answer& answer) {
+        const auto bounds = replication::decode_window_bounds(answer.outcome).value_or(logs::window_bounds{});
+        if (answer.error || core_.applied_position() != bounds.last) return done({errc::busy});
+        answered_in_ = node_.modules().replica()->core().in_force().epoch;
+        done({{}, {bounds.last.index}});
+      });
+}
+
+// --- the chain ---
+
+void log_process::append(logs::ticket which, logs::log_append what, std::optional<time_point> deadline) {
+  const bytes plan = replication::encode_plan(std::move(what));
+  node_.call([&](client_program& client, replication::request_id id, time_point now,
+                 network_effects& out) { client.execute(id, plan, deadline, now, out); },
+             [this, which](const call_answer& answer) {
+               // A real node waits for its chain.
+               const std::error_code error =
+                   answer.error == errc::not_serving ? make_error_code(errc::timed_out) : answer.error;
+               const auto outcome =
+                   error ? replication::append_outcome_of(error) : replication::append_outcome_of(answer.outcome);
+               input([&](log_core& to, const log_context& at) { to.appended(which, outcome, at); });
+             });
+}
+
+void log_process::query(logs::ticket which, const logs::window_query& what) {
+  const auto done = [this, which, own = what.own](const call_answer& answer) { on_page(which, own, answer); };
+  const auto ask_others = [what](client_program& client, replication::request_id id, time_point now,
+                                 network_effects& out) {
+    client.query(id, replication::query_of(what), replication::strong, {}, now + 10s, now, out);
+  };
+  node_.modules().ask_replica(
+      [what](replica_program& replica, replication::request_id id, time_point now, network_effects& out) {
+        replica.query(id, replication::query_of(what), now + 1s, now, out);
+      },
+      [this, ask_others, done](const call_answer& answer) {
+        answer.error ? node_.call(ask_others, done) : done(answer);
+      });
+}
+
+void log_process::on_page(logs::ticket which, const logs::position& own, const call_answer& answer) {
+  const logs::window_page page = answer.error ? logs::window_page{} : replication::window_page_of(answer.query).value();
+  if (!answer.error) {
+    answered_in_ = page.epoch;
+    checks_.on_page(on_, own, page);
+  }
+  input([&](log_core& to, const log_context& at) { to.queried(which, answer.error, page, at); });
+}
+
+void log_process::call(logs::ticket which, const endpoint& to, bytes request) {
+  node_.modules().ask_replica(
+      [to, request](replica_program& replica, replication::request_id id, time_point now, network_effects& out) {
+        replica.call(id, to, request, now, out);
+      },
+      [this, which](const call_answer& answer) {
+        input([&](log_core& own, const log_context& at) { own.call_ended(which, answer.error, answer.outcome, at); });
+      });
+}
+
+void log_process::reply(std::uint64_t caller, bytes answer) {
+  node_.modules().with_replica(
+      [caller, answer](replication::core& replica, const auto& step) { replica.reply(caller, answer, step); });
+}
+
+}  // namespace artillery::sim

@@ -1,0 +1,81 @@
+#include "worlds/log/log_users.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "worlds/nodes/node_process.hpp"
+
+namespace artillery::sim {
+
+log_process* log_at(const machine& at) noexcept {
+  return at.process == nullptr ? nullptr : at.process->log();
+}
+
+log_users::outcome log_users::submit(const machine& at, std::size_t padding) {
+  auto into = std::make_shared<outcome::element_type>();
+  const bytes data{std::to_string(++last_number_) + std::string(padding, ' ')};
+  log_at(at)->begin(
+      [data](auto& core, auto request, const auto& step) { core.submit(request, data, step.now + timeout, step); },
+      [this, &at, into, number = last_number_](const log_answer& answer) {
+        *into = answer;
+        if (!answer.error) ++succeeded_.entries;
+        checks_.on_submitted(log_at(at)->submitter(), number, answer.error, answer.result);
+      });
+  return into;
+}
+
+log_users::outcome log_users::barrier(const machine& at) {
+  auto into = std::make_shared<outcome::element_type>();
+  log_at(at)->begin([](auto& core, auto request, const auto& step) { core.barrier(request, step.now + timeout, step); },
+                    after_barrier(at, into));
+  return into;
+}
+
+log_users::outcome log_users::try_barrier(const machine& at) {
+  auto into = std::make_shared<outcome::element_type>();
+  log_at(at)->try_barrier(after_barrier(at, into));
+  return into;
+}
+
+log_process::handler log_users::after_barrier(const machine& at, const outcome& into) {
+  return [this, &at, into, before = checks_.newest()](const log_answer& answer) {
+    *into = answer;
+    if (answer.error) return;
+    ++succeeded_.barriers;
+    const hashed_state& state = log_at(at)->workers().state();
+    const std::uint64_t seen =
+        at.log.kind == log_kind::alone ? answer.result.index : std::min(answer.result.index, state.index);
+    checks_.on_state(at, state);
+    checks_.on_barrier(at, before, {log_at(at)->answered_in(), seen});
+  };
+}
+
+log_users::outcome log_users::read(const machine& at, std::uint64_t from) {
+  auto into = std::make_shared<outcome::element_type>();
+  const auto done = [this, &at, into, from](const log_answer& answer) {
+    *into = answer;
+    if (answer.error == errc::compacted && at.log.kind == log_kind::alone && from >= trimmed_before_)
+      checks_.fail(at, "lacks entry " + std::to_string(from) + ", which nobody has trimmed");
+    if (!answer.error && answer.entries.empty()) checks_.fail(at, "answers a read with nothing");
+    std::uint64_t next = from;
+    for (const replication::committed_entry& each : answer.entries) {
+      if (next != 0 && each.index != next) checks_.fail(at, "skips entry " + std::to_string(next));
+      checks_.on_read(at, each);
+      next = each.index + 1;
+    }
+    succeeded_.entries_read += answer.entries.size();
+  };
+  log_at(at)->begin([from](auto& core, auto request, const auto& step) { core.read(request, from, 500, step); }, done);
+  return into;
+}
+
+log_users::outcome log_users::trim(const machine& at, std::uint64_t before) {
+  auto into = std::make_shared<outcome::element_type>();
+  trimmed_before_ = std::max(trimmed_before_, before);
+  log_at(at)->begin(
+      [before](auto& core, auto request, const auto& step) { core.trim(request, before, step.now + timeout, step); },
+      [into](const log_answer& answer) { *into = answer; });
+  return into;
+}
+
+}  // namespace artillery::sim

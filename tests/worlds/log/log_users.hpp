@@ -1,0 +1,46 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "worlds/log/log_process.hpp"
+
+namespace artillery::sim {
+
+/// Returns null unless a node with a log runs there.
+[[nodiscard]] log_process* log_at(const machine& at) noexcept;
+
+/// Calls the logs of simulated nodes, which must run, and passes all answers to the checks.
+class log_users {
+public:
+  /// Gets its value when the call ends.
+  using outcome = std::shared_ptr<std::optional<log_answer>>;
+  struct totals {
+    std::uint64_t entries = 0;
+    std::uint64_t barriers = 0;
+    std::uint64_t entries_read = 0;
+  };
+  static constexpr duration timeout = std::chrono::seconds{5};
+
+  explicit log_users(log_checks& checks) noexcept : checks_{checks} {}
+
+  outcome submit(const machine& at, std::size_t padding = 30);
+  outcome barrier(const machine& at);
+  outcome try_barrier(const machine& at);
+  outcome read(const machine& at, std::uint64_t from);
+  outcome trim(const machine& at, std::uint64_t before);
+  [[nodiscard]] const totals& succeeded() const noexcept { return succeeded_; }
+
+private:
+  [[nodiscard]] log_process::handler after_barrier(const machine& at, const outcome& into);
+
+  log_checks& checks_;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t trimmed_before_ = 0;
+  totals succeeded_;
+};
+
+}  // namespace artillery::sim

@@ -1,0 +1,72 @@
+#include "worlds/log/log_workers.hpp"
+
+#include <chrono>
+
+#include "worlds/nodes/simulated_modules.hpp"
+
+namespace artillery::sim {
+
+using namespace std::chrono_literals;
+
+log_workers::log_workers(const world& where, simulated_modules& modules, machine& on, log_checks& checks,
+                         detail::random random, std::function<void(const log_input&)> deliver)
+    : world_{where},
+      modules_{modules},
+      on_{on},
+      checks_{checks},
+      random_{random},
+      deliver_{std::move(deliver)},
+      state_machine_{on},
+      disk_{on.directory.entries.files, on.log.config},
+      calls_{state_machine_, on.directory.entries.files} {}
+
+time_point log_workers::after(duration least, duration more_max) {
+  const std::uint64_t more = random_.below(static_cast<std::uint64_t>(more_max.count()));
+  return world_.now() + least + duration{static_cast<duration::rep>(more)};
+}
+
+void log_workers::run(logs::ticket which, logs::disk_job job) {
+  disk_jobs_.emplace_back(which, std::move(job));
+  if (disk_jobs_.size() == 1) begin_disk_job();
+}
+
+void log_workers::begin_disk_job() {
+  modules_.schedule(after(on_.ailments.disk_takes, random_.chance(1, 20) ? 50ms : 3ms), [this] {
+    const logs::ticket which = disk_jobs_.front().first;
+    const logs::disk_result result = disk_.run(disk_jobs_.front().second);
+    disk_jobs_.pop_front();
+    if (!disk_jobs_.empty()) begin_disk_job();
+    deliver_([&](logs::log_core& core, const logs::log_context& at) { core.finished(which, result, at); });
+  });
+}
+
+void log_workers::run(logs::machine_job job) {
+  if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job.at.index;
+  const duration for_entries = on_.ailments.entry_takes * static_cast<duration::rep>(job.entries.size());
+  const time_point ends_at = after(for_entries, job.at.index != 0 ? 100ms : 2ms);
+  modules_.schedule(ends_at, [this, kept = std::move(job)] { perform(kept); });
+}
+
+void log_workers::perform(const logs::machine_job& job) {
+  if (on_.ailments.hangs) return modules_.schedule(world_.now() + 100ms, [this, job] { perform(job); });
+  const logs::machine_result result = calls_.run(
+      job, [this] { deliver_([](logs::log_core& core, const logs::log_context&) { core.snapshot_fixed(); }); });
+  loading_.reset();
+  if (!result.error && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());
+  const log_input finish = [result](logs::log_core& core, const logs::log_context& at) { core.finished(result, at); };
+  if (job.what != logs::machine_job::kind::write_snapshot) return deliver_(finish);
+  modules_.schedule(after(on_.ailments.snapshot_takes, 100ms), [this, finish] { deliver_(finish); });
+}
+
+void log_workers::end(bool loses_power) {
+  log_directory& kept = on_.directory.entries;
+  if (loading_) state_machine_.load_half(*loading_);
+  kept.files.crash_after(random_.below(12));
+  if (!disk_jobs_.empty()) static_cast<void>(disk_.run(disk_jobs_.front().second));
+  if (!loses_power) return kept.files.restart();
+  kept.files.power_cut();
+  if (random_.chance(1, 3)) kept.synced = kept.written;
+  kept.written = kept.synced;
+}
+
+}  // namespace artillery::sim

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "artillery/sim.hpp"
+#include "replication/machines/disk_worker.hpp"
+#include "replication/machines/log_core.hpp"
+#include "replication/machines/machine_worker.hpp"
+#include "worlds/log/hashing_machine.hpp"
+#include "worlds/log/log_checks.hpp"
+
+namespace artillery::sim {
+
+class simulated_modules;
+using log_input = std::function<void(logs::log_core&, const logs::log_context&)>;
+
+/// The threads of a simulated log. The production workers do each job after a seeded time.
+class log_workers {
+public:
+  log_workers(const world& where, simulated_modules& modules, machine& on, log_checks& checks, detail::random random,
+              std::function<void(const log_input&)> deliver);
+
+  void run(logs::ticket which, logs::disk_job job);
+  void run(logs::machine_job job);
+  /// The process ends within its jobs.
+  void end(bool loses_power);
+
+  [[nodiscard]] const hashed_state& state() const noexcept { return state_machine_.state(); }
+  [[nodiscard]] bool is_loading() const noexcept { return loading_.has_value(); }
+
+private:
+  [[nodiscard]] time_point after(duration least, duration more_max);
+  void begin_disk_job();
+  void perform(const logs::machine_job& job);
+
+  const world& world_;
+  simulated_modules& modules_;
+  machine& on_;
+  log_checks& checks_;
+  detail::random random_;
+  std::function<void(const log_input&)> deliver_;
+  hashing_machine state_machine_;
+  logs::disk_worker disk_;
+  logs::machine_worker calls_;
+  std::deque<std::pair<logs::ticket, logs::disk_job>> disk_jobs_;
+  std::optional<std::uint64_t> loading_;  // index of the snapshot
+};
+
+}  // namespace artillery::sim

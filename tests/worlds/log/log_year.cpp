@@ -1,0 +1,216 @@
+#include "worlds/log/log_year.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "artillery/error.hpp"
+#include "worlds/nodes/node_operator.hpp"
+
+namespace artillery::sim {
+
+using namespace std::chrono_literals;
+using replication::log_status;
+using replication::machine_state;
+
+namespace {
+
+log_status log_status_at(const machine* at) {
+  return log_at(*at) == nullptr ? log_status{.state = machine_state::absent} : log_at(*at)->core().status();
+}
+
+void cure(machine& at) {
+  at.ailments = {};
+  at.directory.entries.files.set_capacity(std::nullopt);
+  at.directory.entries.files.restart();
+}
+
+}  // namespace
+
+log_year::log_year(world& where, node_cluster& cluster, const run_options& options, bool has_damage)
+    : world_{where},
+      cluster_{cluster},
+      options_{options},
+      has_damage_{has_damage},
+      random_{where.seed_for("log")},
+      users_{cluster.checks_of_log()} {}
+
+void log_year::begin() {
+  for (machine& each : cluster_.machines()) {
+    if (each.log.kind != log_kind::none) machines_.push_back(&each);
+  }
+  if (machines_.empty()) return;
+  next_burst();
+  if (random_.chance(3, 4)) within(10s, [this] { next_fault(); });
+  if (random_.chance(1, 2) && options_.has(fault_family::crash)) interrupt_loads();
+}
+
+void log_year::within(duration longest, std::function<void()> what) {
+  const std::uint64_t pause = random_.below(static_cast<std::uint64_t>(longest.count()));
+  world_.schedule(world_.now() + duration{static_cast<duration::rep>(pause)}, std::move(what));
+}
+
+machine& log_year::any_machine() {
+  return *machines_[static_cast<std::size_t>(random_.below(machines_.size()))];
+}
+
+// --- load ---
+
+/// Calls overlap in bursts, and the pauses keep a run cheap.
+void log_year::next_burst() {
+  if (!has_load_) return;
+  within(1s, [this] { next_burst(); });
+  for (std::uint64_t left = random_.below(16); left > 0; --left) within(20ms, [this] { call(any_machine()); });
+  const machine& at = any_machine();
+  const log_status status = log_status_at(&at);
+  if (status.diverged_at != 0 && !has_damage_) cluster_.checks_of_log().fail(at, "reports a divergence");
+  if (status.state != machine_state::complete) return;
+  cluster_.checks_of_log().check_recovery(at, log_at(at)->core().stored_position().value().index, status.first);
+}
+
+void log_year::call(const machine& at) {
+  if (log_at(at) == nullptr) return;
+  const std::uint64_t kind = random_.below(20);
+  const std::uint64_t newest = cluster_.checks_of_log().newest().index;
+  const std::uint64_t recent = newest + 1 - std::min(newest + 1, random_.below(150));
+  const std::uint64_t entries = kind < 7 ? 1 : kind < 11 ? 4 : 0;
+  for (std::uint64_t left = entries; left > 0; --left)
+    users_.submit(at, static_cast<std::size_t>(random_.below(kind == 0 ? 400 : 50)));
+  if (kind >= 11 && kind < 15) users_.barrier(at);
+  if (kind >= 15 && kind < 19) users_.try_barrier(at);
+  if (kind == 19)
+    at.log.kind == log_kind::alone&& random_.chance(1, 4) ? users_.trim(at, recent) : users_.read(at, recent);
+}
+
+// --- faults ---
+
+void log_year::next_fault() {
+  if (!has_faults_) return;
+  within(8s, [this] { next_fault(); });
+  machine& at = any_machine();
+  simulated_files& files = at.directory.entries.files;
+  const std::uint64_t kind = random_.below(9);
+  if (!options_.has(kind < 5 ? fault_family::pause : fault_family::disk)) return;
+  cluster_.note("log_faults", at);
+  world_.note("kind of fault", kind);
+  if (kind == 0) at.ailments.entry_takes = std::chrono::milliseconds{random_.below(300)};
+  if (kind == 1) at.ailments.snapshot_takes = std::chrono::seconds{random_.below(8)};
+  if (kind == 2) at.ailments.hangs = true;
+  if (kind == 3) at.ailments.throws = true;
+  if (kind == 4) at.ailments.throws_at = log_status_at(&at).applied + 3;
+  if (kind == 5) at.ailments.disk_takes = std::chrono::milliseconds{random_.below(3000)};
+  if (kind == 6) files.set_capacity(files.used() + random_.below(500));
+  if (kind == 7) files.fail_after(random_.below(30), std::errc::io_error);
+  if (kind == 8 && has_damage_) damage(at);
+  within(12s, [&at] { cure(at); });
+}
+
+void log_year::damage(machine& at) {
+  log_directory& kept = at.directory.entries;
+  cure(at);
+  kept.is_damaged = true;
+  for (const std::string& name : kept.files.names()) {
+    const std::uint64_t size = kept.files.size(name);
+    if (size > 0 && random_.chance(1, name.starts_with("snapshot") ? 1 : 8))
+      kept.files.damage(name, random_.below(size));
+  }
+}
+
+void log_year::interrupt_loads() {
+  if (!has_faults_) return;
+  within(300ms, [this] { interrupt_loads(); });
+  for (machine* each : machines_) {
+    if (each->log.kind != log_kind::on_disk || log_at(*each) == nullptr || !log_at(*each)->workers().is_loading())
+      continue;
+    cluster_.note("loads_interrupted", *each);
+    cluster_.kill(*each, random_.chance(1, 2));
+    within(1s, [this, each] { cluster_.start(*each); });
+  }
+}
+
+void log_year::end_faults() {
+  has_faults_ = false;
+  for (machine* each : machines_) cure(*each);
+}
+
+// --- the end ---
+
+void log_year::settle(const std::function<void()>& await_chain) {
+  constexpr int rounds_max = 25;  // a machine that has thrown may pause for a minute
+  if (machines_.empty()) return;
+  has_load_ = false;
+  for (int round = 0; round < rounds_max; ++round) {
+    if (converges()) return check_rest();
+    if (node_operator{world_, cluster_}.keep_one_chain() || follow_advice()) await_chain();
+    if (!cluster_.checks().violations().empty()) return;
+    if (round > 2 && has_lost_all_copies()) return cluster_.note("logs_lost", *machines_.front());
+  }
+  std::string what = "the logs do not converge";
+  for (const machine* each : machines_) {
+    const log_status status = log_status_at(each);
+    what += "; " + each->config.name + ": " + std::string{to_string(status.state)} + " at " +
+            std::to_string(status.applied) + " " + status.problem;
+  }
+  cluster_.checks().fail(what);
+}
+
+/// Whether each node takes an entry, and is then complete with all entries.
+bool log_year::converges() {
+  std::vector<log_users::outcome> calls;
+  for (machine* each : machines_) {
+    cluster_.start(*each);
+    calls.push_back(users_.submit(*each));
+  }
+  world_.run_for(4s);
+  const auto is_current = [newest = log_status_at(machines_.front()).committed](const log_status& each) {
+    return each.state == machine_state::complete && each.applied == newest && each.problem.empty();
+  };
+  return std::ranges::all_of(calls, [](const auto& each) { return *each && !(*each)->error; }) &&
+         std::ranges::all_of(machines_, is_current, log_status_at);
+}
+
+bool log_year::follow_advice() {
+  const bool has_copy = std::ranges::any_of(
+      machines_, [](const machine* each) { return log_status_at(each).state == machine_state::complete; });
+  bool has_acted = false;
+  for (machine* each : machines_) {
+    const std::string problem = log_status_at(each).problem;
+    const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
+    if (!has_ended && (has_copy || problem.find("restart the nodes") == std::string::npos)) continue;
+    cluster_.kill(*each, false);
+    if (problem.find("folder 'machine' away") != std::string::npos) {
+      cluster_.note("logs_moved_away", *each);
+      each->directory.entries = {};
+    }
+    cluster_.start(*each);
+    has_acted = true;
+  }
+  return has_acted;
+}
+
+/// That needs damage, or nodes without a disk. All nodes must say so.
+bool log_year::has_lost_all_copies() const {
+  const auto is_durable = [](const machine* each) { return each->has_directory() && each->config.store_objects; };
+  const auto says_so = [](const machine* each) {
+    return log_status_at(each).problem.find("restore a backup") != std::string::npos;
+  };
+  return (has_damage_ || !std::ranges::all_of(machines_, is_durable)) && std::ranges::all_of(machines_, says_so);
+}
+
+void log_year::check_rest() {
+  const auto is_small = [](const machine* each) {
+    return each->log.kind == log_kind::alone ||
+           log_status_at(each).disk_bytes <= 2 * (each->log.config.kept_bytes + each->log.config.memory_bytes) + 2048;
+  };
+  if (!std::ranges::all_of(machines_, is_small)) world_.run_for(10s);
+  for (const machine* each : machines_) {
+    if (!is_small(each))
+      cluster_.checks_of_log().fail(*each, "keeps " + std::to_string(log_status_at(each).disk_bytes) + " bytes");
+    if (log_at(*each)->workers().state() != log_at(*machines_.front())->workers().state())
+      cluster_.checks_of_log().fail(*each, "ends in another state");
+  }
+}
+
+}  // namespace artillery::sim

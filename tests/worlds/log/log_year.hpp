@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "sim/run_options.hpp"
+#include "worlds/log/log_users.hpp"
+#include "worlds/nodes/node_cluster.hpp"
+
+namespace artillery::sim {
+
+/// The load and the faults of the nodes' logs, beside the events of a `node_year`.
+class log_year {
+public:
+  log_year(world& where, node_cluster& cluster, const run_options& options, bool has_damage);
+
+  /// Begins load and faults, if any machine has a log.
+  void begin();
+  void end_faults();
+  /// Ends the load, follows the logs' advice, and checks that they converge. `await_chain` runs after restarts.
+  void settle(const std::function<void()>& await_chain);
+  [[nodiscard]] const log_users::totals& succeeded() const noexcept { return users_.succeeded(); }
+
+private:
+  void within(duration longest, std::function<void()> what);
+  [[nodiscard]] machine& any_machine();
+  void next_burst();
+  void call(const machine& at);
+  void next_fault();
+  void damage(machine& at);
+  void interrupt_loads();
+  [[nodiscard]] bool converges();
+  bool follow_advice();
+  [[nodiscard]] bool has_lost_all_copies() const;
+  void check_rest();
+
+  world& world_;
+  node_cluster& cluster_;
+  const run_options& options_;
+  bool has_damage_;
+  detail::random random_;
+  log_users users_;
+  std::vector<machine*> machines_;  // with a log
+  bool has_load_ = true;
+  bool has_faults_ = true;
+};
+
+}  // namespace artillery::sim
