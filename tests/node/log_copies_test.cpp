@@ -129,6 +129,21 @@ TEST_CASE("the node with the only complete machine is not replaced", "[node][mac
   }
 }
 
+TEST_CASE("a node whose machine is not complete for a moment neither leaves nor is replaced", "[node][machine]") {
+  chain_with_log all;
+  all.facts.replica.machine = machine_state::catching_up;
+  SECTION("it leaves") {
+    all.leave();
+  }
+  SECTION("it is replaced, here or at another node") {
+    all.replacing.begin({7, {0, GENERATE(1U, 2U)}, {0, 3}, 10s}, all.facts.now);
+    all.update();
+  }
+  all.answer(std::string{machine_census::answer_of(all.facts.replica, false)}, "absent");
+  all.update(10s);
+  CHECK(all.out.results.at(0).error == errc::last_copy);
+}
+
 TEST_CASE("a chain is forced without a complete machine only on request", "[node][machine]") {
   chain_with_log all;
   all.facts.replica.machine = machine_state::absent;

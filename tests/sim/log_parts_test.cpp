@@ -17,7 +17,10 @@ namespace {
 
 /// Keeps the effects that the tests look at.
 struct noted_effects final : log_effects {
-  void append(ticket /*which*/, log_append /*what*/, std::optional<time_point> /*deadline*/) override {}
+  void append(ticket which, log_append what, std::optional<time_point> /*deadline*/) override {
+    last = which;
+    appends.push_back(std::move(what));
+  }
   void query(ticket which, const window_query& /*what*/) override { last = which; }
   void call(ticket /*which*/, const endpoint& /*to*/, bytes /*request*/) override {}
   void run(ticket which, disk_job job) override {
@@ -52,6 +55,7 @@ struct noted_effects final : log_effects {
   ticket last = 0;
   time_point wakes_at = time_point::max();
   disk_job last_job;
+  std::vector<log_append> appends;
   std::map<ticket, std::error_code> errors;
   std::string problem;
 };
@@ -128,6 +132,29 @@ TEST_CASE("a machine whose entries cannot be read counts as stalled", "[log]") {
   machine.on_read(out.last, {std::make_error_code(std::errc::permission_denied), "no access"}, log, {});
   CHECK(machine.is_stalled());
   CHECK(machine.problem() == "no access");
+}
+
+TEST_CASE("the window shrinks although a full chain refuses the entries", "[log]") {
+  noted_effects out;
+  const log_context at{time_point{}, out};
+  log_core core{{.has_machine = false}};
+  core.set_chain({.epoch = 1, .replicas = {member{}}});
+  core.flush(at);
+  core.finished(out.last, {.stored = {.last = {1, 1, 10}, .synced = 10}}, at);
+  core.flush(at);
+  core.queried(
+      out.last, {},
+      {.bounds = {.last = {1, 1, 10}, .weight = 2 * log_config{}.memory_bytes}, .epoch = 1, .has_position = true}, at);
+  core.submit(7, "entry", {}, at);
+  core.flush(at);
+  for (int refusals = 0; refusals < 2; ++refusals) {
+    core.appended(out.last, {.error = errc::disk_full}, at);
+    core.flush(at);
+  }
+  CHECK(out.errors.at(7) == errc::disk_full);
+  REQUIRE(out.appends.size() == 2);
+  CHECK(out.appends.back().packed.empty());
+  CHECK(out.appends.back().stored == 10);
 }
 
 }  // namespace artillery::replication::machines

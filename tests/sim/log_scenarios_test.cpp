@@ -92,6 +92,19 @@ public:
     REQUIRE(status(node).first > before + 1);
   }
 
+  /// Makes the first request of a backup, and no further one.
+  void begin_backup(std::size_t node) {
+    with_core(node, [](sim::logs::log_core& core) {
+      core.hold_files(true);
+      core.backup().ask(1, {});
+    });
+    await([&] { return log(node).core().held_files().has_value(); });
+  }
+  void with_core(std::size_t node, const std::function<void(sim::logs::log_core&)>& use) {
+    log(node).begin([use](sim::logs::log_core& core, auto&&...) { use(core); }, {});
+    world.run_for(10ms);
+  }
+
   sim::world world{1};
   sim::node_cluster cluster{world, configs(), detail::random{1}};
   sim::log_users users{cluster.checks_of_log()};
@@ -306,7 +319,94 @@ TEST_CASE("a log without machines is read, followed and trimmed", "[log][sim]") 
   CHECK(scene.answer(scene.users.read(scene.at(1), 0)).entries.at(0).index == 200);
 }
 
+TEST_CASE("the journal of a spare with a slow machine is bounded", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.at(3).log.config.kept_bytes = 1024;
+  scene.cluster.start(scene.at(3));
+  scene.converge();
+  scene.at(3).ailments.entry_takes = 1s;
+  for (int round = 0; round < 80; ++round) {
+    REQUIRE(!scene.answer(scene.users.submit(scene.at(0), 400)).error);
+    scene.world.run_for(50ms);
+    REQUIRE(scene.status(3).disk_bytes < 20'000);
+  }
+  scene.at(3).ailments = {};
+  scene.converge();
+}
+
+TEST_CASE("a stuck backup fails, and releases the files", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.write(0, 1);
+  scene.begin_backup(0);
+  for (int round = 0; round < 90; ++round) REQUIRE(!scene.answer(scene.users.submit(scene.at(0), 400)).error);
+  scene.await([&] { return scene.status(0).first > 2; });
+  sim::logs::backup_group next;
+  scene.with_core(0, [](auto& core) { core.backup().ask(2, sim::logs::backup_window{}); });
+  scene.with_core(0, [&](auto& core) { next = core.backup().take_answer().value().group; });
+  CHECK(next.error == errc::would_overflow);
+  CHECK(next.problem.find("raise kept_bytes") != std::string::npos);
+}
+
+TEST_CASE("a node does not wait for a donor whose backup holds an older snapshot", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.write(0, 1);
+  scene.converge();
+  for (std::size_t i = 0; i < 2; ++i) scene.begin_backup(i);
+  scene.at(2).ailments.throws_at = 2;
+  scene.write(0, 1);
+  scene.await_problem(2, "failed at entry 2");
+  scene.world.run_for(3s);
+  const std::size_t released = GENERATE(0U, 1U);
+  scene.with_core(released, [](auto& core) { core.hold_files(false); });
+  scene.converge();
+}
+
+TEST_CASE("a new node says that all others refuse it a snapshot", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.write_past_trim(0);
+  scene.world.run_for(2s);
+  for (std::size_t i = 0; i < 3; ++i) scene.at(i).ailments.throws = true;
+  scene.cluster.start(scene.at(3));
+  scene.await_problem(3, "the other nodes refuse it");
+  for (std::size_t i = 0; i < 3; ++i) scene.at(i).ailments = {};
+  scene.converge();
+  CHECK(scene.status(3).problem.empty());
+}
+
+TEST_CASE("a slow write of the journal causes no snapshot", "[log][sim]") {
+  log_scene scene{log_kind::in_memory};
+  scene.write(2, 1);
+  scene.at(2).ailments.disk_takes = 4s;
+  scene.write(2, 1);
+  scene.await_problem(2, "longer than apply_timeout");
+  scene.at(2).ailments = {};
+  scene.converge();
+  CHECK(scene.status(2).snapshots_written == 0);
+}
+
 // --- bad input ---
+
+TEST_CASE("an old machine with a new directory ends its log, and keeps its state", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.write(0, 5);
+  scene.disk(3) = {.written = {3, 9}};
+  scene.cluster.start(scene.at(3));
+  scene.await_problem(3, "directory has no files of a log");
+  CHECK(scene.log(3).core().ending()->error == errc::foreign_data);
+  CHECK(scene.disk(3).written == sim::hashed_state{3, 9});
+  CHECK(scene.disk(3).files.names().empty());  // so the next start ends, too
+}
+
+TEST_CASE("a whole journal replaces a damaged snapshot", "[log][sim]") {
+  log_scene scene{log_kind::in_memory};
+  scene.write(0, 3);
+  scene.converge();
+  for (std::size_t i = 0; i < 3; ++i) scene.begin_backup(i);
+  for (std::size_t i = 0; i < 3; ++i) scene.disk(i).files.damage("snapshot", 100);
+  scene.restart_all();
+  scene.converge();
+  CHECK(scene.status(0).snapshots_loaded == 0);
+}
 
 TEST_CASE("an entry above the limit and a trim beside machines are refused", "[log][sim]") {
   log_scene scene{log_kind::in_memory};

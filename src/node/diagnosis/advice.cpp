@@ -25,7 +25,8 @@ std::string last_resort(const node_step& step) {
   const std::string condition =
       ". Only if a majority is lost for good" + std::string{step.lives.uses_keys() ? but_not_keys : ""};
   if (!step.facts.replica.has_copy && !step.is_chain_replica())
-    return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory";
+    return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
+           "an empty state machine, if any)";
   return condition +
          ", run `artillery chain repair --force` here (in a program: node::async_force_chain): a new chain then begins "
          "with the data " +
@@ -71,7 +72,8 @@ std::string explain_equal_incarnations(const std::vector<std::string>& names) {
 std::string explain_other_chain(const std::string& names) {
   return "the directory of this node belongs to another chain than the one of " + names +
          ", so this node takes no part in that one; nothing was changed. To join it, stop this node, and start it with "
-         "an empty directory. To keep its data, first run `artillery backup FILE --dir DIRECTORY`";
+         "an empty directory (and an empty state machine, if any). To keep its data, first run `artillery backup FILE "
+         "--dir DIRECTORY`";
 }
 
 std::string explain_left_chain(const std::string& names) {
@@ -161,7 +163,7 @@ std::string explain_lost_data(const lost_copies& lost, const replication::view& 
   if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
   text +=
       ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "
-      "view_change::restart()), or start all nodes with empty directories";
+      "view_change::restart()), or start all nodes with empty directories (and empty state machines, if any)";
   if (here.last_epoch > chain.epoch)
     text += ". The copy at this node is of a later chain, so run the command at another node";
   else if (here.role == replication::role::none && here.last > 0)

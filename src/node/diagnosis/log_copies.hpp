@@ -24,7 +24,7 @@ namespace artillery::detail {
 [[nodiscard]] std::string advise_on_log(const replication::replica_status& here);
 
 inline constexpr std::string_view last_log_leaves_notice =
-    "this node leaves with a complete copy of the replicated log, and no other replica stays. Keep its directory and "
+    "this node leaves with a copy of the replicated log, and no other replica stays. Keep its directory and "
     "its machine's data";
 inline constexpr std::string_view last_log_stays_advice =
     "the node was not replaced: no other one has a complete copy of the replicated log. See the status of their logs, "

@@ -82,16 +82,18 @@ std::optional<chain_conflict> find_conflict_of_backups(const replica_table& tabl
         "this node was restored from a backup to found a new chain, but the cluster already has one, of " +
         table.names_of(nodes) +
         "; this node takes no part in it. To use the backup, stop the nodes of the other chain, and start them again "
-        "with empty directories, or give the new chain another cluster name. To use the other chain, start this node "
-        "with an empty directory";
+        "with empty directories (and empty state machines, if any), or give the new chain another cluster name. To use "
+        "the other chain, start this node "
+        "with an empty directory (and an empty state machine, if any)";
     return chain_conflict{why, std::move(nodes), std::move(explanation)};
   }
   if (own.belongs || !own.confirmed.empty() || !all.empty() || !table.have_other_backups()) return std::nullopt;
   std::vector<node_id> nodes;
   for (const node_run* one : table.restored_nodes()) nodes.push_back(one->who.id.node);
-  std::string explanation = "the nodes " + table.names_of(nodes) +
-                            " were restored from different backups, so no chain is founded; keep the node with the "
-                            "backup that you need, and start the others again with empty directories";
+  std::string explanation =
+      "the nodes " + table.names_of(nodes) +
+      " were restored from different backups, so no chain is founded; keep the node with the "
+      "backup that you need, and start the others again with empty directories (and empty state machines, if any)";
   return chain_conflict{why, std::move(nodes), std::move(explanation)};
 }
 

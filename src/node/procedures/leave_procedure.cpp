@@ -115,10 +115,11 @@ void leave_procedure::decide(node_step& step) {
   if (const auto deadline = decision.next_deadline()) step.wake_at(*deadline);
 }
 
-/// If this node has a copy of the replicated log, returns the nodes that will continue the chain.
+/// If this node may have a copy of the replicated log, returns the nodes that will continue the chain.
 std::vector<node_id> leave_procedure::find_log_heirs(const departure_facts& facts, node_step& step) {
-  if (step.settings.has_register() && step.facts.replica.machine == replication::machine_state::complete)
-    request_->has_log = true;
+  // The only copy is not complete during a long call of its machine.
+  const auto& own = step.facts.replica.machine;
+  if (step.settings.has_register() && own && *own != replication::machine_state::absent) request_->has_log = true;
   if (!request_->has_log) return {};
   std::set<node_id> all{facts.newcomers.begin(), facts.newcomers.end()};
   for (const replication::member& each : step.newest_view().replicas) all.insert(each.id.node);

@@ -40,6 +40,7 @@ void applier::begin_next(local_log& log, const log_step& step) {
   if (should_load(log)) {
     if (is_writing_ || !log.is_settled()) return;
     if (synced_ && !log.stored().must_load) return log.change(disk::mark_loaded{false});  // L6, for its own snapshot
+    worked_before_load_ = works();
     phase_ = phase::loading;
     ready_.clear();
     return run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at}, step);
@@ -126,6 +127,12 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
   }
   running_.reset();
   stall_.clear();
+  if (result.error == errc::damaged_data && worked_before_load_ && applied_ + 1 >= log.stored().first) {
+    // The machine was not called, and the journal has all that it needs.
+    log.distrust_snapshot();
+    phase_ = phase::working;
+    return step.out.report(log_level::warning, result.problem);
+  }
   if (result.error) return fail(result, log, step.now);
   const duration took = step.now - began_at_;
   if (result.of == machine_job::kind::apply) {

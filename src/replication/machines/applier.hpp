@@ -65,6 +65,7 @@ private:
   std::optional<machine_job::kind> running_;  // keeps all other calls out
   std::size_t given_ = 0;                     // entries in that call
   bool is_writing_ = false;
+  bool worked_before_load_ = false;
   time_point began_at_{};
   std::uint64_t applied_ = 0;
   std::uint64_t epoch_ = 0;  // of that entry; 0: not known

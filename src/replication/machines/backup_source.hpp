@@ -25,6 +25,9 @@ public:
   /// `held`: see `log_core::held_files`. `obstacle`: why it is useless to wait for the files.
   void flush(const std::optional<stored_state>& held, const stored_state& stored,
              const std::optional<std::string>& obstacle, const log_step& step);
+  /// Fails the backup if the journal has grown too much since the files were held.
+  void check_growth(const stored_state& stored, const log_step& step);
+  [[nodiscard]] bool has_failed() const noexcept { return failure_.has_value(); }
   void on_read(ticket which, const disk_result& result);
   [[nodiscard]] std::optional<backup_answer> take_answer() { return std::exchange(answer_, std::nullopt); }
 
@@ -34,6 +37,8 @@ private:
   std::uint64_t request_ = 0;
   ticket reading_ = 0;
   stored_state held_;
+  std::uint64_t journal_bytes_max_ = UINT64_MAX;
+  std::optional<backup_group> failure_;
   std::optional<log_export> groups_;
   std::optional<backup_answer> answer_;
 };

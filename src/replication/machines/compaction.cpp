@@ -20,14 +20,13 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   const snapshot_info snapshot = log.usable_snapshot().value_or(snapshot_info{});
   if (machine.applied() + 1 < log.stored().first || machine.applied() < snapshot.at.index) return;
   // A node that never catches up must not fill this disk.
-  constexpr std::uint64_t lent_times = 16;
   const std::uint64_t kept = step.setup.config.kept_bytes;
-  if (log.stored().journal_bytes > lent_times * kept + 2 * snapshot.size && !demand.is_backup)
+  if (log.stored().journal_bytes > step.setup.journal_bytes_max(snapshot.size) && !demand.is_backup)
     demand = {.snapshot_from = demand.snapshot_from};
   if (demand.is_backup && snapshot.size != 0) return;
 
   const bool is_in_memory = !machine.synced() && step.setup.has_directory;
-  const bool is_full = !log.problem().empty();
+  const bool is_full = log.may_be_full();
   const std::uint64_t durable = base(machine, log, step.setup);
   const std::uint64_t since = machine.bytes_applied() - bytes_at_base_;
   const bool is_due =

@@ -46,6 +46,8 @@ public:
   /// Returns the snapshot if it is sound, and the journal continues it.
   [[nodiscard]] std::optional<snapshot_info> usable_snapshot() const noexcept;
   void distrust_snapshot() noexcept { is_snapshot_damaged_ = true; }
+  /// Whether the disk refuses new entries. A slow one does not.
+  [[nodiscard]] bool may_be_full() const noexcept { return has_failed_append_ && !problem_.empty(); }
   /// Not empty while the disk fails or hangs.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
 

@@ -1,6 +1,7 @@
 #include "replication/machines/log_core.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "artillery/error.hpp"
@@ -22,6 +23,13 @@ log_ending lost_position(const position& own, const position& last) {
   return {errc::foreign_data, found +
                                   ". Nothing was erased. Check that it belongs to this chain. If so, move the "
                                   "machine's data and the node's folder 'machine' away, and start it again"};
+}
+
+log_ending unknown_state(std::uint64_t index) {
+  return {errc::foreign_data,
+          "the machine has entries up to " + std::to_string(index) +
+              ", but the node's directory has no files of a log, so they may be of another chain. Nothing was erased. "
+              "Start this node with the directory that belongs to the machine, or with an empty machine"};
 }
 
 std::string unchecked_state(std::uint64_t index) {
@@ -83,6 +91,11 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
 }
 
 void log_core::appended(ticket which, const append_outcome& outcome, const log_context& given) {
+  if (which == shrinking_) {
+    shrinking_ = 0;
+    return;
+  }
+  if (outcome.error == errc::disk_full) is_chain_full_ = true;
   if (!outcome.error) follower_.note_trim(submissions_.trims_before(which));
   submissions_.appended(which, outcome, make_step(given));
   follower_.hint(submissions_.newest());
@@ -98,6 +111,7 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   }
   if (error) return;
   check_kind(page.bounds);
+  if (has_machine_without_files()) ending_ = unknown_state(applied());
   if (!page.has_position && !mutant(log_mutation::ignores_lost_position))
     ending_ = lost_position(asked, page.bounds.last);
   for (const batch& each : page.batches) take(each, step);
@@ -123,7 +137,9 @@ void log_core::take(const batch& next, const log_step& step) {
 void log_core::called(std::uint64_t caller, const bytes& request, const log_context& given) {
   const machine_report own = own_report();
   const peer_message message = receive(request, own, given.now).value_or(peer_message{});
-  const bool can_snapshot = setup_.has_machine && own.state == machine_state::complete && compaction_.problem().empty();
+  const bool is_snapshot_held = holds_files_ && log_.usable_snapshot();
+  const bool can_snapshot =
+      setup_.has_machine && !is_snapshot_held && own.state == machine_state::complete && compaction_.problem().empty();
   donor_.serve(caller, message, own, can_snapshot, log_, make_step(given));
 }
 
@@ -193,6 +209,8 @@ void log_core::flush(const log_context& given) {
 }
 
 void log_core::tend_copy(const log_step& step) {
+  backup_.check_growth(log_.stored(), step);
+  if (backup_.has_failed()) holds_files_ = false;
   const bool is_checked = follower_.checked_in() != 0;
   if (!setup_.has_machine) {
     if (is_checked && !holds_files_) compaction_.trim({follower_.bounds().kept_from, 0}, log_, step);
@@ -244,6 +262,7 @@ void log_core::serve_calls(const machine_report& own, const log_step& step) {
   const bool is_checked = follower_.checked_in() != 0;
   submissions_.skip_to(applier_.has_failed() ? UINT64_MAX : applied(), applier_.problem(), step);
   submissions_.expire(problem(), step);
+  if (std::exchange(is_chain_full_, false)) shrink_window(own, step);
   if (submissions_.sendable() > 0 && is_checked) {
     if (const auto failure = peers_.common_failure(own)) submissions_.refuse(errc::machine_failed, *failure, step);
     const std::uint64_t allowed = peers_.allowed(own);
@@ -256,6 +275,15 @@ void log_core::serve_calls(const machine_report& own, const log_step& step) {
   const std::uint64_t reached = mutant(log_mutation::barrier_skips_apply) ? log_.end().index : applied();
   barriers_.flush(works() ? std::optional{reached} : std::nullopt, step);
   if (is_checked && !log_.is_being_replaced()) reads_.flush(first(), log_, step);
+}
+
+/// A full chain refuses an append together with its erasures. It accepts one without entries.
+void log_core::shrink_window(const machine_report& own, const log_step& step) {
+  log_append what = next_append(own);
+  if (shrinking_ != 0 || what.stored < follower_.bounds().first || follower_.bounds().weight <= what.kept_weight)
+    return;
+  shrinking_ = step.next_ticket();
+  step.out.append(shrinking_, std::move(what), step.now + std::chrono::seconds{5});
 }
 
 log_append log_core::next_append(const machine_report& own) const {
@@ -286,9 +314,21 @@ bool log_core::has_lost_start() const noexcept {
   return !setup_.has_machine && follower_.checked_in() != 0 && log_.stored().first > first();
 }
 
+/// L7: a journal is on disk before the first entry is applied. So this machine got its entries with another directory.
+bool log_core::has_machine_without_files() const noexcept {
+  return setup_.has_directory && applier_.applied() > 0 && log_.stored().journal_bytes == 0 && !log_.stored().snapshot;
+}
+
+/// No writer waits for the machine of a spare. A replica must go on, since the window waits for its journal.
+bool log_core::is_far_ahead_of_machine() const noexcept {
+  const stored_state& stored = log_.stored();
+  return !peers_.is_at_replica() && applier_.works() && applied() < stored.last.index &&
+         stored.journal_bytes > setup_.journal_bytes_max(stored.snapshot.value_or(snapshot_info{}).size);
+}
+
 bool log_core::takes_entries() const noexcept {
   return !ending_ && follower_.checked_in() != 0 && log_.has_room(setup_) && !applier_.has_failed() &&
-         !applier_.is_stalled();
+         !applier_.is_stalled() && !is_far_ahead_of_machine();
 }
 
 std::uint64_t log_core::first() const noexcept {

@@ -65,7 +65,7 @@ public:
 
   // --- backups ---
 
-  /// While this is set, the files come to hold the whole state, and then only grow.
+  /// While this is set, the files come to hold the whole state, and then only grow, up to a limit.
   void hold_files(bool holds) {
     holds_files_ = holds;
     backup_ = {};
@@ -96,11 +96,14 @@ private:
   void catch_up(const machine_report& own, const log_step& step);
   [[nodiscard]] std::optional<position> new_beginning() const;
   void serve_calls(const machine_report& own, const log_step& step);
+  void shrink_window(const machine_report& own, const log_step& step);
   [[nodiscard]] log_append next_append(const machine_report& own) const;
 
   [[nodiscard]] bool has_started() const noexcept;
   [[nodiscard]] bool works() const noexcept;
   [[nodiscard]] bool has_lost_start() const noexcept;
+  [[nodiscard]] bool has_machine_without_files() const noexcept;
+  [[nodiscard]] bool is_far_ahead_of_machine() const noexcept;
   [[nodiscard]] bool takes_entries() const noexcept;
   [[nodiscard]] std::uint64_t first() const noexcept;
   [[nodiscard]] std::uint64_t applied() const noexcept;
@@ -114,6 +117,8 @@ private:
   ticket last_ticket_ = 0;
   time_point wakes_at_ = time_point::max();
   bool holds_files_ = false;
+  bool is_chain_full_ = false;  // an append was just refused for that reason
+  ticket shrinking_ = 0;
   std::optional<log_ending> ending_;
   std::string reported_;  // the last problem
 

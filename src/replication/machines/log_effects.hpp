@@ -81,6 +81,10 @@ struct log_setup {
 
   /// Size of what is sent, read or written at once.
   [[nodiscard]] std::size_t piece_size() const noexcept { return config.memory_bytes / 8; }
+  /// Size up to which a journal grows for a reader that lags, and that first needs a state of this size.
+  [[nodiscard]] std::uint64_t journal_bytes_max(std::uint64_t state_size) const noexcept {
+    return 16 * config.kept_bytes + 2 * state_size;
+  }
 };
 
 /// Context of one step, as the parts of the core get it.

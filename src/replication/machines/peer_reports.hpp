@@ -21,6 +21,7 @@ public:
   void note(const machine_report& report, const machine_report& own, time_point now);
   void call_ended(ticket which, std::error_code error);
 
+  [[nodiscard]] bool is_at_replica() const noexcept { return is_replica_; }
   /// Returns the newest index that may be appended.
   [[nodiscard]] std::uint64_t allowed(const machine_report& own) const;
   /// Asks more often while a replica allows less than this. 0: nothing waits.

@@ -38,12 +38,14 @@ void snapshot_download::call_ended(ticket which, const std::optional<peer_messag
   const bool continues = reply && (reply->offset == 0 || (reply->snapshot == of_ && reply->offset == offset_));
   if (continues && !reply->piece.empty() && reply->offset + reply->piece.size() <= reply->snapshot.size) {
     failed_calls_ = 0;
+    refused_until_ = time_point::min();
     of_ = reply->snapshot;
     offset_ = reply->offset + reply->piece.size();
     running_ = step.run(disk::write_piece{of_, reply->offset, reply->piece});
     return;
   }
   continues_at_ = step.now + std::chrono::milliseconds{50};
+  if (reply && reply->what != peer_message::kind::preparing) refused_until_ = step.now + std::chrono::seconds{2};
   if (reply ? reply->what != peer_message::kind::preparing : ++failed_calls_ == attempts_max) end();
 }
 

@@ -23,6 +23,8 @@ public:
   [[nodiscard]] std::uint64_t continues_at() const noexcept { return of_.size == 0 ? 0 : of_.at.index + 1; }
   [[nodiscard]] std::uint64_t bytes_left() const noexcept { return of_.size - offset_; }
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
+  /// Whether a node has refused a snapshot a moment ago, and none has sent a piece since.
+  [[nodiscard]] bool is_refused(const log_step& step) const noexcept { return !step.is_due(refused_until_); }
 
 private:
   void end() noexcept;
@@ -36,6 +38,7 @@ private:
   std::uint32_t failed_calls_ = 0;
   time_point continues_at_ = time_point::min();
   std::string problem_;
+  time_point refused_until_ = time_point::min();
 };
 
 }  // namespace artillery::replication::machines
