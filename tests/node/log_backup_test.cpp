@@ -199,7 +199,7 @@ TEST_CASE("the groups of a backup must reach its window, on the same branch", "[
   CHECK_FALSE(sound.next_group({.batches = {after({7, 0, 0}, 1), after({7, 1, 1}, 1), after({7, 1, 2}, 1)}}).error);
   const backup_group last = sound.next_group({});
   CHECK(last.is_last);
-  CHECK_FALSE(log_import{window}.take(last.content));
+  CHECK_FALSE(log_import{window}.take(last.content).has_value());
 
   CHECK(log_export{{}, window}.next_group({}).error);
   CHECK(log_export{{}, window}.next_group({.batches = {after({8, 0, 0}, 1)}}).error);
