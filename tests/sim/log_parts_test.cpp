@@ -1,4 +1,5 @@
 // Parts of the log's core, in situations that simulated nodes reach rarely or never.
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -41,7 +42,7 @@ struct noted_effects final : log_effects {
   void report(log_level /*level*/, const std::string& /*text*/) override {}
   virtual ~noted_effects() = default;
 
-  log_step step() { return {{time_point{}, *this}, setup, chain, last, wakes_at}; }
+  log_step step() { return {{now, *this}, setup, chain, last, wakes_at}; }
   /// Opens a journal of ten entries, and starts a machine on disk.
   void start(local_log& log, applier& machine, std::uint64_t applied) {
     log.flush(0, step());
@@ -52,6 +53,7 @@ struct noted_effects final : log_effects {
 
   log_setup setup;
   chain_facts chain;
+  time_point now{};
   ticket last = 0;
   time_point wakes_at = time_point::max();
   disk_job last_job;
@@ -87,6 +89,27 @@ TEST_CASE("an entry that a force has lost does not get the result of its success
   calls.recognise({{1, 1, 4}, {1, 2, 5}, {out.setup.submitter + 1, 1}, {}}, out.step());
   calls.complete(5, {bytes{"of another entry"}}, out.step());
   CHECK(out.errors.at(1) == errc::outcome_unknown);
+}
+
+TEST_CASE("an append waits briefly for the callers of the last one", "[log]") {
+  noted_effects out;
+  submissions calls;
+  calls.submit(1, "first caller", {}, out.step());
+  calls.send(9, {}, out.step());
+  calls.submit(2, "second caller", {}, out.step());
+  out.now += std::chrono::microseconds{900};
+  calls.appended(out.last, {.first = 1}, out.step());
+  calls.send(9, {}, out.step());
+  CHECK(calls.sendable() == 1);
+  CHECK(out.wakes_at == out.now + std::chrono::microseconds{300});
+  SECTION("they return") {
+    calls.submit(3, "first caller", {}, out.step());
+  }
+  SECTION("they do not") {
+    out.now = out.wakes_at;
+  }
+  calls.send(9, {}, out.step());
+  CHECK(calls.sendable() == 0);
 }
 
 TEST_CASE("a received snapshot that the machine has passed counts as loaded", "[log]") {

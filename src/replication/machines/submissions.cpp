@@ -55,6 +55,11 @@ void submissions::send(std::uint64_t count_max, log_append what, const log_step&
     delay_ = "a slow machine holds the writers back: see log_status::others";
     return;
   }
+  // Callers that were just answered often submit again. Without this wait, they and the others would alternate for
+  // ever, with half of the entries in each append.
+  constexpr std::size_t small_append_max = std::size_t{64} << 10U;
+  if (waiting_.size() < expected_ && waiting_bytes_ < small_append_max && !step.is_due(expected_until_)) return;
+  sent_at_ = step.now;
   std::vector<bytes> entries;
   std::size_t size = 0;
   time_point deadline = time_point::min();
@@ -105,6 +110,8 @@ void submissions::lose_from(std::uint64_t index, const log_step& step) {
 
 void submissions::place(std::uint64_t first, const log_step& step) {
   lose_from(first, step);
+  expected_ = waiting_.size() + sent_.size();
+  expected_until_ = step.now + std::min<duration>((step.now - sent_at_) / 3, std::chrono::milliseconds{1});
   for (const item& each : sent_) {
     if (each.request != 0) placed_.push_back({each.request, {}, each.deadline, first});
     ++first;

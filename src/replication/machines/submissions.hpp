@@ -66,6 +66,9 @@ private:
   std::deque<item> placed_;
   ticket in_flight_ = 0;  // also the number of its origin
   time_point sends_at_ = time_point::min();
+  time_point sent_at_{};
+  std::size_t expected_ = 0;  // entries that were sent or waited when the last append ended
+  time_point expected_until_{};
   time_point expires_at_ = time_point::max();  // no deadline is earlier
   std::string delay_;                          // why entries wait
   std::map<ticket, open_trim> trims_;          // by their appends
