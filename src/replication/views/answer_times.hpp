@@ -26,7 +26,6 @@ public:
     if (!open_since_) return;
     newer_ = std::max(newer_, now - sent_at_);
     shortest_ = std::min(shortest_, now - sent_at_);
-    last_wait_ = now - *open_since_;
     alive_at_ = sent_at_;
     cancel();
   }
@@ -51,8 +50,6 @@ public:
   [[nodiscard]] duration longest() const noexcept { return std::max(newer_, older_); }
   /// The shortest time that any answer took: about a round trip.
   [[nodiscard]] duration shortest() const noexcept { return shortest_; }
-  /// Returns for how long the newest answered probe was open, once. Otherwise 0.
-  [[nodiscard]] duration take_last_wait() noexcept { return std::exchange(last_wait_, {}); }
 
   void hash(detail::state_hash& into, time_point now) const {
     into.add(sent_at_, now)
@@ -61,7 +58,6 @@ public:
         .add(alive_at_, now)
         .add(longest().count())
         .add(shortest_.count())
-        .add(last_wait_.count())
         .add_name(answers_);
   }
 
@@ -76,7 +72,6 @@ private:
   duration newer_{};
   duration older_{};
   duration shortest_ = duration::max();
-  duration last_wait_{};
 };
 
 }  // namespace artillery::replication

@@ -57,6 +57,10 @@ void probe_rounds::poll(const probe_step& step) {
   const log& records = step.data.log();
   if (!is_wanted && records.empty()) return;
   beat_ = step.authority.detection_beat(step);
+  // In a chain of two, each renewal waits for the other replica. If that stalls, the long beat would hide it.
+  if (peers_.size() == 1 && !peers_.front().is_learner && peers_.front().times.shortest() < beat_ / 4)
+    beat_ = std::max(std::min(beat_, std::max(step.config.beat_min, step.config.failed_after / 20)),
+                     4 * peers_.front().times.shortest());
   due_at_ = step.now + beat_;
   if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
 }
@@ -105,7 +109,7 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   whom.times.next_round();
   // Behind records, a probe or its answer may wait long on a slow network. So only silence counts there.
   if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) whom.times.wait_anew(step.now);
-  judge(whom, step.config.beat_min, step.now);
+  judge(whom, step.now);
   if (whom.stream == 0 || whom.times.open_since()) return;
   whom.times.asked(step.now);
   whom.allowance = transfer_time(feed != nullptr ? feed->in_flight : step.data.log().weight());
@@ -114,16 +118,11 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   step.send_encoded(whom.stream);
 }
 
-void probe_rounds::judge(peer& whom, duration beat_min, time_point now) const {
+void probe_rounds::judge(peer& whom, time_point now) const {
   const auto since = whom.times.open_since();
   const bool lags = since && whom.times.missed() > 0 && !own_.open_since() &&
                     now - *since > slower_max * own_.longest() + whom.allowance;
-  // In a chain of two, each renewal waits for the slow member. That stretches the beat, so it misses no round.
-  const duration waited = whom.times.take_last_wait();
-  const bool was_late = waited <= beat_ && waited > rounds_to_fail * beat_min + whom.allowance && !own_.open_since() &&
-                        waited > slower_max * std::max(own_.longest(), whom.times.shortest());
-  const std::uint32_t rounds = was_late ? rounds_to_fail : 1;
-  whom.strain = lags || was_late ? std::min(whom.strain + rounds, strain_max) : std::max(whom.strain, 1U) - 1;
+  whom.strain = lags ? std::min(whom.strain + 1, strain_max) : std::max(whom.strain, 1U) - 1;
   whom.is_slow = whom.strain >= (whom.is_slow ? 1 : strain_to_name);
   const bool is_on_probation = probation_.length_of(whom.id.node) != duration{0};
   if (!whom.is_learner || !is_behind(whom, is_on_probation ? rounds_to_doubt : rounds_to_fail, own_)) return;

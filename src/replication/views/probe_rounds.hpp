@@ -73,7 +73,7 @@ private:
   void plan_padding(const ledger& data);
   void run_round(const probe_step& step);
   void probe(peer& whom, const probe_step& step);
-  void judge(peer& whom, duration beat_min, time_point now) const;
+  void judge(peer& whom, time_point now) const;
   [[nodiscard]] bool is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept;
 
   std::vector<peer> peers_;  // the other members of the view

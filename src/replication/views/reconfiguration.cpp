@@ -112,7 +112,8 @@ std::optional<view> reconfiguration::asked_step(const join_requests& joins, cons
 void reconfiguration::begin_epoch(const view& before, const replica_step& step) {
   // Any restarted node may become the tail. One that took part in the election counts the time from its end.
   const view& found = before.epoch == 0 ? step.place.view() : before;
-  if ((before.epoch == 0 || was_passive_) && found.storage == storage_mode::disk) {
+  const bool restarts_alone = (before.epoch == 0 || was_passive_) && step.place.has_one_replica();
+  if (restarts_alone && found.storage == storage_mode::disk) {
     std::vector<member> former = found.replicas;
     // The view no longer lists replicas that have left. Most of them are voters.
     const bool is_short = former.size() < step.config.replicas_wanted;
