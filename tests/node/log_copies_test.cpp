@@ -178,3 +178,20 @@ TEST_CASE("the status and can-stop name a replica without a complete machine", "
   all.facts.replica.machine = state;
   CHECK(detail::status_of(all.settings, report, all.facts).warnings.size() == 2);
 }
+
+TEST_CASE("no node can stop while a replica of an older release claims a copy", "[node][machine]") {
+  chain_with_log all;
+  stop_check stopping;
+  const auto ask_and_get = [&](const std::string& of_b, const std::string& of_c) {
+    node_step now{all.settings, all.facts, all.out};
+    stopping.update(now, {});
+    const ticket asked = std::get<action::ask_members>(all.out.actions.back()).reply;
+    stopping.on_reply({.of = asked, .answers = {{{0, 2}, of_b}, {{0, 3}, of_c}}});
+    stopping.update(now, {});
+  };
+  const bool is_older = GENERATE(false, true);
+  stopping.begin(7, 1s);
+  ask_and_get("2", "2");  // the epoch of their copies
+  ask_and_get("complete", is_older ? "" : "complete");
+  CHECK(all.out.results.at(0).stop_remark.empty() == !is_older);
+}

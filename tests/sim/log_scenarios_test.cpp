@@ -303,6 +303,20 @@ TEST_CASE("a divergence is reported until the machine is replaced", "[log][sim]"
   scene.await([&] { return scene.status(0).diverged_at == 0 && scene.status(1).diverged_at == 0; });
 }
 
+TEST_CASE("a machine that differs from most others supplies no snapshot", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  const std::size_t wrong = GENERATE(0U, 1U);
+  scene.at(wrong).ailments.has_other_digest = true;
+  scene.write(0, 7);
+  scene.await_problem(wrong, "differs from that of most replicas");
+  scene.at(2).ailments.throws = true;
+  scene.write(0, 1);
+  scene.await_problem(2, "failed at entry 8");
+  scene.at(2).ailments = {};
+  scene.await([&] { return scene.status(2).snapshots_loaded == 1; });
+  CHECK(scene.status(wrong).snapshots_written == 0);
+}
+
 TEST_CASE("a log without machines is read, followed and trimmed", "[log][sim]") {
   log_scene scene{log_kind::alone};
   const auto follower = scene.users.read(scene.at(1), 250);

@@ -30,7 +30,8 @@ public:
   explicit entry_counter(std::uint64_t padding_mib) noexcept : padding_mib_{padding_mib} {}
 
   void apply(std::span<const replication::committed_entry> entries, std::vector<artillery::bytes>& results) override {
-    if ((count_ += entries.size()) != entries.back().index) peers::fail_member("apply", "the count is not the index");
+    count_ += entries.size();
+    if (count_ != entries.back().index) peers::fail_member("apply", "the count is not the index");
     results.resize(entries.size());
   }
   std::uint64_t last_applied() override { return count_; }

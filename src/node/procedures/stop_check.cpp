@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "node/diagnosis/log_copies.hpp"
+#include "node/procedures/machine_census.hpp"
+
 namespace artillery::detail {
 
 void stop_check::on_reply(node_reply reply) {
@@ -31,9 +34,29 @@ bool stop_check::advance(check& one, node_step& step, const std::string& stop_re
   call_result result{.call = one.call, .stop_remark = stop_remark};
   if (one.reply && one.reply->error) {
     result = {one.call, one.reply->error};
+  } else if (one.reply && stop_remark.empty() && one.has_asked_for_logs) {
+    machine_census census;
+    census.on_reply(*one.reply);
+    for (const auto& [from, text] : one.reply->answers) {
+      if (census.lacks_log(from))
+        result.stop_remark = explain_incomplete_machine(step.lives.name_of(from), replication::machine_state::absent);
+    }
   } else if (one.reply && stop_remark.empty()) {
     for (const auto& [from, text] : one.reply->answers) one.answers->take(from, text);
     result.stop_remark = one.answers->why_not_to_stop(step.settings.expect, step.lives);
+    // An older release answers that it has a copy, although it runs no log.
+    std::vector<node_id> replicas = one.answers->nodes();
+    std::erase_if(replicas, [&](const node_id& who) { return !lists_node(step.newest_view().replicas, who); });
+    if (result.stop_remark.empty() && step.facts.replica.machine && !replicas.empty()) {
+      one.has_asked_for_logs = true;
+      one.reply.reset();
+      step.act(action::ask_members{{ticket::owner::stop_check, one.call},
+                                   std::string{node_config::ping_topic},
+                                   bytes{std::string{machine_census::question}},
+                                   std::move(replicas),
+                                   one.timeout});
+      return false;
+    }
   }
   step.out.results.push_back(std::move(result));
   return true;

@@ -25,6 +25,7 @@ private:
     duration timeout{};
     std::optional<chain_answers> answers{};  ///< set once the nodes were asked
     std::optional<node_reply> reply{};
+    bool has_asked_for_logs = false;
   };
 
   /// Returns true if the call was completed.

@@ -136,7 +136,8 @@ void log_core::take(const batch& next, const log_step& step) {
 
 void log_core::called(std::uint64_t caller, const bytes& request, const log_context& given) {
   const machine_report own = own_report();
-  const peer_message message = receive(request, own, given.now).value_or(peer_message{});
+  peer_message message = receive(request, own, given.now).value_or(peer_message{});
+  if (message.what == peer_message::kind::snapshot && peers_.is_outvoted()) message.what = peer_message::kind::report;
   const bool is_snapshot_held = holds_files_ && log_.usable_snapshot();
   const bool can_snapshot =
       setup_.has_machine && !is_snapshot_held && own.state == machine_state::complete && compaction_.problem().empty();
@@ -198,7 +199,8 @@ void log_core::flush(const log_context& given) {
   log_.flush(applied(), step);
   serve_calls(own, step);
   if (backup_.is_asked()) {
-    const bool may_wait = own.state == machine_state::complete && compaction_.problem().empty();
+    const bool may_wait =
+        own.state == machine_state::complete && compaction_.problem().empty() && !peers_.is_outvoted();
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
   }
   peers_.flush(own, step);
@@ -362,6 +364,7 @@ std::optional<position> log_core::stored_position() const noexcept {
 }
 
 std::optional<stored_state> log_core::held_files() const {
+  if (peers_.is_outvoted()) return std::nullopt;
   if (!holds_files_ || state() != machine_state::complete || !log_.is_settled() || applier_.uses_snapshot(log_))
     return std::nullopt;
   if (setup_.has_machine && applied() > 0 && !log_.usable_snapshot()) return std::nullopt;

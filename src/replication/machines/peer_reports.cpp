@@ -90,7 +90,17 @@ void peer_reports::compare_digests(const machine_report& other, const machine_re
     const bool is_named = other.self.id.node == diverged_from_ || !peers_.contains(diverged_from_);
     if (theirs->value == mine.value && is_named && mine.index >= diverged_at_) {
       diverged_at_ = 0;
+      is_outvoted_ = false;
       problem_.clear();
+    }
+    if (theirs->value != mine.value && !is_outvoted_ && has_majority(*theirs, own)) {
+      is_outvoted_ = true;
+      diverged_at_ = mine.index;
+      diverged_from_ = other.self.id.node;
+      problem_ = "after entry " + std::to_string(mine.index) +
+                 ", the state of this machine differs from that of most replicas, so it supplies no snapshot. Check "
+                 "the disk, and make apply deterministic. Then start this node with an empty machine, and without its "
+                 "folder 'machine'";
     }
     if (theirs->value == mine.value || diverged_at_ != 0) continue;
     diverged_at_ = mine.index;
@@ -107,6 +117,17 @@ void peer_reports::visit_replicas(const machine_report& own, Visitor visit) cons
   for (const auto& [node, each] : peers_) {
     if (each.is_replica) visit(each.report);
   }
+}
+
+bool peer_reports::has_majority(const state_digest& digest, const machine_report& own) const {
+  std::size_t replicas = 0;
+  std::size_t equal = 0;
+  visit_replicas(own, [&](const machine_report& each) {
+    ++replicas;
+    const auto found = std::ranges::find(each.digests, digest.index, &state_digest::index);
+    if (each.checked_in == own.checked_in && found != each.digests.end() && found->value == digest.value) ++equal;
+  });
+  return equal >= 2 && equal > replicas / 2;
 }
 
 std::uint64_t peer_reports::allowed(const machine_report& own) const {

@@ -32,6 +32,8 @@ public:
   [[nodiscard]] std::uint64_t oldest_needed(std::uint64_t first) const;
   /// Returns the problem of one machine, if those of all replicas have failed.
   [[nodiscard]] std::optional<std::string> common_failure(const machine_report& own) const;
+  /// Whether most replicas had another digest than this machine. Its state must then not be copied.
+  [[nodiscard]] bool is_outvoted() const noexcept { return is_outvoted_; }
   /// Whether each replica has answered, or had the time for it.
   [[nodiscard]] bool knows_all() const;
   /// Returns a node whose report fits, and that has checked its position in this view. They take turns, after `former`.
@@ -64,11 +66,13 @@ private:
 
   void ask(peer& whom, const machine_report& own, const log_step& step) const;
   void compare_digests(const machine_report& other, const machine_report& own);
+  [[nodiscard]] bool has_majority(const state_digest& digest, const machine_report& own) const;
   template <class Visitor>
   void visit_replicas(const machine_report& own, Visitor visit) const;
 
   std::map<node_id, peer> peers_;
   bool is_replica_ = false;
+  bool is_outvoted_ = false;
   std::uint64_t awaited_ = 0;
   std::uint64_t diverged_at_ = 0;
   node_id diverged_from_;

@@ -59,8 +59,7 @@ void probe_rounds::poll(const probe_step& step) {
   beat_ = step.authority.detection_beat(step);
   // In a chain of two, each renewal waits for the other replica. If that stalls, the long beat would hide it.
   if (peers_.size() == 1 && !peers_.front().is_learner && peers_.front().times.shortest() < beat_ / 4)
-    beat_ = std::max(std::min(beat_, std::max(step.config.beat_min, step.config.failed_after / 20)),
-                     4 * peers_.front().times.shortest());
+    beat_ = std::max({step.config.beat_min, step.config.failed_after / 20, 4 * peers_.front().times.shortest()});
   due_at_ = step.now + beat_;
   if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
 }

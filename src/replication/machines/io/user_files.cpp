@@ -12,8 +12,12 @@ namespace artillery::replication {
 void snapshot_writer::write_file(const std::string& path) {
   const machines::system_file file{path, O_RDONLY};
   std::vector<std::byte> buffer(machines::file_chunk_size);
-  for (std::uint64_t offset = 0; const std::size_t count = file.read(offset, buffer); offset += count)
+  for (std::uint64_t offset = 0;;) {
+    const std::size_t count = file.read(offset, buffer);
+    if (count == 0) return;
     write({buffer.data(), count});
+    offset += count;
+  }
 }
 
 /// Renames a new file, so that the machine can still open its old one after a crash.
@@ -25,7 +29,9 @@ void snapshot_reader::read_to_file(const std::string& path) {
     if (struct stat before{}; ::stat(path.c_str(), &before) == 0)
       static_cast<void>(::fchmod(file.handle(), before.st_mode & 0777U));
     std::vector<std::byte> buffer(machines::file_chunk_size);
-    for (std::uint64_t offset = 0; const std::size_t count = read(buffer);) {
+    for (std::uint64_t offset = 0;;) {
+      const std::size_t count = read(buffer);
+      if (count == 0) break;
       file.write(offset, {buffer.data(), count});
       offset += count;
       if (offset % machines::unsynced_bytes_max == 0) file.sync();
