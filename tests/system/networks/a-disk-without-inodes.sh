@@ -10,6 +10,7 @@ head -c 1000000 /dev/urandom >"$lab/value"
 for i in {1..10}; do call put "k$i" --file "$lab/value" --name a || wrong "a write fails"; done
 touch "$lab/a/other-"{1..100} 2>/dev/null && wrong "the disk has inodes left"
 call del --prefix k --name a || wrong "the objects cannot be erased"
+# shellcheck disable=SC2317  # `within` calls it
 is_compacted() { (($(du -sk --exclude=reserve "$lab/a/node" | cut -f1) < 5000)); }
 within 40 is_compacted || wrong "the log is not compacted"
 call put last 1 --name a || wrong "no write works after the compaction"

@@ -10,6 +10,7 @@ within 30 call can-stop --name a --timeout 2s >/dev/null 2>&1 || wrong "no chain
 head -c 500000 /dev/urandom >"$lab/value"
 for i in {1..60}; do said=$(call put "k$i" --file "$lab/value" --name a --timeout 20s 2>&1) || break; done
 [[ $said == *"disks are full"* ]] || wrong "the last write does not name the disks: $said"
+# shellcheck disable=SC2317  # `within` calls it
 is_limited() { call status --name b | grep -qE '^writes +limited'; }
 within 20 is_limited || wrong "the status does not say that writes are refused: $(call status --name b)"
 call get k1 --raw --name b | cmp -s - "$lab/value" || wrong "a read fails"
