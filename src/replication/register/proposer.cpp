@@ -425,6 +425,12 @@ bool proposer::is_outbid() const noexcept {
 void proposer::step_back(time_point now) {
   ++counters_.contentions;
   ballots_.on_refused(round_.what == phase::prepare, now, random_);
+  // The other proposer needs another write of the same slow disk. A new ballot before that would interrupt it.
+  if (round_.writing.count() > 0 && round_.what >= phase::prepare) {
+    const duration waited =
+        std::min(now - (round_.until - config_.patience), disk_patience_factor * config_.patience / 4);
+    if (waited > config_.contention.limit) ballots_.pause(now + waited, random_);
+  }
   has_yielded_ = ballots_.paused_until().has_value();
   abort_round();
 }
