@@ -206,6 +206,11 @@ std::error_code linux_log_files::sync() {
   ARTILLERY_FAIL_POINT("log.sync", return last_file_error());
   if (const auto error = call_whole([this] { return ::fdatasync(file_); })) return error;
   // A file that was removed or replaced still takes writes, but no later process finds them.
+#ifdef STATX_NLINK
+  // `fstat` also reads the file's times. Newer kernels then update them at the next write, which slows each sync.
+  struct statx links{};
+  if (::statx(file_, "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0 && links.stx_nlink > 0) return {};
+#endif
   struct stat about{};
   if (::fstat(file_, &about) != 0) return last_file_error();
   return about.st_nlink == 0 ? std::error_code{ESTALE, std::system_category()} : std::error_code{};
