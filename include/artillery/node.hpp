@@ -382,7 +382,8 @@ public:
   /// Signature: void(std::error_code).
   /// Errors: errc::unknown_member (`by` is not present, or takes no part in chains); errc::not_serving (no chain of
   /// several nodes is in force here); errc::last_copy (only `gone` has a complete copy of the replicated log); and
-  /// those of `replication::quorum_authority::async_change_voter` and `async_change_chain`. Cancellation: none.
+  /// those of `replication::quorum_authority::async_change_voter` and `async_change_chain`.
+  /// Cancellation: none.
   template <class Token>
   auto async_replace_node(const node_id& gone, const node_id& by, Token&& token) {
     return async_replace_node(gone, by, call_options{}, std::forward<Token>(token));
@@ -417,8 +418,10 @@ public:
   /// may therefore be outdated); errc::machine_failed (its copy of the replicated log is not complete);
   /// errc::unknown_key (see `force_options`); errc::genesis_mismatch, errc::busy, errc::would_overflow,
   /// errc::already_running, errc::not_running, errc::invalid_argument and system errors of the disk, as described for
-  /// `replication::quorum_authority::async_force`. Other errors: errc::outcome_unknown (the lost chain became available
-  /// again during the call and dropped this node's replica; the log says what to do). Cancellation: none.
+  /// `replication::quorum_authority::async_force`.
+  /// Other errors: errc::outcome_unknown (the lost chain became available again during the call and dropped this node's
+  /// replica; the log says what to do).
+  /// Cancellation: none.
   template <class Token>
   auto async_force_chain(Token&& token) {
     return async_force_chain(force_options{}, std::forward<Token>(token));
