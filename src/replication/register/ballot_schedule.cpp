@@ -34,6 +34,7 @@ void ballot_schedule::begin_term() noexcept {
 
 void ballot_schedule::on_chosen() noexcept {
   contention_.reset();
+  held_until_ = time_point::min();
   is_rested_ = true;
 }
 
@@ -56,6 +57,7 @@ void ballot_schedule::hash(detail::state_hash& into, time_point now) const {
   // Promises below this process's own ballots make no difference.
   for (const std::uint64_t each : promised_) into.add(std::max(each, last_.round));
   into.add(last_.round).add(paused_until_, now).add(is_rested_).add(contention_.failures());
+  if (is_held(now)) into.add(held_until_, now);
 }
 
 }  // namespace artillery::replication

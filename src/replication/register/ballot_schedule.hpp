@@ -35,6 +35,9 @@ public:
   void on_refused(bool was_preparing, time_point now, detail::random& random) noexcept;
   void pause(time_point now, detail::random& random) noexcept { paused_until_ = now + contention_.next(random); }
   [[nodiscard]] std::optional<time_point> paused_until() const noexcept { return paused_until_; }
+  /// No ballot should begin before this time, unless a view is chosen earlier.
+  void hold_until(time_point end) noexcept { held_until_ = end; }
+  [[nodiscard]] bool is_held(time_point now) const noexcept { return now < held_until_; }
   void expire(time_point now) noexcept;
   void hash(detail::state_hash& into, time_point now) const;
 
@@ -43,6 +46,7 @@ private:
   std::vector<std::uint64_t> promised_;  // the highest round that each voter is known to have promised
   detail::backoff contention_;
   std::optional<time_point> paused_until_;
+  time_point held_until_ = time_point::min();
   bool is_rested_ = true;  // no ballot was refused since the last pause or success
 };
 

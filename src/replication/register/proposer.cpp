@@ -304,6 +304,12 @@ std::size_t proposer::quorum() const noexcept {
 
 /// Phase 1a: asks all voters to promise a new ballot.
 void proposer::prepare(time_point now, network_effects& out) {
+  if (ballots_.is_held(now)) {  // only reads without a ballot go on
+    questions_.extend(now + config_.patience);
+    ballots_.pause(now, random_);
+    has_yielded_ = true;
+    return abort_round();
+  }
   questions_.select();
   has_yielded_ = false;
   round_ = {};
@@ -429,7 +435,7 @@ void proposer::step_back(time_point now) {
   if (round_.writing.count() > 0 && round_.what >= phase::prepare) {
     const duration waited =
         std::min(now - (round_.until - config_.patience), disk_patience_factor * config_.patience / 4);
-    if (waited > config_.contention.limit) ballots_.pause(now + waited, random_);
+    if (waited > config_.contention.limit) ballots_.hold_until(now + waited);
   }
   has_yielded_ = ballots_.paused_until().has_value();
   abort_round();
