@@ -89,8 +89,10 @@ node_directory::node_directory(std::string path, const node_id& wanted) : path_{
 
 node_directory::~node_directory() {
   if (!is_temporary_) return;
+  // A last write on another thread may create or rename a file meanwhile.
+  constexpr int attempts_max = 10;
   std::error_code ignored;
-  fs::remove_all(path_, ignored);
+  for (int attempt = 0; attempt < attempts_max && fs::exists(path_, ignored); ++attempt) fs::remove_all(path_, ignored);
 }
 
 void node_directory::make_temporary() {
