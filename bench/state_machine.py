@@ -10,7 +10,7 @@ from clusters.chain import BUILD
 from clusters.machine_report import print_table
 from clusters.machine_space import growth_rows, snapshot_rows
 from clusters.machine_speed import speed_rows
-from clusters.machines import OURS, RAFT, program_of
+from clusters.machines import FLOOR, OURS, RAFT, program_of
 from clusters.site import positive, run_facts, run_program, some_of
 
 GROUPS = {"writes": speed_rows, "reads": speed_rows, "snapshot": snapshot_rows, "growth": growth_rows}
@@ -33,7 +33,7 @@ def arguments() -> argparse.Namespace:
     add("--keep", type=Path, metavar="DIR", help="keep the logs of each product's last cluster there")
     add("-o", "--format", choices=["table", "json"], default="table", help="how to print")
     given = parser.parse_args()
-    for product in (OURS, RAFT) if given.peers else (OURS,):
+    for product in (OURS, FLOOR, RAFT) if given.peers else (OURS, FLOOR):
         if not (program := program_of(product, given.programs)).exists():
             parser.error(f"there is no {program}: `./dev bench state_machine --peers` builds it")
     if given.entries < 3_000_000:

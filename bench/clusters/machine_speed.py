@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from .chain import Chain
 from .machine_report import Row, row_of
-from .machines import NO_DISKS, OURS, RAFT, RAFT_GROUPED, Load, Machines, new_machines, rate
+from .machines import FLOOR, NO_DISKS, OURS, RAFT, RAFT_GROUPED, Load, Machines, new_machines, rate
 from .site import wait_until
 
 WARM_UP_ENTRIES = 40_000  # more than `memory_bytes`, so that each append also erases
@@ -37,6 +37,8 @@ def cases_of(product: str, only: list[str]) -> list[Case]:
     cases = [case for case in FACTORS if ("writes" if case.load.writers else "reads") in only]
     if product in (OURS, NO_DISKS):
         return [case for case in cases if product == OURS or case.load.readers <= 1]
+    if product == FLOOR:
+        return [case for case in cases if case.load.writers and case.position == "head"]
     return list(dict.fromkeys(Case(case.load) for case in cases if product == RAFT or case.load.writers > 1))
 
 
@@ -74,7 +76,7 @@ def run_round(product: str, given: argparse.Namespace) -> dict[Case, Sample]:
 
 def speed_rows(given: argparse.Namespace) -> Iterator[Row]:
     peers = [RAFT, RAFT_GROUPED] if given.peers else []
-    products = [each for each in (OURS, *peers, NO_DISKS) if cases_of(each, given.only)]
+    products = [each for each in (OURS, *peers, FLOOR, NO_DISKS) if cases_of(each, given.only)]
     samples: dict[tuple[str, Case], list[Sample]] = defaultdict(list)
     for number, turn in itertools.product(range(given.rounds), range(len(products))):
         product = products[(number + turn) % len(products)]
@@ -91,6 +93,8 @@ def speed_rows(given: argparse.Namespace) -> Iterator[Row]:
         if field == "rate":
             title = "entries a second" if writers else f"reads a second, at {paced:,} writes a second"
             least = FACTORS[case] * max((medians.get(each, 0) for each in peers), default=0)
+            if medians.get(FLOOR, least) < least:
+                least = 0.9 * medians[FLOOR]
             yield row_of(title, label, medians, least=least or None) | {"samples": values}
         elif writers:
             yield row_of("processor time of an entry, µs", label, medians) | {"samples": values}

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from .site import ADDRESSES, HUB, Site, new_site, wait_until
 
-OURS, NO_DISKS, RAFT, RAFT_GROUPED = "ours", "without disks", "libraft", "libraft grouped"
+OURS, NO_DISKS, FLOOR, RAFT, RAFT_GROUPED = "ours", "without disks", "bare chain", "libraft", "libraft grouped"
 PORT = 7946
 
 State = dict[str, int]
@@ -25,7 +25,8 @@ def rate(counter: str, before: State, after: State) -> float:
 
 
 def program_of(product: str, folder: Path) -> Path:
-    return folder / ("bench_raft_member" if product in (RAFT, RAFT_GROUPED) else "bench_log_member")
+    kind = {RAFT: "raft", RAFT_GROUPED: "raft", FLOOR: "bare"}.get(product, "log")
+    return folder / f"bench_{kind}_member"
 
 
 class Machines:

@@ -1,6 +1,7 @@
 # The members of the clusters of bench/state_machine.py. README.md describes the benchmark.
 artillery_bench(log_member SOURCES log_member.cpp LINKS node replication base)
-add_custom_target(bench_state_machine DEPENDS bench_log_member)
+artillery_bench(bare_member SOURCES bare_member.cpp LINKS net)
+add_custom_target(bench_state_machine DEPENDS bench_log_member bench_bare_member)
 
 # `./dev bench state_machine --peers` installs these.
 find_library(ARTILLERY_RAFT_LIBRARY raft)
