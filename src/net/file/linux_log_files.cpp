@@ -83,7 +83,6 @@ private:
   int file_ = -1;
   std::uint64_t written_ = 0;   // end of the last write
   std::uint64_t prepared_ = 0;  // end of the zeroes after it; 0: there were none yet
-  std::vector<std::byte> zeroes_;
 };
 
 std::error_code linux_log_files::list(std::vector<file>& into) {
@@ -158,9 +157,14 @@ std::error_code linux_log_files::use(const std::string& name) {
 
 /// An error is ignored: without zeroes, writes only take longer.
 void linux_log_files::prepare() {
-  zeroes_.resize(prepared_size);
-  const ssize_t count = ::pwrite(file_, zeroes_.data(), zeroes_.size(), static_cast<off_t>(written_));
-  prepared_ = written_ + static_cast<std::uint64_t>(std::max<ssize_t>(count, 0));
+  // One large write would make one large page in the cache, all blocks of which each sync would then examine.
+  static constexpr std::array<std::byte, 4096> zeroes{};
+  for (prepared_ = written_; prepared_ < written_ + prepared_size;) {
+    const auto size = static_cast<std::size_t>(zeroes.size() - prepared_ % zeroes.size());
+    const ssize_t count = ::pwrite(file_, zeroes.data(), size, static_cast<off_t>(prepared_));
+    if (count > 0) prepared_ += static_cast<std::uint64_t>(count);
+    if (std::cmp_not_equal(count, size)) return;
+  }
 }
 
 std::error_code linux_log_files::write(std::uint64_t offset, std::span<const bytes_view> pieces) {
