@@ -339,7 +339,10 @@ void core::handle_committed(const connection& from, const bytes& frame, const re
   if (!watermark || !may_be_told || from.number != links_.to_tail().number() || *watermark > log().last_seq()) {
     return malformed(from, step);
   }
-  if (place_.is_head()) return write_path::answer_early(*watermark, ledger_, step);
+  if (place_.is_head()) {
+    pipeline_.answered_early(*watermark);
+    return write_path::answer_early(*watermark, ledger_, step);
+  }
   catch_up_.follow_tail(persistence_, step);
   commit_to(*watermark, step);
 }

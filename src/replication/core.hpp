@@ -194,6 +194,8 @@ public:
 
   // --- for checks of invariants ---
   [[nodiscard]] const replication::log& log() const noexcept { return ledger_.log(); }
+  /// Returns the number of records for which clients wait. The log also has answered ones, until their acknowledgement.
+  [[nodiscard]] std::size_t unanswered() const noexcept { return pipeline_.unanswered(ledger_); }
   [[nodiscard]] const replication::sessions& sessions() const noexcept { return ledger_.sessions(); }
   [[nodiscard]] const view& in_force() const noexcept { return place_.view(); }
   [[nodiscard]] const replica_id& self() const noexcept { return place_.self(); }

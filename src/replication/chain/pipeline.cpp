@@ -22,8 +22,14 @@ void pipeline::begin_epoch(const ledger& data, time_point now) noexcept {
   sent_ = data.log().committed().seq;
   sent_weight_ = 0;
   sent_durable_ = 0;
+  answered_ = 0;
   fenced_ = false;
   progress_at_ = now;
+}
+
+std::size_t pipeline::unanswered(const ledger& data) const noexcept {
+  const std::uint64_t last = data.log().last_seq();
+  return static_cast<std::size_t>(last - std::clamp(answered_, data.commit(), last));
 }
 
 bool pipeline::reconcile(const welcome& peer, const ledger& data, const replica_step& step) {

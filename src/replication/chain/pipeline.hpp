@@ -30,6 +30,9 @@ public:
   void send_durable(std::uint64_t durable, const link_table& links, const replica_step& step);
   /// Newest record sent to the successor.
   [[nodiscard]] std::uint64_t sent() const noexcept { return sent_; }
+  /// The tail has sent its watermark to this head, which has answered the writes up to there.
+  void answered_early(std::uint64_t watermark) noexcept { answered_ = watermark; }
+  [[nodiscard]] std::size_t unanswered(const ledger& data) const noexcept;
   /// The record is committed, so it no longer counts as in flight.
   void release(const record& done) noexcept {
     if (done.seq <= sent_) sent_weight_ -= done.weight();
@@ -63,6 +66,7 @@ private:
   std::uint64_t sent_ = 0;
   std::size_t sent_weight_ = 0;     // of the records that are sent and not committed
   std::uint64_t sent_durable_ = 0;  // last value sent to the successor over this stream
+  std::uint64_t answered_ = 0;  // only the driver reads it, so it is not hashed
   refusal refusal_;
   bool fenced_ = false;
 
