@@ -171,6 +171,8 @@ enum class errc {
   disk_full,
   /// A state machine has thrown an exception. `replication::log_status` names the entry and the cause.
   machine_failed,
+  /// The write would make this member's map exceed `map_size_max` or `map_keys_max`. Nothing was changed.
+  map_full,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

@@ -24,6 +24,7 @@ const char* describe_data_model(errc code) noexcept {
       return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
              "(artillery agent --memory-max) at all replicas";
     case errc::machine_failed: return "the state machine has failed: see the status of its log";
+    case errc::map_full: return "the map of this member would exceed 2 MiB or 32,768 keys: erase some keys";
     case errc::disk_full:
       return "the chain's disks are full, and nothing was changed: erase objects, or free space at the replicas whose "
              "status reports a full disk";

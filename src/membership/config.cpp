@@ -124,6 +124,7 @@ std::string config::validate() const {
   c.unless(seeds_max >= 1, "seeds_max must be at least 1");
   c.unless(streams_max >= 1, "streams_max must be at least 1");
   c.unless(event_queue_max >= 1, "event_queue_max must be at least 1");
+  c.unless(map_tombstones_max <= map_tombstones_limit, "map_tombstones_max must be at most 4096");
   return std::move(c).text();
 }
 

@@ -122,6 +122,7 @@ std::optional<time_point> core::next_deadline() const {
   earliest_deadline first;
   const auto add = [&](const auto&... part) { (part.add_deadlines(first), ...); };
   add(streams_, fetches_, messages_, queries_, self_, roster_, detector_, exchange_, seeds_, reconnector_, leave_);
+  maps_.add_deadlines(first);
   gossip_.add_deadlines(first, config_);
   first.add(events_.next_deadline());
   return first.value();
@@ -165,13 +166,14 @@ void core::finish_input(const step_context& step) {
   fetches_.poll(events_, paths_.is_cut_off_from_streams(), streams_, step);
   gossip_.send_to_group(news(), datagrams_, step);
   if (gossip_.wants_push()) measure_paths(gossip_.push(news(), datagrams_, step), step);
+  maps_.poll(self_.revision() + roster_.revision(), datagrams_, streams_, step);
   datagrams_.flush_wrapped(streams_, step);
   detector_.schedule(step);
   exchange_.schedule(step);
   gossip_.schedule(step);
   reconnector_.schedule(step);
   roster_.schedule(step);
-  if (!self_.is_leaving()) return;
+  if (!self_.is_leaving() || maps_.delays_leave(step)) return;
   if (present() == 0 || (leave_.is_acknowledged() && !gossip_.has_own_news(self_.id()))) finish_leave(step);
 }
 
@@ -306,6 +308,23 @@ std::error_code core::answer(const node_id& asker, std::uint64_t number, bytes p
   return {};
 }
 
+std::error_code core::write_map(std::uint64_t call, std::span<const map_change> changes, time_point now,
+                                effects_type& out) {
+  if (const auto error = self_.require_running()) return error;
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  const std::error_code error = maps_.own().write(call, changes, step);
+  finish_input(step);
+  return error;
+}
+
+void core::map_saved(std::error_code error, time_point now, effects_type& out) {
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  maps_.own().saved(error);
+  finish_input(step);
+}
+
 // ---- datagrams and streams ----
 
 void core::on_message(const connection& from, bytes_view message, const step_context& step) {
@@ -369,6 +388,7 @@ void core::on_datagram(const endpoint& from, packet& m, const step_context& step
       return queries_.on_direct_query(std::get<direct_query>(body), messages_, events_, step);
     case message_kind::reply: return queries_.on_reply(from, std::get<reply>(body), datagrams_, step);
     case message_kind::reply_receipt: return queries_.on_reply_receipt(from, std::get<reply_receipt>(body), step);
+    case message_kind::maps: return maps_.on_datagram(std::get<map_message>(body), streams_, step);
     default: return;  // gossip has only items, and the other kinds belong on streams
   }
 }
@@ -389,6 +409,7 @@ void core::on_frame(const connection& from, bytes_view frame, const step_context
     return seed_list::on_foreign(peer, step);
   }
   if (const auto* part = std::get_if<push_pull>(&read.value.body)) return on_push_pull(*by, *part, step);
+  if (const auto* turn = std::get_if<map_message>(&read.value.body)) return maps_.on_frame(*by, *turn, streams_, step);
   if (is_served) return on_request(*by, read.value.body, step);
   on_response(*by, read.value, step);
 }
@@ -500,6 +521,7 @@ void core::on_stream_failed(stream lost, const step_context& step) {
 
 void core::on_stream_lost(stream lost, const step_context& step) {
   streams_.remove(lost.number);
+  if (lost.purpose == stream_purpose::serve && lost.introduced) maps_.on_view_served(lost.who, step);
   if (lost.purpose == stream_purpose::datagrams) datagrams_.drop_wrapped(lost.who);
   if (lost.purpose == stream_purpose::join && !lost.greeted) seeds_.on_missed(lost.peer, datagrams_, step);
 }
@@ -539,11 +561,11 @@ void core::on_ping(const endpoint& from, const ping& m, const step_context& step
   member_row* sender = roster_.table().find(m.sender);
   const bool as_said = sender == nullptr || sender->facts->at == from;
   if (sender != nullptr) sender->other.hear_ping(as_said ? endpoint{} : from);
-  datagram_writer writer = datagrams_.begin(
-      ack{.sequence = m.sequence, .digests = own_digests(step), .seen_at = as_said ? endpoint{} : from});
+  datagram_writer writer = datagrams_.begin(make_ack(m.sequence, step, as_said ? endpoint{} : from));
   const node_id included = add_accusation(writer, sender);
   send_with_news(datagrams_.way_to(from), writer, included, step);
   if (sender != nullptr) compare(m.digests, from, step);
+  maps_.on_check(sender, m.map_check, m.sequence, step);
 }
 
 void core::on_ping_request(const endpoint& from, const ping_request& m, const step_context& step) {
@@ -565,9 +587,10 @@ void core::on_datagram_ack(const endpoint& from, const ack& m, const step_contex
 }
 
 void core::on_ack(const endpoint& from, const ack& m, const step_context& step) {
+  maps_.on_check(table().present_at(from), m.map_check, m.sequence, step);
   const auto answered = detector_.on_ack(from, m, roster_.table());
   if (const auto* relayed = std::get_if<relay>(&answered)) {
-    send_with_news(relayed->asker, datagrams_.begin(ack{relayed->asker_sequence, own_digests(step)}), {}, step);
+    send_with_news(relayed->asker, datagrams_.begin(make_ack(relayed->asker_sequence, step)), {}, step);
   } else if (const auto* checked = std::get_if<check>(&answered)) {
     if (checked->twin != 0) {
       if (checked->target == self_.id()) self_.on_twin_ack(checked->twin, step.now);
@@ -598,12 +621,20 @@ void core::on_stranger(const endpoint& from, const stranger& m, const step_conte
 }
 
 ping core::make_ping(std::uint32_t sequence, std::uint32_t addressee, const step_context& step) const {
-  return {.sequence = sequence, .addressee = addressee, .sender = self_.name(), .digests = own_digests(step)};
+  return {.sequence = sequence,
+          .addressee = addressee,
+          .sender = self_.name(),
+          .digests = own_digests(step),
+          .map_check = maps_.check(sequence)};
+}
+
+ack core::make_ack(std::uint32_t sequence, const step_context& step, const endpoint& seen_at) const {
+  return {sequence, own_digests(step), seen_at, maps_.check(sequence)};
 }
 
 message_body core::plain_answer(const ping& m, const step_context& step) const {
   if (m.addressee != self_.tag()) return stranger{m.sequence};
-  return ack{m.sequence, own_digests(step)};
+  return make_ack(m.sequence, step);
 }
 
 void core::send_ping(const connection& to, std::uint32_t sequence, std::uint32_t addressee, const member_row* target,
@@ -952,12 +983,13 @@ std::vector<endpoint> core::contacts(std::size_t max) const {
 
 std::size_t core::held() const noexcept {
   return datagrams_.held() + streams_.size() + events_.kept_count() + fetches_.size() + messages_.waiting() +
-         queries_.held() + detector_.held() + gossip_.held() + seeds_.size();
+         queries_.held() + detector_.held() + gossip_.held() + seeds_.size() + maps_.held();
 }
 
 void core::check_invariants() const {
   roster_.check_invariants(self_.id(), config_);
   detector_.check_invariants();
+  ARTILLERY_INVARIANT(maps().weight() <= config_.maps_bytes_max);
   ARTILLERY_INVARIANT(seeds_.size() <= config_.seeds_max);
   ARTILLERY_INVARIANT(messages_.waiting() <= config_.messages_max);
   ARTILLERY_INVARIANT(events_.kept_count() <= config_.events_kept_max + config_.broadcasts_max);
@@ -966,7 +998,7 @@ void core::check_invariants() const {
 std::uint64_t core::hash(time_point now) const {
   detail::state_hash into;
   const auto add = [&](const auto&... part) { (part.hash(into, now), ...); };
-  add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_);
+  add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_, maps_);
   add(self_, roster_, detector_, gossip_, view_repair_, exchange_, seeds_, reconnector_, leave_);
   paths_.hash(into);
   event_repair_.hash(into, now, config_);

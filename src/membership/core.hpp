@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "artillery/effects.hpp"
 #include "artillery/membership/types.hpp"
+#include "membership/maps/map_sharing.hpp"
 #include "membership/messaging/event_repair.hpp"
 #include "membership/messaging/fetches.hpp"
 #include "membership/messaging/messages.hpp"
@@ -87,6 +89,13 @@ public:
   void drop_query(std::uint64_t call) { queries_.drop(call); }
   /// Answers the `query` of this number that was delivered here.
   std::error_code answer(const node_id& asker, std::uint64_t number, bytes payload, time_point now, effects_type& out);
+  /// Continues the map that an earlier process has saved. Call this before `start`.
+  void restore_map(versioned_map saved) { maps_.own().restore(std::move(saved)); }
+  /// Changes this node's map. If this returns no error, a notice reports the result under the number `call`, unless
+  /// `leave_timeout` ends this node first.
+  std::error_code write_map(std::uint64_t call, std::span<const map_change> changes, time_point now, effects_type& out);
+  /// Answers the notice `map_to_save`.
+  void map_saved(std::error_code error, time_point now, effects_type& out);
   /// Returns the notices since the last call, oldest first. Call this after each input.
   [[nodiscard]] std::vector<driver_notice> take_notices() { return std::exchange(notices_, {}); }
 
@@ -118,6 +127,7 @@ public:
 
   // --- for checkers ---
   [[nodiscard]] const member_table& table() const noexcept { return roster_.table(); }
+  [[nodiscard]] const map_store& maps() const noexcept { return maps_.store(); }
   [[nodiscard]] bool has_news() const noexcept { return gossip_.has_news(); }         ///< still to be sent
   [[nodiscard]] std::uint32_t health() const noexcept { return detector_.health(); }  ///< Lifeguard's; 0: healthy
   [[nodiscard]] std::size_t held() const noexcept;  ///< queue entries, streams, relays, kept events: all that may grow
@@ -159,6 +169,7 @@ private:
   void on_ack(const endpoint& from, const ack& m, const step_context& step);
   void on_stranger(const endpoint& from, const stranger& m, const step_context& step);
   [[nodiscard]] ping make_ping(std::uint32_t sequence, std::uint32_t addressee, const step_context& step) const;
+  [[nodiscard]] ack make_ack(std::uint32_t sequence, const step_context& step, const endpoint& seen_at = {}) const;
   [[nodiscard]] message_body plain_answer(const ping& m, const step_context& step) const;
   void send_ping(const connection& to, std::uint32_t sequence, std::uint32_t addressee, const member_row* target,
                  const step_context& step);
@@ -214,6 +225,9 @@ private:
   fetches fetches_;
   messages messages_;
   queries queries_;
+
+  // maps/
+  map_sharing maps_;
 
   // swim/
   local_member self_;

@@ -61,6 +61,12 @@ constexpr std::array member_rows{std::to_array<detail::metric_row<counters>>({
     {"membership.queries_heard", &counters::queries_heard, "Queries that this node received"},
     {"membership.answers_sent", &counters::answers_sent, "Answers to queries sent"},
     {"membership.answers_received", &counters::answers_received, "Answers to queries received"},
+    {"membership.map_writes", &counters::map_writes, "Writes to the map of this node"},
+    {"membership.map_deltas_received", &counters::map_deltas_received, "Changes of maps that this node has applied"},
+    {"membership.maps_received", &counters::maps_received, "Whole maps that this node has received"},
+    {"membership.maps_diverged", &counters::maps_diverged,
+     "Copies of maps that differed from their source, and were requested whole"},
+    {"membership.map_comparisons", &counters::map_comparisons, "Comparisons of maps that this node has begun"},
 })};
 
 }  // namespace

@@ -50,6 +50,11 @@ struct counters {
   std::uint64_t queries_heard = 0;
   std::uint64_t answers_sent = 0;
   std::uint64_t answers_received = 0;
+  std::uint64_t map_writes = 0;
+  std::uint64_t map_deltas_received = 0;
+  std::uint64_t maps_received = 0;
+  std::uint64_t maps_diverged = 0;
+  std::uint64_t map_comparisons = 0;
 
   /// Reports the counters under their public names.
   void visit(const metric_sink& visitor) const;

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <system_error>
 #include <variant>
 
+#include "artillery/membership/member_map.hpp"
 #include "artillery/membership/types.hpp"
 
 namespace artillery::membership {
@@ -71,9 +73,20 @@ struct shared_address {
   member second;
 };
 
-/// What the core reports to its driver: the results of calls, and problems for the log. An `event` goes to the
-/// application instead.
+/// A write to this node's map that has ended.
+struct finished_write {
+  std::uint64_t call = 0;
+  std::error_code error;
+};
+
+/// The driver must replace `config::map_file` by this map, and then call `core::map_saved`.
+struct map_to_save {
+  std::shared_ptr<const versioned_map> map;
+};
+
+/// What the core reports to its driver: the results of calls, each change of a map, and problems for the log. An
+/// `event` goes to the application instead.
 using driver_notice = std::variant<finished_call, query_news, silent_seed, foreign_node, misnamed_node, path_news,
-                                   way_news, shared_address>;
+                                   way_news, shared_address, finished_write, map_to_save, member_map>;
 
 }  // namespace artillery::membership

@@ -439,6 +439,17 @@ struct config {
   /// and to the answers of all open queries together.
   std::size_t event_queue_bytes_max = std::size_t{64} << 20U;
 
+  // --- shared state: see shared_state.hpp ---
+  /// Path of a file that keeps this node's map across restarts. A write then completes, and reaches others, only when
+  /// it is on disk. If the path is empty (default), each start begins with an empty map.
+  std::string map_file = {};
+  /// Memory for the maps of other members, in bytes (default: 256 MiB). Each key counts 144 bytes beside its own size
+  /// and that of its value. A map that does not fit is marked as `incomplete`.
+  std::size_t maps_bytes_max = std::size_t{256} << 20U;
+  /// Number of erased keys that this node remembers for each map, at most 4,096. Above it, the older half is dropped. A
+  /// member that has missed one of these erasures then receives the whole map.
+  std::size_t map_tombstones_max = 1'024;
+
   /// Checks the configuration. Returns a description of the first problem, for example "seeds_max must be at least 1".
   /// Returns an empty string if the configuration is valid.
   [[nodiscard]] std::string validate() const;

@@ -101,7 +101,7 @@ queries::draft queries::prepare(std::uint64_t call, const query_options& options
     if (!row.present() || !is_asked(*asks, row.name(), row.facts->tags)) continue;
     ++open.asked;
     open.receivers.push_back(row.key);
-    is_direct = is_direct && row.facts->version_newest >= messages_version;
+    is_direct = is_direct && row.facts->version_newest >= messages_version_with_wrapped;
   }
   ++step.counted.queries_asked;
   if (is_direct) return {std::move(open), nullptr};

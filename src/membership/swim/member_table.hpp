@@ -67,7 +67,7 @@ struct member_row {
   }
   /// True if the member receives datagrams, as such or over a stream.
   [[nodiscard]] bool takes_datagrams() const noexcept {
-    return !path.is_blocked() || facts->version_newest >= messages_version;
+    return !path.is_blocked() || facts->version_newest >= messages_version_with_wrapped;
   }
   /// The address to which this node sends.
   [[nodiscard]] const endpoint& at() const noexcept { return reached_at.is_none() ? facts->at : reached_at; }

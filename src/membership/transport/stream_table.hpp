@@ -20,13 +20,14 @@ enum class stream_purpose : std::uint8_t {
   fetch,      ///< ours: an event that a notice announced
   messages,   ///< ours: messages to one member, and their receipts
   datagrams,  ///< ours: datagrams to a member that they do not reach as such
+  maps,       ///< ours: an exchange of maps
   serve       ///< the peer's
 };
 
 /// True if what the stream is for is sent at the end of the input.
 [[nodiscard]] constexpr bool sends_later(stream_purpose purpose) noexcept {
   return purpose == stream_purpose::messages || purpose == stream_purpose::fetch ||
-         purpose == stream_purpose::datagrams;
+         purpose == stream_purpose::datagrams || purpose == stream_purpose::maps;
 }
 
 struct stream {

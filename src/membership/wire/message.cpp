@@ -78,6 +78,9 @@ void put_body(writer& out, const direct_query& m) {
 void put_body(writer& out, const wrapped& m) {
   out.put(m.sender.value).put_sized(m.datagram.view());
 }
+void put_body(writer& out, const map_message& m) {
+  put_map_message(out, m);
+}
 
 constexpr std::size_t view_entry_size = 12;
 constexpr std::size_t event_entry_size = 32;
@@ -230,6 +233,10 @@ void take_body(input_archive& archive, wrapped& m) {
   m.datagram = bytes::copy(archive.in().take_sized(datagram_size_most));
 }
 
+void take_body(input_archive& archive, map_message& m) {
+  m = take_map_message(archive.in());
+}
+
 template <class Body>
 packet take_message(input_archive& archive) {
   packet result;
@@ -262,35 +269,45 @@ packet take_message(input_archive& archive, message_kind kind) {
     case message_kind::view_buckets: return take_message<view_buckets>(archive);
     case message_kind::direct_query: return take_message<direct_query>(archive);
     case message_kind::wrapped: return take_message<wrapped>(archive);
+    case message_kind::maps: return take_message<map_message>(archive);
   }
   throw archive_error{"a message of unknown kind"};
 }
 
 /// The one place where an undecodable message becomes an error.
-read_message take_all(bytes_view body, message_kind kind) {
+read_message take_all(bytes_view body, message_kind kind, std::uint8_t flags = 0) {
   read_message result;
   try {
     input_archive archive{body};
     result.value = take_message(archive, kind);
+    if (auto* asks = std::get_if<ping>(&result.value.body)) asks->map_check = flags;
+    if (auto* answers = std::get_if<ack>(&result.value.body)) answers->map_check = flags;
   } catch (const archive_error&) {
     result.error = errc::malformed;
   }
   return result;
 }
 
-static_assert(std::variant_size_v<message_body> == static_cast<std::size_t>(message_kind::wrapped));
+static_assert(std::variant_size_v<message_body> == static_cast<std::size_t>(message_kind::maps));
 
 detail::wire_prefix prefix_of(message_kind kind) noexcept {
   return {detail::module::membership, static_cast<std::uint8_t>(kind), 0};
 }
 
-void begin_frame(std::vector<std::byte>& buffer, std::uint32_t cluster, bool first, message_kind kind) {
+detail::wire_prefix prefix_of(const message_body& body) noexcept {
+  detail::wire_prefix prefix = prefix_of(kind_of(body));
+  if (const auto* asks = std::get_if<ping>(&body)) prefix.flags = asks->map_check;
+  if (const auto* answers = std::get_if<ack>(&body)) prefix.flags = answers->map_check;
+  return prefix;
+}
+
+void begin_frame(std::vector<std::byte>& buffer, std::uint32_t cluster, bool first, const detail::wire_prefix& prefix) {
   buffer.clear();
   writer out{buffer};
   if (first) {
-    detail::put_handshake(out, prefix_of(kind), cluster, messages_version);
+    detail::put_handshake(out, prefix, cluster, messages_version);
   } else {
-    out.put(static_cast<std::uint8_t>(kind));
+    out.put(prefix.kind);
   }
 }
 
@@ -334,7 +351,7 @@ std::size_t query_filter_size(const tag_map& tags, std::size_t members) noexcept
 
 void datagram_writer::begin(const message_body& body) {
   kind_ = kind_of(body);
-  detail::begin_datagram(*buffer_, prefix_of(kind_of(body)), cluster_);
+  detail::begin_datagram(*buffer_, prefix_of(body), cluster_);
   put_any_body(*buffer_, body);
 }
 
@@ -381,19 +398,19 @@ bytes_view datagram_writer::seal() {
 }
 
 void write_frame(std::vector<std::byte>& buffer, std::uint32_t cluster, bool first, const message_body& body) {
-  begin_frame(buffer, cluster, first, kind_of(body));
+  begin_frame(buffer, cluster, first, prefix_of(body));
   put_any_body(buffer, body);
 }
 
 void write_direct_head(std::vector<std::byte>& buffer, std::uint32_t cluster, bool first, const direct& body) {
-  begin_frame(buffer, cluster, first, message_kind::direct);
+  begin_frame(buffer, cluster, first, prefix_of(message_kind::direct));
   writer out{buffer};
   put_direct_head(out, body);
 }
 
 void write_event_reply_head(std::vector<std::byte>& buffer, std::uint32_t cluster, bool first,
                             const event_record& record) {
-  begin_frame(buffer, cluster, first, message_kind::event_reply);
+  begin_frame(buffer, cluster, first, prefix_of(message_kind::event_reply));
   writer{buffer}.put(true);
   put_event_head(buffer, record, true);
 }
@@ -417,7 +434,7 @@ read_message read_datagram(bytes_view datagram, std::uint32_t cluster) {
   const bool is_frame = kind == message_kind::push_pull || kind == message_kind::event_request ||
                         kind == message_kind::event_reply || kind == message_kind::wrapped;
   if (is_frame) return {errc::malformed, {}};
-  return take_all(opened.body, kind);
+  return take_all(opened.body, kind, opened.prefix.flags);
 }
 
 read_message read_frame(bytes_view frame, std::uint32_t cluster, bool first) {
@@ -431,7 +448,7 @@ read_message read_frame(bytes_view frame, std::uint32_t cluster, bool first) {
   std::uint8_t version = 0;
   const auto error = detail::take_handshake(in, detail::module::membership, cluster, prefix, version, messages_version);
   if (error) return {error, {}};
-  return take_all(in.rest(), static_cast<message_kind>(prefix.kind));
+  return take_all(in.rest(), static_cast<message_kind>(prefix.kind), prefix.flags);
 }
 
 }  // namespace artillery::membership

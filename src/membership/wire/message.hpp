@@ -12,6 +12,7 @@
 #include "artillery/membership/types.hpp"
 #include "base/codec/wire.hpp"
 #include "base/random.hpp"
+#include "membership/wire/map_message.hpp"
 
 // The messages between members; docs/internals/membership.md describes their bytes. A datagram has a fixed body per
 // kind. Items (claims and user events) follow until its end. Frames of a stream are the same messages without a
@@ -19,9 +20,11 @@
 
 namespace artillery::membership {
 
-/// Newest version of membership's messages. A member publishes it in its facts. Version 2 added `direct_query` and
-/// `wrapped`, which are sent only to members that publish this version.
-inline constexpr std::uint8_t messages_version = 2;
+/// Newest version of membership's messages. A member publishes it in its facts. A kind of message is sent only to
+/// members that publish its version.
+inline constexpr std::uint8_t messages_version = 3;
+inline constexpr std::uint8_t messages_version_with_wrapped = 2;  ///< and `direct_query`
+inline constexpr std::uint8_t messages_version_with_maps = 3;
 
 enum class message_kind : std::uint8_t {
   ping = 1,
@@ -43,6 +46,7 @@ enum class message_kind : std::uint8_t {
   view_buckets = 17,
   direct_query = 18,
   wrapped = 19,
+  maps = 20,
 };
 
 /// A member's id, hashed to 64 bits. Used where a collision would only cost a wasted datagram.
@@ -139,11 +143,13 @@ struct ping {
   std::uint32_t addressee = 0;
   short_name sender;
   membership::digests digests = {};
+  std::uint8_t map_check = 0;  ///< see `map_check_of`; it travels in the flags of the header
 };
 struct ack {
   std::uint32_t sequence = 0;
   membership::digests digests = {};
   endpoint seen_at = {};  ///< source address of the ping, if it differs from the published one
+  std::uint8_t map_check = 0;
 };
 struct ping_request {
   std::uint32_t sequence = 0;
@@ -287,7 +293,7 @@ struct wrapped {
 
 using message_body = std::variant<ping, ack, ping_request, nack, stranger, gossip, announce, view_summary,
                                   event_summary, push_pull, direct, receipt, reply, reply_receipt, event_request,
-                                  event_reply, view_buckets, direct_query, wrapped>;
+                                  event_reply, view_buckets, direct_query, wrapped, map_message>;
 
 /// True for probes and their answers. They are always sent as datagrams, since they also show whether datagrams pass.
 [[nodiscard]] constexpr bool is_of_probe(message_kind kind) noexcept {

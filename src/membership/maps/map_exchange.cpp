@@ -1,0 +1,183 @@
+#include "membership/maps/map_exchange.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "membership/mutant.hpp"
+
+namespace artillery::membership {
+
+namespace {
+
+/// The answers to the first requests, up to the size of a turn.
+std::vector<map_delta> answer_map_requests(const std::vector<map_head>& requests, const map_store& store) {
+  std::vector<map_delta> deltas;
+  std::size_t size = 0;
+  for (const map_head& theirs : requests) {
+    const versioned_map* const held = store.find(theirs.owner);
+    if (held == nullptr || held->head().stamp <= theirs.stamp) continue;
+    size += encoded_size_max(deltas.emplace_back(held->delta_for(theirs).value()));
+    if (size >= map_turn_size) break;
+  }
+  return deltas;
+}
+
+// Most streams are left to probes, views and messages.
+std::size_t own_map_streams_max(const config& settings) noexcept {
+  return std::clamp<std::size_t>(settings.streams_max / 8, 1, 8);
+}
+std::size_t served_map_streams_max(const config& settings) noexcept {
+  return std::max<std::size_t>(settings.streams_max / 4, 1);
+}
+
+}  // namespace
+
+void map_exchange::compare_with(const node_id& peer) {
+  constexpr std::size_t due_max = 256;  // pings find the others
+  if (due_.size() < due_max && std::ranges::count(due_, peer) == 0) due_.push_back(peer);
+}
+
+bool map_exchange::on_offer(const offer& offered, map_store& store, const step_context& step) {
+  if (!store.wants(offered.head, step)) return false;
+  offer& known = wanted_.try_emplace(offered.head.owner, offered).first->second;
+  const bool is_news = known.is_news || offered.is_news;
+  if (known.head.stamp <= offered.head.stamp) known = offered;
+  known.is_news = is_news;
+  return true;
+}
+
+void map_exchange::on_delta(const map_delta& delta, const offer& from, parts with, const step_context& step) {
+  const map_head before = with.store.base_of(delta.head.owner);
+  const map_store::outcome outcome = with.store.apply(delta, step);
+  if (outcome == map_store::outcome::lacks_base) on_offer(from, with.store, step);
+  if (outcome == map_store::outcome::taken && from.is_news) with.gossip.add(before);
+}
+
+void map_exchange::on_frame(stream& by, const member_row& sender, const map_message& message, parts with,
+                            const step_context& step) {
+  if (!sessions_.contains(by.number) && sessions_.size() - own_sessions() >= served_map_streams_max(step.settings)) {
+    ++step.counted.dropped_over_limit;
+    return with.streams.close(by.number, step);
+  }
+  session& in = sessions_.try_emplace(by.number, session{sender.key, false, !message.sums.empty()}).first->second;
+  if (in.peer != sender.key) return with.streams.close(by.number, step);  // another process has that address now
+  if (message.empty()) return end(by.number, with, step);
+  take_answers(in, message, with, step);
+  map_message reply{.deltas = answer_map_requests(message.requests, with.store)};
+  if (!message.sums.empty()) {
+    reply.offers = with.store.differing(message.sums);
+    std::uint32_t digest = 0;
+    for (const std::uint32_t sum : message.sums) digest ^= sum;
+    in.fruitless = digest;
+  }
+  for (const map_head& each : message.offers) {
+    if (on_offer({each, in.peer, each.owner == message.sender}, with.store, step)) in.fruitless.reset();
+  }
+  choose_requests(in, with, step);
+  send(by, std::move(reply), with, step);
+}
+
+void map_exchange::take_answers(session& in, const map_message& message, parts with, const step_context& step) {
+  const std::vector<offer> asked = std::exchange(in.asked, {});
+  auto next = asked.begin();
+  for (const map_delta& delta : message.deltas) {
+    next = std::find_if(next, asked.end(), [&](const offer& each) { return each.head.owner == delta.head.owner; });
+    if (next == asked.end()) return;
+    on_delta(delta, *next++, with, step);
+  }
+  if (message.deltas.empty()) return;
+  for (; next != asked.end(); ++next) on_offer(*next, with.store, step);  // the turn had no room for these
+}
+
+void map_exchange::choose_requests(session& in, parts with, const step_context& step) {
+  std::erase_if(wanted_, [&](const auto& each) {
+    if (each.second.source != in.peer || in.asked.size() == map_requests_max) return false;
+    if (is_asked(each.first, with.streams, step)) return false;
+    in.asked.push_back(each.second);
+    return true;
+  });
+}
+
+/// Adds the sums and the requests of this node.
+void map_exchange::send(stream& by, map_message message, parts with, const step_context& step) {
+  session& in = sessions_.at(by.number);
+  message.sender = step.self.name().value;
+  if (std::exchange(in.compares, false)) {
+    message.sums.assign(with.store.sums().begin(), with.store.sums().end());
+    if (step.self.is_leaving()) in.own = with.store.base_of(message.sender).stamp;
+  }
+  std::erase_if(in.asked, [&](const offer& each) { return !with.store.wants(each.head, step); });
+  for (const offer& each : in.asked) message.requests.push_back(with.store.base_of(each.head.owner));
+  const bool is_last = message.empty();
+  by.deadline = step.now + step.settings.stream_timeout;
+  with.streams.send(by, std::move(message), step);
+  if (is_last) end(by.number, with, step);
+}
+
+void map_exchange::end(std::uint64_t number, parts with, const step_context& step) {
+  const session ended = std::move(sessions_.extract(number).mapped());
+  if (ended.fruitless) with.repair.note_fruitless(*ended.fruitless, with.store, step);
+  compared_ = std::max(compared_, ended.own);
+  with.streams.close(number, step);
+}
+
+void map_exchange::poll(parts with, const step_context& step) {
+  // Pings find what a broken stream has not brought.
+  std::erase_if(sessions_, [&](const auto& each) { return with.streams.find(each.first) == nullptr; });
+  const auto is_new = [](const stream& each) {
+    return each.purpose == stream_purpose::maps && each.up && !each.spoken;
+  };
+  while (stream* const by = with.streams.find_if(is_new)) send(*by, {}, with, step);
+
+  const auto has_room = [&] { return own_sessions() < own_map_streams_max(step.settings); };
+  std::erase_if(due_, [&](const node_id& peer) {
+    if (!has_room() || talks_to(peer)) return false;
+    if (open(peer, true, with, step)) ++step.counted.map_comparisons;
+    return true;
+  });
+  for (auto next = wanted_.begin(); next != wanted_.end() && has_room();) {
+    const offer each = next++->second;
+    if (talks_to(each.source) || is_asked(each.head.owner, with.streams, step)) continue;
+    if (!with.store.wants(each.head, step) || !open(each.source, false, with, step)) wanted_.erase(each.head.owner);
+    next = wanted_.upper_bound(each.head.owner);
+  }
+}
+
+bool map_exchange::open(const node_id& peer, bool compares, parts with, const step_context& step) {
+  const member_row* const row = step.members.find(peer);
+  stream* const by = row == nullptr ? nullptr : with.streams.open(stream_purpose::maps, row->at(), step);
+  if (by == nullptr) return false;
+  by->who = peer;
+  by->joining = by->introduces = false;
+  choose_requests(sessions_[by->number] = {peer, true, compares}, with, step);
+  return true;
+}
+
+bool map_exchange::talks_to(const node_id& peer) const noexcept {
+  return std::ranges::any_of(sessions_, [&](const auto& each) { return each.second.peer == peer; });
+}
+
+std::size_t map_exchange::own_sessions() const noexcept {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(sessions_, [](const auto& each) { return each.second.is_own; }));
+}
+
+/// Whether a stream brings this map. One without progress for `probe_timeout` does not count.
+bool map_exchange::is_asked(std::uint64_t owner, stream_table& streams, const step_context& step) const {
+  return std::ranges::any_of(sessions_, [&](const auto& each) {
+    const auto is_meant = [owner](const offer& one) { return one.head.owner == owner; };
+    const stream* const by = std::ranges::any_of(each.second.asked, is_meant) ? streams.find(each.first) : nullptr;
+    return by != nullptr && step.now < by->deadline - step.settings.stream_timeout + step.settings.probe_timeout;
+  });
+}
+
+void map_exchange::hash(detail::state_hash& into) const {
+  for (const auto& [number, each] : sessions_)
+    into.add(number).add(each.peer).add(each.compares).add(each.asked.size()).add(each.fruitless.has_value());
+  for (const node_id& each : due_) into.add(each);
+  for (const auto& [owner, each] : wanted_)
+    into.add(owner).add(each.head.stamp.version).add(each.source).add(each.is_news);
+  into.add(compared_.version);
+}
+
+}  // namespace artillery::membership

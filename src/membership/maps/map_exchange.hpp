@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "membership/maps/map_gossip.hpp"
+#include "membership/maps/map_repair.hpp"
+
+namespace artillery::membership {
+
+/// Compares and fetches maps over streams. Both ends take turns: each frame answers the last one, and has the sender's
+/// own requests. An empty frame ends the exchange.
+class map_exchange {
+public:
+  struct parts {
+    map_store& store;
+    map_gossip& gossip;
+    map_repair& repair;
+    stream_table& streams;
+  };
+  /// A copy that another member has.
+  struct offer {
+    map_head head;
+    node_id source;
+    bool is_news = false;  ///< it is passed on by gossip; a repair is not
+  };
+
+  void compare_with(const node_id& peer);
+  /// Fetches the copy if the store wants it, and then returns true.
+  bool on_offer(const offer& offered, map_store& store, const step_context& step);
+  /// Applies a delta, or fetches what it lacks.
+  void on_delta(const map_delta& delta, const offer& from, parts with, const step_context& step);
+  void on_frame(stream& by, const member_row& sender, const map_message& message, parts with, const step_context& step);
+  /// Opens streams, and sends the first frame on those that are up.
+  void poll(parts with, const step_context& step);
+
+  [[nodiscard]] bool is_idle() const noexcept { return sessions_.empty() && due_.empty(); }
+  /// Whether a comparison has ended that this node began with this map of its own, while it was leaving.
+  [[nodiscard]] bool has_compared(const map_stamp& own) const noexcept { return own <= compared_; }
+  [[nodiscard]] std::size_t held() const noexcept { return sessions_.size() + due_.size() + wanted_.size(); }
+  void hash(detail::state_hash& into) const;
+
+private:
+  struct session {
+    node_id peer;
+    bool is_own = false;    // this node has opened the stream
+    bool compares = false;  // its next frame has the sums
+    std::vector<offer> asked{};
+    map_stamp own{};                           // of this node's map in those sums
+    std::optional<std::uint32_t> fruitless{};  // the peer's digest, unless it has offered a copy that is wanted
+  };
+
+  [[nodiscard]] bool talks_to(const node_id& peer) const noexcept;
+  [[nodiscard]] std::size_t own_sessions() const noexcept;
+  [[nodiscard]] bool is_asked(std::uint64_t owner, stream_table& streams, const step_context& step) const;
+  [[nodiscard]] bool open(const node_id& peer, bool compares, parts with, const step_context& step);
+  void choose_requests(session& in, parts with, const step_context& step);
+  void take_answers(session& in, const map_message& message, parts with, const step_context& step);
+  void send(stream& by, map_message message, parts with, const step_context& step);
+  void end(std::uint64_t number, parts with, const step_context& step);
+
+  std::map<std::uint64_t, session> sessions_;  // by stream
+  std::vector<node_id> due_;                   // members to compare with
+  std::map<std::uint64_t, offer> wanted_;      // by owner; not yet requested
+  map_stamp compared_;
+};
+
+}  // namespace artillery::membership

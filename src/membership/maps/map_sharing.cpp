@@ -1,0 +1,96 @@
+#include "membership/maps/map_sharing.hpp"
+
+#include <memory>
+#include <utility>
+
+#include "membership/mutant.hpp"
+
+namespace artillery::membership {
+
+namespace {
+
+/// Returns null, and counts the drop, unless the application has accepted that member.
+const member_row* sender_of_maps(const map_message& message, const step_context& step) noexcept {
+  const member_row* const row = step.members.find(short_name{message.sender});
+  if (row != nullptr && row->introduced) return row;
+  ++step.counted.dropped_unknown_origin;
+  return nullptr;
+}
+
+}  // namespace
+
+void map_sharing::on_datagram(const map_message& message, stream_table& streams, const step_context& step) {
+  const member_row* const sender = sender_of_maps(message, step);
+  if (sender == nullptr) return;
+  for (const map_delta& each : message.deltas)
+    exchange_.on_delta(each, {each.head, sender->key, true}, parts(streams), step);
+  for (const map_head& each : message.offers) exchange_.on_offer({each, sender->key, true}, store_, step);
+}
+
+void map_sharing::on_frame(stream& by, const map_message& message, stream_table& streams, const step_context& step) {
+  const bool is_expected = by.purpose == stream_purpose::serve || by.purpose == stream_purpose::maps;
+  const member_row* const sender = is_expected ? sender_of_maps(message, step) : nullptr;
+  if (sender == nullptr || !stream_table::verify_peer(by, sender->key, step)) return streams.close(by.number, step);
+  exchange_.on_frame(by, *sender, message, parts(streams), step);
+}
+
+void map_sharing::on_check(const member_row* from, std::uint8_t theirs, std::uint32_t sequence,
+                           const step_context& step) {
+  if (from == nullptr || !from->present() || !has_maps(*from) || !step.self.is_running()) return;
+  if (repair_.should_compare(theirs, sequence, store_, step)) exchange_.compare_with(from->key);
+}
+
+void map_sharing::on_view_served(const node_id& peer, const step_context& step) {
+  const member_row* const row = step.members.find(peer);
+  if (store_.digest() != 0 && row != nullptr && row->present() && has_maps(*row)) exchange_.compare_with(peer);
+}
+
+void map_sharing::poll(std::uint64_t members_revision, datagram_channel& datagrams, stream_table& streams,
+                       const step_context& step) {
+  if (std::exchange(members_revision_, members_revision) != members_revision) store_.follow_members(step);
+  own_.poll(step);
+  publish_own(step);
+  own_.report(step);
+  gossip_.poll(store_, datagrams, step);
+  exchange_.poll(parts(streams), step);
+  if (step.self.is_leaving()) hand_over(streams, step);
+}
+
+/// A map that was never written is published only to replace that of an earlier process.
+void map_sharing::publish_own(const step_context& step) {
+  const map_head& next = own_.stable().head();
+  if (next.stamp.version == 0 && !store_.is_own_expected()) return;
+  const versioned_map* const before = store_.find(next.owner);
+  if (before != nullptr && before->head().stamp == next.stamp) return;
+  const bool was_restored = next.generation != next.stamp.boot;  // the others probably have this version
+  gossip_.add(before == nullptr && was_restored ? next : store_.base_of(next.owner));
+  store_.publish_own(std::make_shared<const versioned_map>(own_.stable()), step);
+}
+
+/// Gossip is not confirmed, and offers need their sender. So a node that leaves compares its maps with another member.
+void map_sharing::hand_over(stream_table& streams, const step_context& step) {
+  const map_stamp own = store_.base_of(step.self.name().value).stamp;
+  for (; hand_overs_left_ > 0 && !own_.is_saving() && exchange_.is_idle() && !exchange_.has_compared(own);
+       --hand_overs_left_) {
+    for (const member_row* peer : draw_map_peers(1, step)) exchange_.compare_with(peer->key);
+    exchange_.poll(parts(streams), step);
+  }
+}
+
+bool map_sharing::delays_leave(const step_context& step) const noexcept {
+  if (own_.is_saving()) return true;
+  const std::uint64_t self = step.self.name().value;
+  return step.members.present() > 0 && store_.find(self) != nullptr &&
+         (gossip_.has_news_of(self) || !exchange_.is_idle());
+}
+
+void map_sharing::hash(detail::state_hash& into, time_point now) const {
+  own_.hash(into);
+  store_.hash(into);
+  gossip_.hash(into, now);
+  repair_.hash(into, now);
+  exchange_.hash(into);
+  into.add(hand_overs_left_);
+}
+
+}  // namespace artillery::membership

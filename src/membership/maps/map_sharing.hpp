@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "membership/maps/map_exchange.hpp"
+#include "membership/maps/own_map.hpp"
+
+namespace artillery::membership {
+
+/// The maps of all members. It passes each input to its part. It reads the list of members, and never changes it. While
+/// no member has written, it sends nothing and draws no random number. docs/internals/shared-state.md has the rules.
+class map_sharing {
+public:
+  [[nodiscard]] own_map& own() noexcept { return own_; }
+  [[nodiscard]] const map_store& store() const noexcept { return store_; }
+
+  void on_datagram(const map_message& message, stream_table& streams, const step_context& step);
+  void on_frame(stream& by, const map_message& message, stream_table& streams, const step_context& step);
+  /// Returns what a ping or ack with this sequence number says about the maps here.
+  [[nodiscard]] std::uint8_t check(std::uint32_t sequence) const noexcept {
+    return map_check_of(store_.digest(), sequence);
+  }
+  /// `from` may be null.
+  void on_check(const member_row* from, std::uint8_t theirs, std::uint32_t sequence, const step_context& step);
+  /// A member has received the view of this node. It is new, or was away.
+  void on_view_served(const node_id& peer, const step_context& step);
+  /// Ends every input. `members_revision` increases with each change of a member, or of this node.
+  void poll(std::uint64_t members_revision, datagram_channel& datagrams, stream_table& streams,
+            const step_context& step);
+
+  /// Whether this node must still save its map, or pass it on, before it leaves.
+  [[nodiscard]] bool delays_leave(const step_context& step) const noexcept;
+  void add_deadlines(earliest_deadline& first) const noexcept { gossip_.add_deadlines(first); }
+  [[nodiscard]] std::size_t held() const noexcept { return gossip_.held() + exchange_.held(); }
+  void hash(detail::state_hash& into, time_point now) const;
+
+private:
+  [[nodiscard]] map_exchange::parts parts(stream_table& streams) noexcept {
+    return {store_, gossip_, repair_, streams};
+  }
+  void publish_own(const step_context& step);
+  void hand_over(stream_table& streams, const step_context& step);
+
+  own_map own_;
+  map_store store_;
+  map_gossip gossip_;
+  map_repair repair_;
+  map_exchange exchange_;
+  std::uint64_t members_revision_ = 0;
+  std::uint32_t hand_overs_left_ = 3;
+};
+
+}  // namespace artillery::membership

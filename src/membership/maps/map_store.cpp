@@ -1,0 +1,171 @@
+#include "membership/maps/map_store.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "membership/mutant.hpp"
+
+namespace artillery::membership {
+
+namespace {
+
+/// A copy's part of the sum of its bucket.
+std::uint32_t sum_of_map(const shared_map& map) noexcept {
+  if (map == nullptr) return 0;
+  const map_head& head = map->head();
+  return static_cast<std::uint32_t>(
+      detail::mix64(detail::mix64(head.owner ^ detail::mix64(head.stamp.boot)) ^ head.stamp.version));
+}
+
+std::size_t weight_of_map(const versioned_map* map) noexcept {
+  return map == nullptr ? 0 : map->weight();
+}
+
+map_stamp stamp_of_map(const versioned_map* map) noexcept {
+  return map == nullptr ? map_stamp{} : map->head().stamp;
+}
+
+/// Returns null if this node keeps no map of that member.
+const member_row* owner_of_map(std::uint64_t owner, const step_context& step) noexcept {
+  const member_row* const row = step.members.find(short_name{owner});
+  return row != nullptr && row->is_listed() && has_maps(*row) ? row : nullptr;
+}
+
+}  // namespace
+
+void map_store::publish_own(shared_map map, const step_context& step) {
+  replace(step.self.name().value, std::move(map), step);
+}
+
+bool map_store::wants(const map_head& offered, const step_context& step) {
+  if (!step.self.is_running()) return false;
+  if (offered.owner == step.self.name().value) is_own_expected_ = true;
+  const member_row* const row = owner_of_map(offered.owner, step);
+  if (row == nullptr || offered.stamp.boot > row->standing.boot) return false;
+  if (offered.stamp <= stamp_of_map(find(offered.owner))) return false;
+  if (const auto gone = forgotten_.find(offered.owner); gone != forgotten_.end()) {
+    if (!row->present() || offered.stamp < gone->second.last) return false;
+  }
+  if (offered.weight <= room_for(offered.owner, step.settings)) return true;
+  slot& at = slots_[offered.owner];
+  at.too_large = std::max(at.too_large, offered.stamp);
+  if (describe(offered.owner, at, step)) step.notices.emplace_back(at.shown);
+  return false;
+}
+
+map_store::outcome map_store::apply(const map_delta& delta, const step_context& step) {
+  if (!wants(delta.head, step)) return outcome::ignored;
+  const std::uint64_t owner = delta.head.owner;
+  const versioned_map none;
+  const versioned_map* const held = find(owner);
+  const versioned_map& base = held == nullptr ? none : *held;
+  if (!base.is_continued_by(delta)) return outcome::lacks_base;
+  std::optional<versioned_map> next = base.after(delta);
+  if (!next && delta.from != 0) {
+    ++step.counted.maps_diverged;
+    slots_.at(owner).has_diverged = true;
+    return outcome::lacks_base;
+  }
+  if (!next) ++step.counted.dropped_malformed;
+  if (!next || !wants(next->head(), step)) return outcome::ignored;  // the sender may have stated another weight
+  next->collect(step.settings.map_tombstones_max);
+  if (next->weight() > room_for(owner, step.settings)) next->collect(0);
+  ++(delta.from == 0 ? step.counted.maps_received : step.counted.map_deltas_received);
+  forgotten_.erase(owner);
+  replace(owner, std::make_shared<const versioned_map>(*std::move(next)), step);
+  return outcome::taken;
+}
+
+std::size_t map_store::room_for(std::uint64_t owner, const config& settings) const noexcept {
+  return settings.maps_bytes_max - (weight_ - weight_of_map(find(owner)));
+}
+
+void map_store::replace(std::uint64_t owner, shared_map map, const step_context& step) {
+  slot& at = slots_[owner];
+  const std::uint32_t difference = sum_of_map(at.shown.content) ^ sum_of_map(map);
+  sums_[bucket_of({owner})] ^= difference;
+  digest_ ^= difference;
+  if (owner != step.self.name().value)
+    weight_ = weight_ - weight_of_map(at.shown.content.get()) + weight_of_map(map.get());
+  ++revision_;
+  changed_at_ = step.now;
+  at.has_diverged = false;
+  at.shown.content = std::move(map);
+  static_cast<void>(describe(owner, at, step));
+  step.notices.emplace_back(at.shown);
+}
+
+/// Updates all that the application sees beside the content. Returns true if that has changed.
+bool map_store::describe(std::uint64_t owner, slot& at, const step_context& step) {
+  member_map& shown = at.shown;
+  const std::pair before{shown.state, shown.status};
+  const map_stamp held = stamp_of_map(shown.content.get());
+  if (owner == step.self.name().value) {
+    shown.owner = step.self.id();
+    shown.name = step.self.published().name;
+    shown.state = step.self.own_standing().state;
+  } else if (const member_row* const row = owner_of_map(owner, step)) {
+    const bool is_current = std::max(held, at.too_large).boot == row->standing.boot;
+    shown.owner = row->key;
+    if (is_current || shown.name.empty()) shown.name = row->facts->name;
+    shown.state = is_current ? row->standing.state : std::max(shown.state, member_state::failed);
+    shown.status = held < at.too_large ? map_status::incomplete : map_status::complete;
+  } else {
+    shown.state = std::max(shown.state, member_state::failed);
+    shown.status = map_status::forgotten;
+  }
+  return before != std::pair{shown.state, shown.status};
+}
+
+void map_store::follow_members(const step_context& step) {
+  ++revision_;
+  for (auto next = slots_.begin(); next != slots_.end();) {
+    auto& [owner, at] = *next++;
+    if (!describe(owner, at, step)) continue;
+    if (at.shown.status == map_status::forgotten) {
+      forget(owner, step);
+    } else {
+      step.notices.emplace_back(at.shown);
+    }
+  }
+}
+
+/// The stamp outlasts the member's row, since other members may still pass on that row and an older copy.
+void map_store::forget(std::uint64_t owner, const step_context& step) {
+  forgotten_map& gone = forgotten_[owner];
+  gone = {std::max(gone.last, stamp_of_map(find(owner))), revision_};
+  replace(owner, nullptr, step);
+  slots_.erase(owner);
+  if (forgotten_.size() <= step.settings.members_max) return;
+  forgotten_.erase(std::ranges::min_element(forgotten_, {}, [](const auto& each) { return each.second.revision; }));
+}
+
+const versioned_map* map_store::find(std::uint64_t owner) const noexcept {
+  const auto found = slots_.find(owner);
+  return found == slots_.end() ? nullptr : found->second.shown.content.get();
+}
+
+map_head map_store::base_of(std::uint64_t owner) const noexcept {
+  const versioned_map* const held = find(owner);
+  return held == nullptr || slots_.find(owner)->second.has_diverged ? map_head{owner} : held->head();
+}
+
+std::vector<map_head> map_store::differing(std::span<const std::uint32_t> theirs) const {
+  std::vector<map_head> heads;
+  for (const auto& [owner, at] : slots_) {
+    const std::size_t bucket = bucket_of({owner});
+    if (at.shown.content != nullptr && sums_[bucket] != theirs[bucket] && heads.size() < map_offers_max)
+      heads.push_back(at.shown.content->head());
+  }
+  return heads;
+}
+
+void map_store::hash(detail::state_hash& into) const {
+  into.add(digest_).add(weight_).add(is_own_expected_);
+  for (const auto& [owner, at] : slots_) into.add(owner).add(at.too_large.version).add(at.has_diverged);
+  for (const auto& [owner, gone] : forgotten_) into.add(owner).add(gone.last.boot).add(gone.last.version);
+}
+
+}  // namespace artillery::membership

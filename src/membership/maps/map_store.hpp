@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <vector>
+
+#include "membership/maps/versioned_map.hpp"
+#include "membership/step_context.hpp"
+
+namespace artillery::membership {
+
+[[nodiscard]] inline bool has_maps(const member_row& row) noexcept {
+  return row.facts->version_newest >= messages_version_with_maps;
+}
+
+/// The maps that this node has, including its own. Decides which copies it takes, and for how long (M2, M5, M6). Each
+/// change is reported as a notice.
+class map_store {
+public:
+  enum class outcome : std::uint8_t {
+    taken,
+    ignored,
+    lacks_base  ///< this node must request the map
+  };
+
+  void publish_own(shared_map map, const step_context& step);
+  /// Whether this node would take a copy with this head. If only memory is missing, its copy becomes incomplete.
+  [[nodiscard]] bool wants(const map_head& offered, const step_context& step);
+  [[nodiscard]] outcome apply(const map_delta& delta, const step_context& step);
+  /// Call this when a member has changed.
+  void follow_members(const step_context& step);
+
+  /// Returns null if there is no copy.
+  [[nodiscard]] const versioned_map* find(std::uint64_t owner) const noexcept;
+  /// Returns the head on which a delta for this node must build.
+  [[nodiscard]] map_head base_of(std::uint64_t owner) const noexcept;
+  /// Returns the heads in all buckets whose sums differ from `theirs`.
+  [[nodiscard]] std::vector<map_head> differing(std::span<const std::uint32_t> theirs) const;
+  [[nodiscard]] const bucket_sums& sums() const noexcept { return sums_; }
+  /// Returns the XOR of the sums; 0 without maps.
+  [[nodiscard]] std::uint32_t digest() const noexcept { return digest_; }
+  /// Increases whenever `wants` may have another result.
+  [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
+  [[nodiscard]] time_point changed_at() const noexcept { return changed_at_; }
+  /// Whether another member has offered a map of this node.
+  [[nodiscard]] bool is_own_expected() const noexcept { return is_own_expected_; }
+  /// Returns the memory that the copies of other members' maps need.
+  [[nodiscard]] std::size_t weight() const noexcept { return weight_; }
+  void hash(detail::state_hash& into) const;
+
+private:
+  struct slot {
+    member_map shown;
+    map_stamp too_large{};      // the newest copy that did not fit
+    bool has_diverged = false;  // a delta had another checksum, so the whole map is needed
+  };
+  struct forgotten_map {
+    map_stamp last;
+    std::uint64_t revision = 0;
+  };
+
+  [[nodiscard]] std::size_t room_for(std::uint64_t owner, const config& settings) const noexcept;
+  void replace(std::uint64_t owner, shared_map map, const step_context& step);
+  [[nodiscard]] static bool describe(std::uint64_t owner, slot& at, const step_context& step);
+  void forget(std::uint64_t owner, const step_context& step);
+
+  std::map<std::uint64_t, slot> slots_;
+  std::map<std::uint64_t, forgotten_map> forgotten_;  // at most `members_max`
+  bucket_sums sums_{};
+  std::uint32_t digest_ = 0;
+  std::size_t weight_ = 0;
+  std::uint64_t revision_ = 0;
+  time_point changed_at_ = time_point::min();
+  bool is_own_expected_ = false;
+};
+
+}  // namespace artillery::membership

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <span>
+#include <system_error>
+#include <vector>
+
+#include "membership/maps/versioned_map.hpp"
+#include "membership/step_context.hpp"
+
+namespace artillery::membership {
+
+/// The writes of this node. With a file, a version is published only after it was saved (M4). One save runs at a time,
+/// and has all writes that waited.
+class own_map {
+public:
+  static constexpr std::size_t writes_waiting_max = 4'096;
+
+  void restore(versioned_map saved);
+  [[nodiscard]] std::error_code write(std::uint64_t call, std::span<const map_change> changes,
+                                      const step_context& step);
+  /// After an error, all writes that wait fail, since they build on each other.
+  void saved(std::error_code error);
+  /// Begins the next save, and follows the boot of this node.
+  void poll(const step_context& step);
+  /// Reports the writes that have ended. Call this after `stable()` was published, so that their callers can read it.
+  void report(const step_context& step);
+
+  /// Returns the newest version that others may see.
+  [[nodiscard]] const versioned_map& stable() const noexcept { return stable_; }
+  [[nodiscard]] bool is_saving() const noexcept { return !waiting_.empty(); }
+  void hash(detail::state_hash& into) const;
+
+private:
+  void follow_boot(const step_context& step);
+  void finish(std::size_t count, std::error_code error);
+
+  versioned_map stable_;
+  shared_map saving_;
+  versioned_map newest_;
+  std::deque<std::uint64_t> waiting_;
+  std::size_t calls_in_save_ = 0;
+  std::vector<finished_write> finished_;
+};
+
+}  // namespace artillery::membership

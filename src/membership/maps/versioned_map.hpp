@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <system_error>
+
+#include "membership/maps/entry_list.hpp"
+
+namespace artillery::membership {
+
+/// One member's map at one version, with the tombstones that older copies need (M1 to M3).
+class versioned_map {
+public:
+  versioned_map() = default;
+  /// Begins a generation.
+  versioned_map(std::uint64_t owner, std::uint64_t boot) noexcept : head_{owner, {boot, 0}, boot} {}
+
+  // --- at the owner ---
+  /// Applies all changes as one version, or none after an error. The last change of a key counts.
+  [[nodiscard]] std::error_code write(std::span<const map_change> changes);
+  /// Continues the generation in another process.
+  void restamp(std::uint64_t owner, std::uint64_t boot) noexcept {
+    head_.owner = owner;
+    head_.stamp.boot = boot;
+  }
+
+  // --- between copies ---
+  /// Returns what a copy with the head `theirs` lacks, unless that needs more than `size_max` bytes on the wire.
+  [[nodiscard]] std::optional<map_delta> delta_for(const map_head& theirs, std::size_t size_max = SIZE_MAX) const;
+  /// Whether the delta has all changes since this version.
+  [[nodiscard]] bool is_continued_by(const map_delta& delta) const noexcept;
+  /// Returns this map after a delta that continues it. Returns nothing if the result differs from the sender's copy, or
+  /// exceeds a limit.
+  [[nodiscard]] std::optional<versioned_map> after(const map_delta& delta) const;
+  /// Removes the older half of the tombstones if there are more than `count_max`.
+  void collect(std::size_t count_max);
+
+  [[nodiscard]] const map_head& head() const noexcept { return head_; }
+  [[nodiscard]] const entry_list& entries() const noexcept { return entries_; }
+  /// Returns the memory that it needs with its tombstones.
+  [[nodiscard]] std::size_t weight() const noexcept {
+    return entries_.live().weight() + entries_.tombstones().weight();
+  }
+
+private:
+  map_head head_;
+  std::uint64_t collected_ = 0;
+  entry_list entries_;
+};
+
+using shared_map = std::shared_ptr<const versioned_map>;
+
+}  // namespace artillery::membership

@@ -1,0 +1,102 @@
+#include "membership/wire/map_message.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "membership/wire/message.hpp"
+
+namespace artillery::membership {
+
+namespace {
+
+constexpr std::size_t map_head_size_min = 19;
+constexpr std::size_t map_entry_size_min = 4;
+
+void put_map_head(detail::writer& out, const map_head& head) {
+  out.put(head.owner).put(head.stamp.boot).put_varint(head.stamp.version);
+  out.put_varint(head.generation ^ head.stamp.boot).put_varint(head.weight);
+}
+
+map_head take_map_head(detail::reader& in) noexcept {
+  map_head head;
+  head.owner = in.take<std::uint64_t>();
+  head.stamp.boot = in.take<std::uint64_t>();
+  head.stamp.version = in.take_varint();
+  head.generation = in.take_varint() ^ head.stamp.boot;
+  head.weight = in.take_varint();
+  return head;
+}
+
+map_entry take_map_entry(detail::reader& in) {
+  map_entry entry;
+  entry.key = bytes::copy(in.take_sized(map_key_size_max));
+  entry.version = in.take_varint();
+  const std::uint64_t size = in.take_varint();
+  if (entry.key.empty() || size > map_value_size_max + 1) in.fail();
+  if (size > 0) entry.value = bytes::copy(in.take_raw(static_cast<std::size_t>(size - 1)));
+  return entry;
+}
+
+}  // namespace
+
+std::size_t encoded_size_max(const map_entry& entry) noexcept {
+  return map_entry_overhead_max + entry.key.size() + (entry.value ? entry.value->size() : 0);
+}
+
+std::size_t encoded_size_max(const map_delta& delta) noexcept {
+  std::size_t size = map_delta_overhead_max;
+  for (const map_entry& each : delta.entries) size += encoded_size_max(each);
+  return size;
+}
+
+void put_map_delta(detail::writer& out, const map_delta& delta) {
+  put_map_head(out, delta.head);
+  out.put_varint(delta.from).put_varint(delta.collected).put(delta.checksum).put_varint(delta.entries.size());
+  for (const map_entry& each : delta.entries) {
+    out.put_sized(each.key.view()).put_varint(each.version).put_varint(each.value ? each.value->size() + 1 : 0);
+    if (each.value) out.put_raw(each.value->view());
+  }
+}
+
+map_delta take_map_delta(detail::reader& in) {
+  map_delta delta{take_map_head(in)};
+  delta.from = in.take_varint();
+  delta.collected = in.take_varint();
+  delta.checksum = in.take<std::uint64_t>();
+  if (std::max(delta.from, delta.collected) > delta.head.stamp.version) in.fail();
+  const std::size_t count = in.take_count(map_keys_max + map_tombstones_limit, map_entry_size_min);
+  delta.entries.reserve(count);
+  while (delta.entries.size() < count && !in.failed()) {
+    map_entry next = take_map_entry(in);
+    const bool is_sorted = delta.entries.empty() || delta.entries.back().key < next.key;
+    if (!is_sorted || next.version <= delta.from || next.version > delta.head.stamp.version) in.fail();
+    delta.entries.push_back(std::move(next));
+  }
+  return delta;
+}
+
+void put_map_message(detail::writer& out, const map_message& message) {
+  out.put(message.sender).put(!message.sums.empty());
+  for (const std::uint32_t sum : message.sums) out.put(sum);
+  for (const auto* heads : {&message.offers, &message.requests}) {
+    out.put_varint(heads->size());
+    for (const map_head& each : *heads) put_map_head(out, each);
+  }
+  out.put_varint(message.deltas.size());
+  for (const map_delta& each : message.deltas) put_map_delta(out, each);
+}
+
+map_message take_map_message(detail::reader& in) {
+  map_message message{in.take<std::uint64_t>()};
+  message.sums.resize(in.take<bool>() ? view_bucket_count : 0);
+  for (std::uint32_t& sum : message.sums) sum = in.take<std::uint32_t>();
+  message.offers.resize(in.take_count(map_offers_max, map_head_size_min));
+  for (map_head& each : message.offers) each = take_map_head(in);
+  message.requests.resize(in.take_count(map_requests_max, map_head_size_min));
+  for (map_head& each : message.requests) each = take_map_head(in);
+  message.deltas.resize(in.take_count(map_requests_max, map_head_size_min));
+  for (map_delta& each : message.deltas) each = take_map_delta(in);
+  return message;
+}
+
+}  // namespace artillery::membership
