@@ -260,12 +260,17 @@ std::error_code core::forget(const node_id& id, time_point now, effects_type& ou
 }
 
 std::error_code core::broadcast(std::string topic, bytes payload, time_point now, effects_type& out) {
+  return broadcast_to({}, std::move(topic), std::move(payload), now, out);
+}
+
+std::error_code core::broadcast_to(tag_map tags, std::string topic, bytes payload, time_point now, effects_type& out) {
+  if (size_of(tags) > tags_size_max) return errc::too_large;
   const step_context step = make_step(now, out);
   gossip_.expire_recent(step);
   if (const auto error = may_publish(topic)) return error;
   if (payload.size() > broadcast_size_max(config_, topic)) return errc::too_large;
   if (!has_room(payload.size())) return errc::would_overflow;
-  publish_event(std::move(topic), std::move(payload), nullptr, step);
+  publish_event(std::move(topic), std::move(payload), group_filter(std::move(tags)), step);
   return {};
 }
 

@@ -75,6 +75,9 @@ public:
   /// chooses it.
   void send_from(const endpoint& at) { datagrams_.send_from(at); }
   std::error_code broadcast(std::string topic, bytes payload, time_point now, effects_type& out);
+  /// Broadcasts an event that only members with all of `tags` deliver. Without tags, this equals `broadcast`. Returns
+  /// `errc::too_large` also if the tags exceed `tags_size_max`. It is no error if no member has the tags.
+  std::error_code broadcast_to(tag_map tags, std::string topic, bytes payload, time_point now, effects_type& out);
   std::error_code set_tags(tag_map tags, time_point now, effects_type& out);
   /// Removes a member that failed or left from the lists of all members.
   std::error_code forget(const node_id& id, time_point now, effects_type& out);

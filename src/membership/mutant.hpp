@@ -56,6 +56,7 @@ enum class mutation : std::uint8_t {
   believes_any_beginning,    ///< start positions from any member count as firm, even from a new one
   answers_as_of_now,         ///< a new member starts at its partner's present event, not at the one when they met
   forgets_ended_processes,   ///< no member is asked for the last events of a process that has ended
+  ignores_groups,            ///< an event for a group is delivered to all members
   shortage_is_refusal,       ///< a stream that this machine could not open counts as refused by the peer
 };
 

@@ -59,6 +59,7 @@ void repeat_direct_query(open_query& what, datagram_channel& datagrams, const st
 }  // namespace
 
 bool is_asked(const question& by, short_name name, const tag_map& tags) {
+  if (by.is_group_filter()) return has_all(tags, by.tags) || mutant(mutation::ignores_groups);
   if (mutant(mutation::asks_everybody)) return true;
   const bool named = by.members.empty() || std::find(by.members.begin(), by.members.end(), name) != by.members.end();
   return named && has_all(tags, by.tags);

@@ -45,7 +45,7 @@ struct heard_query {
   std::optional<time_point> say_at;  ///< when to send the reply; none: its receipt has arrived
 };
 
-/// Returns true if the filter of a query selects the member with this name and these tags.
+/// Returns true if the filter of a query or event selects the member with this name and these tags.
 [[nodiscard]] bool is_asked(const question& by, short_name name, const tag_map& tags);
 
 /// Queries: this node's own, and those of other members that wait for the application's answer.

@@ -21,7 +21,9 @@ std::uint32_t digest_of_events(short_name origin, std::uint64_t boot, std::uint6
 }
 
 event event_of(const node_id& origin, const event_record& record) {
-  if (record.question == nullptr) return user_event{origin, record.topic, record.payload, record.lamport};
+  if (record.question == nullptr || record.question->is_group_filter()) {
+    return user_event{origin, record.topic, record.payload, record.lamport};
+  }
   return query{.origin = origin,
                .topic = record.topic,
                .payload = record.payload,

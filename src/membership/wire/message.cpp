@@ -345,6 +345,13 @@ std::string_view to_string(verdict what) noexcept {
   return "?";
 }
 
+std::shared_ptr<const question> group_filter(tag_map tags) {
+  if (tags.empty()) return nullptr;
+  // The timeout is not used, but decoders refuse 0.
+  return std::make_shared<const question>(
+      question{.timeout_ms = 1, .tags = std::move(tags), .members = {group_marker}});
+}
+
 std::size_t query_filter_size(const tag_map& tags, std::size_t members) noexcept {
   return size_of(tags) + members * sizeof(short_name);
 }

@@ -93,12 +93,19 @@ struct claim {
   std::string reason = {};                         ///< of a member that left: the reason that it gave; may be empty
 };
 
-/// Makes an event a query: how long answers are accepted, and which members are asked.
+/// Reserved name that marks an event for a group. To members before version 3, that is a query to another member.
+inline constexpr short_name group_marker{0x7075'6f72'672d'6f74};
+
+/// Makes an event a query: how long answers are accepted, and which members are asked. Or limits it to a group.
 struct question {
   std::uint32_t timeout_ms = 0;
   tag_map tags;
   std::vector<short_name> members;
+
+  [[nodiscard]] bool is_group_filter() const noexcept { return members.size() == 1 && members.front() == group_marker; }
 };
+/// Returns the question that limits an event to members with all of `tags`. Returns null if there are no tags.
+[[nodiscard]] std::shared_ptr<const question> group_filter(tag_map tags);
 
 /// A user event in transit. `previous` is the number of the origin's previous event on the same topic, or 0.
 struct event_record {
