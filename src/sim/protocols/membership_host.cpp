@@ -35,6 +35,7 @@ void membership_host::start(time_point now, network_effects& out) {
   sink effects{process_, now, out, observer_};
   core_.start(at_, now, effects);
   for (const endpoint& at : seeds_) core_.add_seed(at, now, effects);
+  tell_observer(now);
 }
 
 void membership_host::receive(const connection& from, const bytes& message, time_point now, network_effects& out) {
@@ -56,6 +57,13 @@ void membership_host::not_opened(const connection& which, time_point now, networ
   tell_observer(now);
 }
 
+void membership_host::transfer(const connection& which, artillery::transfer /*what*/, time_point now,
+                               network_effects& out) {
+  sink effects{process_, now, out, observer_};
+  core_.transfer(which, now, effects);
+  tell_observer(now);
+}
+
 void membership_host::expire(time_point now, network_effects& out) {
   sink effects{process_, now, out, observer_};
   core_.expire(now, effects);
@@ -74,6 +82,9 @@ void membership_host::tell_observer(time_point now) {
     if (const auto* call_end = std::get_if<membership::finished_call>(&one)) observer_.ended(process_, *call_end, now);
     if (const auto* progress = std::get_if<membership::query_news>(&one)) observer_.came(process_, *progress, now);
     if (const auto* path = std::get_if<membership::path_news>(&one)) observer_.path_changed(process_, *path);
+    if (const auto* map = std::get_if<membership::member_map>(&one)) observer_.map_changed(process_, *map, now);
+    if (const auto* write = std::get_if<membership::finished_write>(&one)) observer_.write_ended(process_, *write);
+    if (const auto* save = std::get_if<membership::map_to_save>(&one)) observer_.save_map(process_, save->map);
   }
   // A call alone may be enough: a node without other members has left at once.
   if (!told_gone_ && core_.has_left()) {

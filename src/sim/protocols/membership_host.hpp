@@ -23,6 +23,12 @@ public:
   virtual void came(std::size_t /*process*/, const membership::query_news& /*what*/, time_point /*now*/) {}
   /// A path was found blocked, or is open again.
   virtual void path_changed(std::size_t /*process*/, const membership::path_news& /*what*/) {}
+  /// A copy of a map has changed, or what is known about its owner.
+  virtual void map_changed(std::size_t /*process*/, const membership::member_map& /*map*/, time_point /*now*/) {}
+  /// A call of `core::write_map` has ended.
+  virtual void write_ended(std::size_t /*process*/, const membership::finished_write& /*what*/) {}
+  /// Only with `config::map_file`. The observer must call `core::map_saved` in a later input.
+  virtual void save_map(std::size_t /*process*/, const membership::shared_map& /*map*/) {}
   /// The node has left. Called once.
   virtual void gone(std::size_t /*process*/, time_point /*now*/) {}
   /// Called after every few inputs, to check what must hold at any time.
@@ -53,6 +59,7 @@ public:
   void receive(const connection& from, const bytes& message, time_point now, network_effects& out) override;
   void link(const connection& which, link_state state, time_point now, network_effects& out) override;
   void not_opened(const connection& which, time_point now, network_effects& out) override;
+  void transfer(const connection& which, artillery::transfer what, time_point now, network_effects& out) override;
   void expire(time_point now, network_effects& out) override;
   [[nodiscard]] std::optional<time_point> next_deadline() const override { return core_.next_deadline(); }
 
