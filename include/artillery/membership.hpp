@@ -2,6 +2,7 @@
 
 #include <asio/any_io_executor.hpp>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -14,6 +15,8 @@
 #include "artillery/detail/async.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/key_mismatch.hpp"
+#include "artillery/membership/owners.hpp"
+#include "artillery/membership/shared_state.hpp"
 #include "artillery/membership/subscription.hpp"
 #include "artillery/membership/types.hpp"
 #include "artillery/metrics.hpp"
@@ -48,8 +51,8 @@ public:
   /// Errors: asio::error::operation_aborted (the node was cancelled or destroyed); errc::invalid_configuration (the log
   /// gives the reason, as does `config::validate`); errc::already_running; errc::not_running (the node has run before);
   /// errc::invariant_broken; a system error if the node cannot listen on `config::bind`, such as
-  /// std::errc::address_in_use or std::errc::address_not_available. If no seed answers, the node continues to run and
-  /// tries the seeds again.
+  /// std::errc::address_in_use or std::errc::address_not_available; errc::newer_format or a system error if it cannot
+  /// read `config::map_file`. If no seed answers, the node continues to run and tries the seeds again.
   /// Cancellation: all types. The node stops permanently, without leaving the cluster.
   template <class Token>
   auto async_run(Token&& token) {
@@ -163,11 +166,18 @@ public:
   /// Lifetime: the topic is copied; the payload shares its memory with the caller.
   template <class Token>
   auto async_broadcast(std::string topic, bytes payload, Token&& token) {
+    return async_broadcast_to({}, std::move(topic), std::move(payload), std::forward<Token>(token));
+  }
+  /// Like `async_broadcast`, but only members that have all of `tags` receive the `user_event`. Other members may carry
+  /// it, so it is no secret. Tags above `tags_size_max` fail with errc::too_large.
+  /// In a coroutine, g++ 12 does not compile tags in braces here: pass a variable.
+  template <class Token>
+  auto async_broadcast_to(tag_map tags, std::string topic, bytes payload, Token&& token) {
     return detail::initiate<void(std::error_code)>(
         std::forward<Token>(token), executor_,
-        [state = state_, topic = std::move(topic),
+        [state = state_, tags = std::move(tags), topic = std::move(topic),
          payload = std::move(payload)](detail::completion<void(std::error_code)> done) mutable {
-          start_broadcast(state, std::move(topic), std::move(payload), std::move(done));
+          start_broadcast(state, std::move(tags), std::move(topic), std::move(payload), std::move(done));
         });
   }
 
@@ -275,6 +285,38 @@ public:
   /// receives nothing.
   [[nodiscard]] subscription subscribe(std::string topic);
 
+  /// Returns a handle to the maps of all members. It can be used before the node runs.
+  [[nodiscard]] membership::shared_state shared_state() const;
+
+  /// Returns the `count` owners of a key among the present members, including this node: see `owners_of`. The result is
+  /// shorter, or empty, if fewer members match. Each side of a split network has its own owners, and a node that has
+  /// not joined yet owns every key. Use a lock of replication if there must never be two.
+  template <std::convertible_to<const owner_options&> Options>
+  [[nodiscard]] std::vector<member> owners(std::string_view key, std::size_t count, const Options& options) const {
+    return find_owners(key, count, options);
+  }
+  /// Overload for default options, and for options that are written in braces.
+  [[nodiscard]] std::vector<member> owners(std::string_view key, std::size_t count = 1,
+                                           lent_owner_options options = {}) const {
+    return find_owners(key, count, options.copy());
+  }
+
+  /// Waits until `owners` may have other results. Pass 0 at first, and then the last revision. The revision rises when
+  /// the present members or their tags change, including this node. A suspicion does not change it.
+  /// Completes: with the current revision, as soon as the node runs and the revision differs from `seen`.
+  /// Signature: void(std::error_code, std::uint64_t revision).
+  /// Errors: the error of `async_run`, after the node has ended; asio::error::operation_aborted; errc::would_overflow
+  /// (1,024 calls are already waiting).
+  /// Cancellation: all types. No change is lost.
+  template <class Token>
+  auto async_owners_changed(std::uint64_t seen, Token&& token) {
+    return detail::initiate<void(std::error_code, std::uint64_t)>(
+        std::forward<Token>(token), executor_,
+        [state = state_, seen](detail::completion<void(std::error_code, std::uint64_t)> done) {
+          start_owners_changed(state, seen, std::move(done));
+        });
+  }
+
   /// Replaces this node's tags. The other members then report `updated`.
   /// Returns: errc::too_large if the tags are larger than `tags_size_max`; the tags are then unchanged. After this node
   /// has left, the call has no effect.
@@ -334,8 +376,11 @@ public:
 
 private:
   friend class subscription;
+  friend struct embedding;
   struct state;
 
+  [[nodiscard]] std::vector<member> find_owners(std::string_view key, std::size_t count,
+                                                const owner_options& options) const;
   static void start_run(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
   static void start_next_event(const std::shared_ptr<state>& self,
                                detail::completion<void(std::error_code, event)> done);
@@ -343,7 +388,7 @@ private:
   static void start_join(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
   static void start_leave(const std::shared_ptr<state>& self, std::string reason,
                           detail::completion<void(std::error_code)> done);
-  static void start_broadcast(const std::shared_ptr<state>& self, std::string topic, bytes payload,
+  static void start_broadcast(const std::shared_ptr<state>& self, tag_map tags, std::string topic, bytes payload,
                               detail::completion<void(std::error_code)> done);
   static void start_send(const std::shared_ptr<state>& self, const node_id& to, std::string topic, bytes payload,
                          const send_options& how, detail::completion<void(std::error_code)> done);
@@ -353,6 +398,8 @@ private:
                                 detail::completion<void(std::error_code, query_progress)> done);
   static void start_answer(const std::shared_ptr<state>& self, const node_id& asker, std::uint64_t number,
                            bytes payload, detail::completion<void(std::error_code)> done);
+  static void start_owners_changed(const std::shared_ptr<state>& self, std::uint64_t seen,
+                                   detail::completion<void(std::error_code, std::uint64_t)> done);
   static void start_forget(const std::shared_ptr<state>& self, const node_id& member,
                            detail::completion<void(std::error_code)> done);
 

@@ -2,6 +2,7 @@
 
 #include <asio/any_io_executor.hpp>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/detail/async.hpp"
+#include "artillery/membership.hpp"
 #include "artillery/metrics.hpp"
 #include "artillery/node/forward_hints.hpp"
 #include "artillery/node/forward_seeds.hpp"
@@ -33,6 +35,7 @@ class node_impl;
 using done_signature = void(std::error_code);
 using event_signature = void(std::error_code, node_event);
 using query_signature = void(std::error_code, std::uint64_t);
+using revision_signature = void(std::error_code, std::uint64_t);
 using progress_signature = void(std::error_code, membership::query_progress);
 using read_signature = void(std::error_code, replication::read_result);
 using write_signature = void(std::error_code, replication::write_result);
@@ -169,8 +172,14 @@ public:
   /// Cancellation: all types, until the event is queued.
   template <class Token>
   auto async_broadcast(std::string topic, bytes payload, Token&& token) {
-    return initiate<detail::done_signature, start_broadcast>(std::forward<Token>(token), std::move(topic),
-                                                             std::move(payload));
+    return async_broadcast_to({}, std::move(topic), std::move(payload), std::forward<Token>(token));
+  }
+  /// Like `async_broadcast`, but only members that have all of `tags` receive the event. See
+  /// `membership::cluster::async_broadcast_to`.
+  template <class Token>
+  auto async_broadcast_to(membership::tag_map tags, std::string topic, bytes payload, Token&& token) {
+    return initiate<detail::done_signature, start_broadcast>(std::forward<Token>(token), std::move(tags),
+                                                             std::move(topic), std::move(payload));
   }
 
   /// Sends a message to one other member, which receives the message at most once. `how.delivery` selects reliable
@@ -255,6 +264,33 @@ public:
   template <class Token>
   auto async_forget(const node_id& member, Token&& token) {
     return initiate<detail::done_signature, start_forget>(std::forward<Token>(token), member);
+  }
+
+  // --- shared state and owners: these need no chain ---
+
+  /// Returns a handle to the maps of all members. It can be used before the node runs. With `node_config::directory`,
+  /// this node's map survives a restart.
+  [[nodiscard]] membership::shared_state shared_state() const;
+
+  /// Returns the `count` owners of a key among the present members: see `membership::cluster::owners`. Each side of a
+  /// split network has its own owners. The result is empty if no member matches, or the configuration is invalid.
+  template <std::convertible_to<const membership::owner_options&> Options>
+  [[nodiscard]] std::vector<membership::member> owners(std::string_view key, std::size_t count,
+                                                       const Options& options) const {
+    return find_owners(key, count, options);
+  }
+  /// Overload for default options, and for options that are written in braces.
+  [[nodiscard]] std::vector<membership::member> owners(std::string_view key, std::size_t count = 1,
+                                                       membership::lent_owner_options options = {}) const {
+    return find_owners(key, count, options.copy());
+  }
+
+  /// Waits until `owners` may have other results. Pass 0 at first, and then the last revision.
+  /// Completion, errors and cancellation are as described for `membership::cluster::async_owners_changed`.
+  /// Signature: void(std::error_code, std::uint64_t revision).
+  template <class Token>
+  auto async_owners_changed(std::uint64_t seen, Token&& token) {
+    return initiate<detail::revision_signature, start_owners_changed>(std::forward<Token>(token), seen);
   }
 
   // --- data ---
@@ -529,12 +565,14 @@ private:
         });
   }
   [[nodiscard]] const executor_type& user_executor() const noexcept;
+  [[nodiscard]] std::vector<membership::member> find_owners(std::string_view key, std::size_t count,
+                                                            const membership::owner_options& options) const;
 
   static void start_run(detail::node_impl& impl, completion<detail::done_signature> done);
   static void start_next_event(detail::node_impl& impl, completion<detail::event_signature> done);
   static void start_leave(detail::node_impl& impl, std::string reason, const leave_options& how,
                           completion<detail::done_signature> done);
-  static void start_broadcast(detail::node_impl& impl, std::string topic, bytes payload,
+  static void start_broadcast(detail::node_impl& impl, membership::tag_map tags, std::string topic, bytes payload,
                               completion<detail::done_signature> done);
   static void start_send(detail::node_impl& impl, const node_id& to, std::string topic, bytes payload,
                          const membership::send_options& how, completion<detail::done_signature> done);
@@ -545,6 +583,8 @@ private:
   static void start_answer(detail::node_impl& impl, const membership::lent_query& asked, bytes payload,
                            completion<detail::done_signature> done);
   static void start_forget(detail::node_impl& impl, const node_id& member, completion<detail::done_signature> done);
+  static void start_owners_changed(detail::node_impl& impl, std::uint64_t seen,
+                                   completion<detail::revision_signature> done);
   static void start_read(detail::node_impl& impl, bytes key, replication::consistency level, call_options options,
                          completion<detail::read_signature> done);
   static void start_write(detail::node_impl& impl, replication::write what, call_options options,

@@ -95,6 +95,8 @@ membership::config membership_config_of(const node_config& node) {
   config.advertise_interface = node.advertise_interface;
   if (!node.directory.empty()) config.snapshot = node.directory + "/members";
   config.snapshot_after_leave = true;
+  if (!node.directory.empty()) config.map_file = node.directory + "/map";
+  config.maps_bytes_max = node.maps_bytes_max;
   config.event_queue_max = node.events_max;
   config.event_queue_bytes_max = node.events_bytes_max;
   config.log = node.log;

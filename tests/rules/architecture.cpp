@@ -146,11 +146,11 @@ bool is_class_header(std::string_view path) {
       path, {"include/artillery/asio_endpoint.hpp", "include/artillery/discovery.hpp",
              "include/artillery/discovery/provider.hpp", "include/artillery/discovery/periodic_provider.hpp",
              "include/artillery/membership.hpp", "include/artillery/membership/subscription.hpp",
-             "include/artillery/replication.hpp", "include/artillery/replication/client_session.hpp",
-             "include/artillery/replication/large_values.hpp", "include/artillery/replication/object_operations.hpp",
-             "include/artillery/replication/watch.hpp", "include/artillery/replication/quorum_authority.hpp",
-             "include/artillery/replication/replicated_log.hpp", "include/artillery/node.hpp",
-             "include/artillery/sim/driver.hpp"});
+             "include/artillery/membership/shared_state.hpp", "include/artillery/replication.hpp",
+             "include/artillery/replication/client_session.hpp", "include/artillery/replication/large_values.hpp",
+             "include/artillery/replication/object_operations.hpp", "include/artillery/replication/watch.hpp",
+             "include/artillery/replication/quorum_authority.hpp", "include/artillery/replication/replicated_log.hpp",
+             "include/artillery/node.hpp", "include/artillery/sim/driver.hpp"});
 }
 
 bool may_include_asio(std::string_view path) {

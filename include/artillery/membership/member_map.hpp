@@ -64,4 +64,11 @@ struct member_map {
   [[nodiscard]] std::vector<map_change> changes_since(const member_map& earlier, std::string_view prefix = {}) const;
 };
 
+/// What a `map_subscription` reports about one owner.
+struct map_update {
+  member_map map{};  ///< the whole map after the changes, also outside the prefix
+  /// Differences to the last update of this owner, within the prefix and sorted by key. It may be empty.
+  std::vector<map_change> changes{};
+};
+
 }  // namespace artillery::membership

@@ -23,6 +23,15 @@ struct owner_options {
   std::string zone_tag = "zone";
 };
 
+/// Version of `owner_options` for calls in which the options are written in braces.
+struct lent_owner_options {
+  detail::lent<tag_map> tags{};
+  std::string_view weight_tag = "weight";
+  std::string_view zone_tag = "zone";
+
+  [[nodiscard]] owner_options copy() const { return {tags.copy(), std::string{weight_tag}, std::string{zone_tag}}; }
+};
+
 /// Returns the first `count` owners of `key` among the alive and suspect `members`, by weighted rendezvous hashing.
 /// Returns fewer if fewer members match, and none if none matches. A larger `count` only appends owners.
 ///
@@ -30,7 +39,13 @@ struct owner_options {
 /// it. Nodes with different lists may get different owners, so ownership does not replace a lock.
 ///
 /// The time is proportional to the number of members times the number of owners.
-[[nodiscard]] std::vector<member> owners_of(std::span<const member> members, std::string_view key,
-                                            std::size_t count = 1, const owner_options& options = {});
+[[nodiscard]] std::vector<member> owners_of(std::span<const member> members, std::string_view key, std::size_t count,
+                                            const owner_options& options);
+/// Overload with default options. In a `co_await` expression, g++ 12 destroys options twice if they are a default
+/// argument or written in braces: pass a variable there.
+[[nodiscard]] inline std::vector<member> owners_of(std::span<const member> members, std::string_view key,
+                                                   std::size_t count = 1) {
+  return owners_of(members, key, count, {});
+}
 
 }  // namespace artillery::membership

@@ -90,8 +90,8 @@ struct node_config {
   membership::tag_map tags;
 
   // --- addresses and storage ---
-  /// Directory for the data that must survive a restart: the chain's objects, the node's id, its vote on which nodes
-  /// form the chain, and the addresses of other nodes, through which it joins them again. Each node needs its own
+  /// Directory for the data that must survive a restart: the chain's objects, the node's id, its map, its vote on which
+  /// nodes form the chain, and the addresses of other nodes, through which it joins them again. Each node needs its own
   /// directory. The directory is created if it does not exist. If the path is empty (default), the node uses a
   /// temporary directory, which is deleted with the node.
   ///
@@ -214,6 +214,9 @@ struct node_config {
   /// Lowest beat, at most one hour: see `replication::replica_config::beat_min`. Set it alike at all nodes. With 0
   /// (default), it is 50 ms, or 300 ms with the preset `wan`.
   duration beat_min{};
+
+  /// Memory for the maps of other members, in bytes (default: 256 MiB): see `membership::config::maps_bytes_max`.
+  std::size_t maps_bytes_max = std::size_t{256} << 20U;
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.

@@ -68,7 +68,7 @@ void cluster::start_leave(const std::shared_ptr<state>& self, std::string reason
   });
 }
 
-void cluster::start_broadcast(const std::shared_ptr<state>& self, std::string topic, bytes payload,
+void cluster::start_broadcast(const std::shared_ptr<state>& self, tag_map /*tags*/, std::string topic, bytes payload,
                               detail::completion<void(std::error_code)> done) {
   const auto number = self->sending.reserve();
   detail::on_cancel(done.slot(), self, [number](state& of) { of.cancel_broadcast(number); });

@@ -155,10 +155,11 @@ void node::start_leave(detail::node_impl& impl, std::string reason, const leave_
 
 // --- messages between members ---
 
-void node::start_broadcast(detail::node_impl& impl, std::string topic, bytes payload,
+void node::start_broadcast(detail::node_impl& impl, membership::tag_map tags, std::string topic, bytes payload,
                            completion<detail::done_signature> done) {
   if (const auto error = objection_to_topic(impl, topic)) return done(error);
-  impl.modules().cluster->async_broadcast(std::move(topic), std::move(payload), forwarding(std::move(done)));
+  impl.modules().cluster->async_broadcast_to(std::move(tags), std::move(topic), std::move(payload),
+                                             forwarding(std::move(done)));
 }
 
 void node::start_send(detail::node_impl& impl, const node_id& to, std::string topic, bytes payload,
