@@ -380,7 +380,7 @@ public:
   [[nodiscard]] replication::local_read try_read(std::string_view key) const;
 
   /// Call this before a direct read of the engine in `node_config::objects`: see
-  /// `replication::replica::async_engine_barrier`. At a spare node, it ends with `errc::timed_out`.
+  /// `replication::replica::async_engine_barrier`. At a spare node, it ends with `errc::not_serving`.
   /// Signature: void(std::error_code).
   template <class Token>
   auto async_engine_barrier(Token&& token) {

@@ -174,7 +174,7 @@ public:
   /// Under a lease, it sends no message while no write is in flight.
   /// Signature: void(std::error_code).
   /// Errors: `errc::timed_out`, `errc::invalid_configuration` (the store has no engine), `errc::invalid_argument` (the
-  /// timeout is not above 0), `errc::would_overflow`, `errc::not_running`.
+  /// timeout is not above 0), `errc::not_serving` (this is a spare), `errc::would_overflow`, `errc::not_running`.
   /// Cancellation: all types.
   template <class Token>
   auto async_engine_barrier(Token&& token) {

@@ -823,6 +823,7 @@ void core::change(request_id request, const view_change& what, std::optional<tim
   const replica_step step = make_step(given);
   if (!reconfiguration_.request(request, what, deadline, restart_.objection(ledger_, step), step)) return;
   if (what.what == view_change::kind::restart) {
+    attached_.check_restart(ledger_, step);
     restart_.ask_all_again();
     links_.to_tail().hurry(step.now);
   }

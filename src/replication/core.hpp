@@ -155,10 +155,10 @@ public:
   /// Cancels a change: no answer follows, but the change may still happen.
   void forget_change(request_id request) { reconfiguration_.cancel(request); }
 
-  /// Reports whether this node runs a `replicated_log`, and its `log_core::stored_position`. A flush must follow if
-  /// `is_attached` changes. model/log_window.hpp has the log's write and query.
-  void set_log(bool is_attached, const std::optional<machines::position>& reached) noexcept {
-    attached_.set(is_attached, reached);
+  /// Reports whether this node runs a `replicated_log`, and its `log_core::stored_position` and `has_entries`. A flush
+  /// must follow if `is_attached` changes. model/log_window.hpp has the log's write and query.
+  void set_log(bool is_attached, const std::optional<machines::position>& reached, bool has_entries = false) noexcept {
+    attached_.set(is_attached, reached, has_entries);
   }
   /// Calls the log of the node whose replica listens at `to`. `call_ended(request, …)` follows once, now or later.
   /// Calls that are open together have no order. Errors:

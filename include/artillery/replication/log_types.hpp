@@ -55,7 +55,7 @@ enum class machine_state : std::uint8_t {
   catching_up,  ///< it starts, or lacks older entries or a snapshot
   complete,     ///< it counts as a copy
   stalled,      ///< its machine or its disk makes no progress
-  failed        ///< its machine has thrown, and needs a snapshot
+  failed        ///< its machine has thrown and needs a snapshot, or differs from those of most replicas
 };
 
 struct machine_status {

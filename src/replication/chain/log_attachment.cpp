@@ -7,11 +7,21 @@ namespace artillery::replication {
 std::optional<machine_state> log_attachment::state(const ledger& data) const noexcept {
   const std::optional<machines::window_bounds>& window = data.log_window();
   // A spare node follows the log without the window.
-  if (!window)
-    return is_attached_ && stored_ && stored_->index > 0 ? std::optional{machine_state::complete} : std::nullopt;
+  if (!window) {
+    if (!is_attached_ || !has_entries_) return std::nullopt;
+    return stored_ ? machine_state::complete : machine_state::catching_up;
+  }
   if (!is_attached_) return machine_state::absent;
   const bool is_of_log = stored_ && (stored_->log == 0 || stored_->log == window->last.log);
   return is_of_log && stored_->index + 1 >= window->first ? machine_state::complete : machine_state::catching_up;
+}
+
+/// A restart accepts the loss of data, as `force_options::older_copy` does. A refusal would leave no way to continue.
+void log_attachment::check_restart(const ledger& data, const replica_step& step) const {
+  if (state(data).value_or(machine_state::complete) == machine_state::complete) return;
+  step.out.warn(
+      "a restart of the chain was requested at this node, which has no complete copy of the replicated log. Its older "
+      "entries may be lost. Keep the directories and the machines' data of the other nodes, or restore a backup");
 }
 
 void log_attachment::poll(const ledger& data, const replica_step& step) {
@@ -28,7 +38,7 @@ void log_attachment::poll(const ledger& data, const replica_step& step) {
 }
 
 void log_attachment::hash(detail::state_hash& into, time_point now) const {
-  into.add(is_attached_).add(has_warned_).add(warns_at_, now).add(stored_.has_value());
+  into.add(is_attached_).add(has_entries_).add(has_warned_).add(warns_at_, now).add(stored_.has_value());
   if (stored_) into.add(stored_->log).add(stored_->index);
 }
 

@@ -856,6 +856,9 @@ void replica_driver::read_for_barriers(const step_context& at) {
 
 void replica_driver::pass_barriers(time_point now) {
   if (barriers_.size() == 0) return;
+  for (const auto& [number, error] :
+       barriers_.take_refused(core_.in_force(), core_.self().node, config_.replicas_wanted))
+    barrier_calls_.take(number)(error);
   engine_queue* const queue = core_.serving().epoch == 0 ? nullptr : engine_.queue();
   const version newest = core_.committed();
   const auto in_engine = queue == nullptr ? std::nullopt : queue->reached(newest.seq);

@@ -11,6 +11,8 @@ namespace artillery::replication::machines {
 
 namespace {
 
+constexpr const char* older_release_advice = "a replica runs a release without a replicated log: upgrade it";
+
 log_ending lost_position(const position& own, const position& last) {
   std::string found = "this node has entries up to " + std::to_string(own.index) + ", but ";
   if (own.log != 0 && own.log != last.log) {
@@ -84,7 +86,13 @@ void log_core::stop(const log_context& given) {
 
 // --- the chain and the other nodes ---
 
+void log_core::set_chain(chain_facts facts) {
+  if (facts.epoch != chain_.epoch) older_release_.clear();
+  chain_ = std::move(facts);
+}
+
 void log_core::committed(const window_bounds& bounds, const std::optional<batch>& appended, const log_context& given) {
+  older_release_.clear();
   follower_.note(bounds);
   if (follower_.checked_in() != 0) check_kind(bounds);
   if (appended) take(*appended, make_step(given));
@@ -96,7 +104,12 @@ void log_core::appended(ticket which, const append_outcome& outcome, const log_c
     return;
   }
   if (outcome.error == errc::disk_full) is_chain_full_ = true;
-  if (!outcome.error) follower_.note_trim(submissions_.trims_before(which));
+  if (outcome.error == errc::unsupported_version)
+    older_release_ = outcome.problem.empty() ? older_release_advice : outcome.problem;
+  if (!outcome.error) {
+    older_release_.clear();
+    follower_.note_trim(submissions_.trims_before(which));
+  }
   submissions_.appended(which, outcome, make_step(given));
   follower_.hint(submissions_.newest());
 }
@@ -106,7 +119,8 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   const position asked = follower_.answered(which, error, page, step);
   barriers_.answered(which, error ? std::nullopt : std::optional{page.bounds.last.index}, step.now);
   if (error == errc::unsupported_version) {
-    submissions_.refuse(error, "a replica runs a release without a replicated log: upgrade it", step);
+    older_release_ = older_release_advice;
+    submissions_.refuse(error, older_release_, step);
     barriers_.fail(error, step);
   }
   if (error) return;
@@ -199,8 +213,7 @@ void log_core::flush(const log_context& given) {
   log_.flush(applied(), step);
   serve_calls(own, step);
   if (backup_.is_asked()) {
-    const bool may_wait =
-        own.state == machine_state::complete && compaction_.problem().empty() && !peers_.is_outvoted();
+    const bool may_wait = own.state == machine_state::complete && compaction_.problem().empty();
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
   }
   peers_.flush(own, step);
@@ -321,10 +334,10 @@ bool log_core::has_machine_without_files() const noexcept {
   return setup_.has_directory && applier_.applied() > 0 && log_.stored().journal_bytes == 0 && !log_.stored().snapshot;
 }
 
-/// No writer waits for the machine of a spare. A replica must go on, since the window waits for its journal.
+/// No writer waits for a spare or an outvoted machine. Others must go on, since the window waits for their journals.
 bool log_core::is_far_ahead_of_machine() const noexcept {
   const stored_state& stored = log_.stored();
-  return !peers_.is_at_replica() && applier_.works() && applied() < stored.last.index &&
+  return (!peers_.is_at_replica() || peers_.is_outvoted()) && applier_.works() && applied() < stored.last.index &&
          stored.journal_bytes > setup_.journal_bytes_max(stored.snapshot.value_or(snapshot_info{}).size);
 }
 
@@ -355,7 +368,7 @@ std::optional<position> log_core::applied_position() const noexcept {
 }
 
 std::optional<position> log_core::stored_position() const noexcept {
-  if (!works() || applier_.is_stalled() || has_lost_start()) return std::nullopt;
+  if (!works() || applier_.is_stalled() || has_lost_start() || peers_.is_outvoted()) return std::nullopt;
   const std::uint64_t base = setup_.has_machine ? compaction::base(applier_, log_, setup_) : log_.stored().synced;
   if (base + 1 < log_.stored().first && !mutant(log_mutation::trims_behind_applied)) return std::nullopt;
   const std::uint64_t synced = mutant(log_mutation::window_ignores_sync) ? log_.end().index : log_.stored().synced;
@@ -364,7 +377,6 @@ std::optional<position> log_core::stored_position() const noexcept {
 }
 
 std::optional<stored_state> log_core::held_files() const {
-  if (peers_.is_outvoted()) return std::nullopt;
   if (!holds_files_ || state() != machine_state::complete || !log_.is_settled() || applier_.uses_snapshot(log_))
     return std::nullopt;
   if (setup_.has_machine && applied() > 0 && !log_.usable_snapshot()) return std::nullopt;
@@ -372,7 +384,7 @@ std::optional<stored_state> log_core::held_files() const {
 }
 
 machine_state log_core::state() const noexcept {
-  if (applier_.has_failed() || ending_) return machine_state::failed;
+  if (applier_.has_failed() || ending_ || peers_.is_outvoted()) return machine_state::failed;
   if (applier_.is_stalled() || !log_.problem().empty()) return machine_state::stalled;
   const bool is_complete = follower_.checked_in() != 0 && stored_position();
   return is_complete ? machine_state::complete : machine_state::catching_up;
@@ -381,7 +393,7 @@ machine_state log_core::state() const noexcept {
 const std::string& log_core::problem() const noexcept {
   if (ending_) return ending_->problem;
   if (!applier_.has_failed() && !repair_.problem().empty()) return repair_.problem();
-  for (const std::string* each : {&applier_.problem(), &log_.problem(), &peers_.problem()}) {
+  for (const std::string* each : {&applier_.problem(), &log_.problem(), &peers_.problem(), &older_release_}) {
     if (!each->empty()) return *each;
   }
   return compaction_.problem();

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <system_error>
-#include <utility>
 
 #include "replication/machines/applier.hpp"
 #include "replication/machines/backup_source.hpp"
@@ -48,7 +47,7 @@ public:
 
   // --- the chain ---
 
-  void set_chain(chain_facts facts) { chain_ = std::move(facts); }
+  void set_chain(chain_facts facts);
   /// This node's replica has committed an append. It may skip any.
   void committed(const window_bounds& bounds, const std::optional<batch>& appended, const log_context& given);
   void appended(ticket which, const append_outcome& outcome, const log_context& given);
@@ -85,6 +84,8 @@ public:
   /// Returns the position up to which this node needs no other one. Nothing if its machine does not work, or lags
   /// behind the window.
   [[nodiscard]] std::optional<position> stored_position() const noexcept;
+  /// Whether the files or the machine have any entry. This node may then have the only copy, even if it is incomplete.
+  [[nodiscard]] bool has_entries() const noexcept { return own_position().index > 0; }
   [[nodiscard]] log_status status() const;
 
 private:
@@ -120,7 +121,8 @@ private:
   bool is_chain_full_ = false;  // an append was just refused for that reason
   ticket shrinking_ = 0;
   std::optional<log_ending> ending_;
-  std::string reported_;  // the last problem
+  std::string older_release_;  // why the chain refuses the log; kept until the next view or append
+  std::string reported_;       // the last problem
 
   local_log log_;
   follower follower_;

@@ -98,9 +98,9 @@ void peer_reports::compare_digests(const machine_report& other, const machine_re
       diverged_at_ = mine.index;
       diverged_from_ = other.self.id.node;
       problem_ = "after entry " + std::to_string(mine.index) +
-                 ", the state of this machine differs from that of most replicas, so it supplies no snapshot. Check "
-                 "the disk, and make apply deterministic. Then start this node with an empty machine, and without its "
-                 "folder 'machine'";
+                 ", the state of this machine differs from that of most replicas, so it does not count as a copy. "
+                 "Check the disk, and make apply deterministic. Then start this node with an empty machine, and "
+                 "without its folder 'machine'";
     }
     if (theirs->value == mine.value || diverged_at_ != 0) continue;
     diverged_at_ = mine.index;

@@ -28,6 +28,7 @@ void submissions::submit(ticket request, bytes entry, std::optional<time_point> 
 }
 
 void submissions::trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step) {
+  if (trims_.size() >= step.setup.config.waiting_max) return step.out.trimmed(request, errc::would_overflow);
   what.origin.number = step.next_ticket();
   const ticket which = trims_.emplace(what.origin.number, open_trim{request, what.kept_from}).first->first;
   step.out.append(which, std::move(what), deadline);

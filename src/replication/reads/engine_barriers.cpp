@@ -44,6 +44,16 @@ engine_barriers::outcomes engine_barriers::take_ended(std::optional<std::uint64_
   return ended;
 }
 
+engine_barriers::outcomes engine_barriers::take_refused(const view& chain, const node_id& self, std::size_t wanted) {
+  const auto is_own = [&](const member& each) { return each.id.node == self; };
+  if (chain.replicas.size() < wanted || std::ranges::any_of(chain.replicas, is_own) ||
+      std::ranges::any_of(chain.learners, is_own))
+    return {};
+  outcomes ended;
+  for (const call& each : std::exchange(calls_, {})) ended.emplace_back(each.request, errc::not_serving);
+  return ended;
+}
+
 std::optional<time_point> engine_barriers::next_deadline() const noexcept {
   std::optional<time_point> next;
   for (const call& each : calls_) next = earlier_of(next, each.deadline, reads_at_);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
+#include "artillery/replication/view.hpp"
 #include "replication/core_effects.hpp"
 
 namespace artillery::replication {
@@ -32,6 +33,8 @@ public:
   [[nodiscard]] bool needs_batch(std::uint64_t committed) const noexcept;
   /// Removes and returns the calls that have passed or timed out. `in_engine`: see `engine_queue::reached`.
   [[nodiscard]] outcomes take_ended(std::optional<std::uint64_t> in_engine, time_point now);
+  /// Removes and returns all calls if this node is a spare: the chain has its `wanted` length without it.
+  [[nodiscard]] outcomes take_refused(const view& chain, const node_id& self, std::size_t wanted);
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
 
 private:

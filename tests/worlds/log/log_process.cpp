@@ -55,7 +55,7 @@ void log_process::flush() {
   core_.flush({world_.now(), *this});
   has_stopped_ = core_.ending().has_value();
   if (has_stopped_) core_.stop({world_.now(), *this});
-  if (has_stopped_ || stored_ != core_.stored_position()) tell_replica();
+  if (has_stopped_ || stored_ != core_.stored_position() || has_entries_ != core_.has_entries()) tell_replica();
   const auto deadline = core_.next_deadline();
   ARTILLERY_INVARIANT(!deadline || *deadline > world_.now());
   if (!deadline || (timer_ && *timer_ <= *deadline)) return;
@@ -89,8 +89,9 @@ bool log_process::follow_view() {
 
 void log_process::tell_replica() {
   stored_ = core_.stored_position();
+  has_entries_ = core_.has_entries();
   node_.modules().with_replica(
-      [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, stored_); });
+      [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, stored_, has_entries_); });
 }
 
 // --- the user's calls ---

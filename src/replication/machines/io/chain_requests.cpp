@@ -107,14 +107,19 @@ void chain_requests::follow_with_client(const std::shared_ptr<replica_driver>& o
   through_ = driver;
 }
 
-void chain_requests::set_stored(const std::optional<position>& reached) {
-  if (std::exchange(stored_, reached) != reached && is_attached_) notify_replica();
+void chain_requests::set_stored(const std::optional<position>& reached, bool has_entries) {
+  if (stored_ == reached && has_entries_ == has_entries) return;
+  stored_ = reached;
+  has_entries_ = has_entries;
+  if (is_attached_) notify_replica();
 }
 
 void chain_requests::notify_replica() {
   const auto own = own_.lock();
   if (own == nullptr) return;
-  own->post_step([runs = is_attached_, reached = stored_](core& c, const step_context&) { c.set_log(runs, reached); });
+  own->post_step([runs = is_attached_, reached = stored_, has_entries = has_entries_](core& c, const step_context&) {
+    c.set_log(runs, reached, has_entries);
+  });
 }
 
 void chain_requests::append(ticket which, log_append what, std::optional<time_point> deadline) {
