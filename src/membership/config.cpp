@@ -1,4 +1,5 @@
 #include "artillery/membership/types.hpp"
+#include "membership/wire/map_message.hpp"
 
 namespace artillery::membership {
 
