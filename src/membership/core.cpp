@@ -264,11 +264,10 @@ std::error_code core::broadcast(std::string topic, bytes payload, time_point now
 }
 
 std::error_code core::broadcast_to(tag_map tags, std::string topic, bytes payload, time_point now, effects_type& out) {
-  if (size_of(tags) > tags_size_max) return errc::too_large;
   const step_context step = make_step(now, out);
   gossip_.expire_recent(step);
   if (const auto error = may_publish(topic)) return error;
-  if (payload.size() > broadcast_size_max(config_, topic)) return errc::too_large;
+  if (!fits_broadcast(tags, topic, payload.size(), step)) return errc::too_large;
   if (!has_room(payload.size())) return errc::would_overflow;
   publish_event(std::move(topic), std::move(payload), group_filter(std::move(tags)), step);
   return {};

@@ -76,7 +76,7 @@ public:
   void send_from(const endpoint& at) { datagrams_.send_from(at); }
   std::error_code broadcast(std::string topic, bytes payload, time_point now, effects_type& out);
   /// Broadcasts an event that only members with all of `tags` deliver. Without tags, this equals `broadcast`. Returns
-  /// `errc::too_large` also if the tags exceed `tags_size_max`. It is no error if no member has the tags.
+  /// `errc::too_large` unless `fits_broadcast`. It is no error if no member has the tags.
   std::error_code broadcast_to(tag_map tags, std::string topic, bytes payload, time_point now, effects_type& out);
   std::error_code set_tags(tag_map tags, time_point now, effects_type& out);
   /// Removes a member that failed or left from the lists of all members.

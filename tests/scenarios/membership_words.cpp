@@ -167,6 +167,18 @@ described membership_words::body_text(const wrapped& m) const {
   return inside.error ? unreadable : described{"wrapped", "wrapped " + describe_body(inside.value.body).text};
 }
 
+described membership_words::body_text(const map_message& m) const {
+  const auto head_text = [this](const map_head& head) {
+    return "version " + std::to_string(head.stamp.version) + " of " + name_of(short_name{head.owner});
+  };
+  std::string text = m.sums.empty() ? "maps" : "maps, sums";
+  for (const map_head& each : m.offers) text += ", offer of " + head_text(each);
+  for (const map_head& each : m.requests) text += ", request above " + head_text(each);
+  for (const map_delta& each : m.deltas)
+    text += ", delta from " + std::to_string(each.from) + " to " + head_text(each.head);
+  return {"maps", text};
+}
+
 described membership_words::describe_body(const message_body& body) const {
   return std::visit([this](const auto& m) { return body_text(m); }, body);
 }

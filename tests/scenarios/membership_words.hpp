@@ -51,6 +51,7 @@ private:
   [[nodiscard]] described body_text(const membership::event_request& m) const;
   [[nodiscard]] described body_text(const membership::event_reply& m) const;
   [[nodiscard]] described body_text(const membership::wrapped& m) const;
+  [[nodiscard]] described body_text(const membership::map_message& m) const;
   [[nodiscard]] std::string list_of(const membership::view_summary& what) const;
   [[nodiscard]] std::string list_of(const membership::event_summary& what) const;
   [[nodiscard]] std::string list_of(const membership::push_pull& what) const;

@@ -77,7 +77,7 @@ TEST_CASE("each check of the membership simulation detects its mutant", "[member
       trial{mutation::receipts_unseen, "nobody was given it"},
       trial{mutation::no_message_retry, "did not arrive in time"},
       trial{mutation::answers_counted_twice, "was answered twice"},
-      trial{mutation::asks_everybody, "who was not asked"},
+      trial{mutation::asks_everybody, "who was not asked"}, trial{mutation::ignores_groups, "for another group", none},
       trial{mutation::notices_suffice, "did not get the large event"},
       // messages that it sends
       trial{mutation::unbounded_datagrams, "sent a datagram of"}, trial{mutation::pushes_unspaced, "in a second"},

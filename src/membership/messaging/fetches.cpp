@@ -39,6 +39,20 @@ std::size_t broadcast_size_max(const config& settings, std::string_view topic) n
   return std::max(settings.event_size_max, payload_size_max(settings, topic));
 }
 
+bool fits_broadcast(const tag_map& group, std::string_view topic, std::size_t payload_size,
+                    const step_context& step) noexcept {
+  if (group.empty()) return payload_size <= broadcast_size_max(step.settings, topic);
+  // The filter counts as payload, since the limit of a frame has no room for it.
+  const std::size_t size = payload_size + question_overhead_max + query_filter_size(group, 1);
+  if (size_of(group) > tags_size_max || size > broadcast_size_max(step.settings, topic)) return false;
+  // Version 1 writes no notice for an event with a question. It would try to send the whole event without end.
+  return size <= payload_size_max(step.settings, topic) ||
+         std::none_of(step.members.begin(), step.members.end(), [](const member_row& row) {
+           return row.is_listed() && row.standing.state != member_state::left &&
+                  row.facts->version_newest < messages_version_with_wrapped;
+         });
+}
+
 fetch* fetches::want(const node_id& origin, std::uint64_t boot, std::uint64_t number) {
   for (fetch& f : all_) {
     if (f.origin == origin && f.boot == boot && f.number == number) return &f;

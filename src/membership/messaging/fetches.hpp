@@ -40,6 +40,9 @@ struct fetch {
 
 /// Returns the size of the largest payload of an event, whether it is gossiped or fetched.
 [[nodiscard]] std::size_t broadcast_size_max(const config& settings, std::string_view topic) noexcept;
+/// True if all members can receive and pass on such an event. `group` is empty if the event is for all members.
+[[nodiscard]] bool fits_broadcast(const tag_map& group, std::string_view topic, std::size_t payload_size,
+                                  const step_context& step) noexcept;
 
 /// Events that are too large for a datagram: a notice announces them, and its receivers fetch them over a stream.
 class fetches {

@@ -225,6 +225,9 @@ void membership_checkers::check_event_order(std::size_t process, const membershi
   if (processes_[from].id != event.origin) {
     return violate(now, process_name(process) + " was given an event under another's name");
   }
+  if (!is_in_group(process, from, number_of_all)) {
+    violate(now, process_name(process) + " was given an event for another group");
+  }
   account& a = processes_[process].events[from];
   auto& seen = a.by_topic[event.topic];
   if (!seen.empty() && seen.back() >= number) {
@@ -241,6 +244,12 @@ void membership_checkers::check_event_order(std::size_t process, const membershi
     violate(now, process_name(process) + " was given event " + std::to_string(number_of_all) + " of " +
                      process_name(from) + " twice");
   }
+}
+
+bool membership_checkers::is_in_group(std::size_t process, std::size_t origin, std::uint64_t number_of_all) const {
+  const auto& groups = processes_[origin].groups;
+  const auto found = groups.find(number_of_all);
+  return found == groups.end() || std::ranges::includes(processes_[process].settings.tags, found->second);
 }
 
 /// Events in a gap were neither delivered nor in an earlier gap.
@@ -293,7 +302,7 @@ std::string membership_checkers::unaccounted(std::size_t process, std::size_t or
   while (next <= last) {
     const auto gap = a.missed.find(next);
     const bool given = a.given.contains(next) || processes_[origin].questions.contains(next);
-    if (gap == a.missed.end() && !given) {
+    if (gap == a.missed.end() && !given && is_in_group(process, origin, next)) {
       return "event " + std::to_string(next) + " of " + process_name(origin) + " was neither given to " +
              process_name(process) + " nor told to be missed";
     }

@@ -30,6 +30,10 @@ public:
 
   /// The event of this number is a query, which is not delivered to every member.
   void asked(std::size_t process, std::uint64_t number_of_all) { processes_[process].questions.insert(number_of_all); }
+  /// The event of this number is only for the processes that started with these tags.
+  void sent_to_group(std::size_t process, std::uint64_t number_of_all, const membership::tag_map& group) {
+    processes_[process].groups[number_of_all] = group;
+  }
 
   void saw(std::size_t process, const membership::event& event, const membership_truth& truth, time_point now);
   void sent_datagram(std::size_t process, std::size_t size, time_point now);
@@ -104,8 +108,9 @@ private:
     std::size_t held_max = 0;
     membership::config settings;
     std::map<node_id, sight> sights;
-    std::map<std::size_t, account> events;  // by origin
-    std::set<std::uint64_t> questions;      // queries among its own events
+    std::map<std::size_t, account> events;                // by origin
+    std::set<std::uint64_t> questions;                    // queries among its own events
+    std::map<std::uint64_t, membership::tag_map> groups;  // of its own events that have one
     time_point second_begins;
     load second_sent;
     std::uint64_t second_answers = 0;
@@ -120,6 +125,7 @@ private:
   void check_failure(std::size_t process, const membership::member& about, const membership_truth& truth,
                      time_point now);
   void check_event_order(std::size_t process, const membership::user_event& event, time_point now);
+  [[nodiscard]] bool is_in_group(std::size_t process, std::size_t origin, std::uint64_t number_of_all) const;
   void check_gap(std::size_t process, const membership::gap& gap, time_point now);
   void check_earlier_process(std::size_t process, const membership::member& about, time_point now);
   void check_second(std::size_t process, time_point now);

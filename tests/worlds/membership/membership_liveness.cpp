@@ -130,6 +130,25 @@ void membership_liveness::large_events() {
   }
 }
 
+void membership_liveness::group_events() {
+  const std::vector<host> members = world_.members();
+  detail::random random = random_.fork("group events");
+  const membership::tag_map group = world_.group_of(static_cast<host>(random.below(2)));
+  if (broken() || members.size() < 2 || group.empty()) return;
+  const host from = members[static_cast<std::size_t>(random.below(members.size()))];
+  const std::string topic = "group";
+  const bool is_large = members.size() <= talkers_max && random.chance(1, 2);
+  world_.broadcast(from, topic, is_large ? large_event : 0, group);
+  ++figures_.operations;
+  world_.run_for(world_.stretched(dissemination_bound(world_.settings(), world_.size()) * 2));
+  const std::size_t origin = world_.process(from);
+  for (host to : members) {
+    if (to == from || world_.group_of(to) != group) continue;
+    if (world_.checkers().events_seen(world_.process(to), origin, topic).size() != world_.sent_on(origin, topic))
+      violate(host_name(to) + " did not get the event of " + host_name(from) + " for its group");
+  }
+}
+
 void membership_liveness::messages() {
   if (broken()) return;
   const std::vector<host> members = world_.members();

@@ -21,6 +21,8 @@ public:
   void events();
   /// An event that is too large for a datagram reaches every member, too.
   void large_events();
+  /// An event for a group reaches every member of that group.
+  void group_events();
   /// Every reliable message reaches its receiver, and every call has ended in time.
   void messages();
   /// Every query is answered by all members, and every query has ended in time.

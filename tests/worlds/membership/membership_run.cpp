@@ -46,6 +46,7 @@ public:
     demands_.convergence("after healing", swarm_.length);
     demands_.events();
     demands_.large_events();
+    demands_.group_events();
     demands_.messages();
     demands_.queries();
     demands_.burst();
@@ -71,6 +72,7 @@ private:
 
   void start() {
     detail::random random = random_.fork("start");
+    if (random_.fork("groups").chance(1, 3)) world_.form_groups();
     world_.world().set_stream_limits(swarm_.streams);
     for (host h = 0; h < swarm_.nodes; ++h) {
       const auto wait = std::chrono::milliseconds{random.below(1'000)};
@@ -117,10 +119,7 @@ private:
         ++leaves_;
         return world_.leave(c.which);
       case membership_act::change_tags: return change_tags(c);
-      case membership_act::broadcast:
-        ++operations_;
-        return world_.broadcast(c.which, c.value % 2 == 0 ? "left" : "right",
-                                c.value / 2 % 16 == 0 ? large_message : 0);
+      case membership_act::broadcast: return broadcast(c);
       case membership_act::chatter: return chatter(c);
       case membership_act::send: return send(c);
       case membership_act::query: return query(c);
@@ -221,6 +220,13 @@ private:
     w.schedule(w.now() + c.length, [this, which = c.which] { world_.world().free_descriptors(which); });
   }
 
+  /// If there are groups, every other event is for one of them. These events share their topics with the others.
+  void broadcast(const membership_choice& c) {
+    ++operations_;
+    world_.broadcast(c.which, c.value % 2 == 0 ? "left" : "right", c.value / 2 % 16 == 0 ? large_message : 0,
+                     c.value / 32 % 2 == 0 ? world_.group_of(c.other) : membership::tag_map{});
+  }
+
   void chatter(const membership_choice& c) {
     ++chatters_;
     for (std::uint32_t i = 0; i < chatter_events; ++i) {
@@ -266,10 +272,11 @@ private:
 
   void change_tags(const membership_choice& c) {
     ++operations_;
-    world_.call(c.which,
-                [value = c.value % 1'000](membership::core& core, time_point now, membership::core::effects_type& out) {
-                  static_cast<void>(core.set_tags({{"role", std::to_string(value)}}, now, out));
-                });
+    membership::tag_map tags = world_.group_of(c.which);
+    tags["role"] = std::to_string(c.value % 1'000);
+    world_.call(c.which, [tags](membership::core& core, time_point now, membership::core::effects_type& out) {
+      static_cast<void>(core.set_tags(tags, now, out));
+    });
   }
 
   /// Ends the faults for all hosts, or for all but a few. Hosts that are down return or stay down.

@@ -31,6 +31,7 @@ std::unique_ptr<membership_host> membership_world::make(host which, const std::v
   n.disturbed_until = {};
   membership::config config = settings_;
   config.name = "n" + std::to_string(which);
+  config.tags.merge(group_of(which));
   checkers_.started(n.who.id, n.who.boot, config);
   std::vector<endpoint> at;
   for (host seed : seeds) at.push_back(this->at(seed));
@@ -64,16 +65,23 @@ void membership_world::call(host which, const membership_host::call& what) {
   });
 }
 
-void membership_world::broadcast(host from, const std::string& topic, std::size_t more) {
+membership::tag_map membership_world::group_of(host which) const {
+  if (!has_groups_) return {};
+  return {{"g", std::to_string(which % 2)}};
+}
+
+void membership_world::broadcast(host from, const std::string& topic, std::size_t more,
+                                 const membership::tag_map& group) {
   if (!is_member(from) || world_.is_paused(from)) return;
   const std::size_t process = nodes_[from].process;
-  call(from,
-       [this, from, process, topic, more](membership::core& core, time_point now, membership::core::effects_type& out) {
-         std::uint64_t& number = sent_[{process, topic}];
-         const std::uint64_t number_of_all = core.events_base(id(from)) + 1;
-         if (!core.broadcast(topic, membership_checkers::payload(process, number + 1, number_of_all, more), now, out))
-           ++number;
-       });
+  call(from, [=, this](membership::core& core, time_point now, membership::core::effects_type& out) {
+    std::uint64_t& number = sent_[{process, topic}];
+    const std::uint64_t number_of_all = core.events_base(id(from)) + 1;
+    const bytes payload = membership_checkers::payload(process, number + 1, number_of_all, more);
+    if (core.broadcast_to(group, topic, payload, now, out)) return;
+    ++number;
+    if (!group.empty()) checkers_.sent_to_group(process, number_of_all, group);
+  });
 }
 
 std::uint64_t membership_world::sent_on(std::size_t process, const std::string& topic) const {

@@ -33,8 +33,12 @@ public:
   void power_off(host which) { world_.power_off(which); }
   /// Runs a call of the user. Does nothing if the host is down.
   void call(host which, const membership_host::call& what);
-  /// Sends the next numbered test event, with `more` further bytes.
-  void broadcast(host from, const std::string& topic, std::size_t more = 0);
+  /// Sends the next numbered test event, with `more` further bytes, to the members with the tags `group`.
+  void broadcast(host from, const std::string& topic, std::size_t more = 0, const membership::tag_map& group = {});
+  /// Divides the hosts into two groups, by a tag. Call this before the first `add`.
+  void form_groups() noexcept { has_groups_ = true; }
+  /// The tags that all processes of a host keep. Empty without groups.
+  [[nodiscard]] membership::tag_map group_of(host which) const;
   /// Sends a numbered test message to the present process of another host, with `more` further bytes. Returns its call.
   std::uint64_t send(host from, host to, bool reliable, std::size_t more = 0);
   /// Sends a numbered test query to all members, or to those in `named`. Members that receive it answer soon. Returns
@@ -131,6 +135,7 @@ private:
 
   membership::config settings_;
   bool is_ipv6_;
+  bool has_groups_ = false;
   sim::world world_;
   detail::random random_;
   membership_checkers checkers_;
