@@ -45,6 +45,7 @@ nav:
       - Discovery providers: reference/discovery-providers.md
       - reference/membership.md
       - Membership settings: reference/membership-tuning.md
+      - reference/owners.md
       - reference/replication.md
       - reference/stores.md
       - reference/certificates.md

@@ -11,6 +11,7 @@ if(TARGET artillery_sim_membership)
       failure_detection_test.cpp
       fetching_test.cpp
       forgetting_test.cpp
+      group_events_test.cpp
       group_test.cpp
       identity_test.cpp
       joining_test.cpp
@@ -20,6 +21,7 @@ if(TARGET artillery_sim_membership)
       message_test.cpp
       other_address_test.cpp
       own_address_test.cpp
+      owners_test.cpp
       paper_lifeguard_test.cpp
       paper_swim_test.cpp
       partitions_test.cpp
@@ -34,6 +36,7 @@ if(TARGET artillery_sim_membership)
       sending_test.cpp
       suspicion_test.cpp
       user_events_test.cpp
+      versioned_map_test.cpp
       whereabouts_test.cpp
     LINKS membership sim artillery_sim_membership
     TIMEOUT 300) # a hundred thousand identities take long under a sanitizer

@@ -425,3 +425,79 @@ TEST_CASE("a datagram writer refuses items beyond the size limit", "[membership]
   CHECK(writer.size() > datagram_size_least - 80);
   CHECK_FALSE(read_datagram(writer.seal(), cluster).error);
 }
+
+TEST_CASE("an event for a group has the bytes of a query to the reserved name", "[membership][message]") {
+  event_record record = some_event();
+  record.question = membership::group_filter({{"k", "v"}});
+  std::vector<std::byte> buffer;
+  datagram_writer writer{buffer, cluster, 1'400};
+  writer.begin(gossip{});
+  writer.add(record);
+  CHECK(hex(bytes_view{buffer}.subspan(13)) ==
+        "81070000000000000003000000000000000c02630174"  // up to the topic
+        "01"                                            // timeout
+        "01016b0176"                                    // tags
+        "01746f2d67726f7570"                            // members
+        "077061796c6f6164");
+}
+
+TEST_CASE("a message about maps has the bytes that docs/internals/shared-state.md shows", "[membership][message]") {
+  const map_head head{.owner = 7, .stamp = {3, 300}, .generation = 2, .weight = 9};
+  const std::string head_bytes = "07000000000000000300000000000000ac020109";
+  const map_delta delta{.head = head,
+                        .from = 4,
+                        .collected = 2,
+                        .checksum = 0x1122334455667788,
+                        .entries = {{"a", "one", 300}, {"b", std::nullopt, 5}, {"c", "", 6}}};
+  std::vector<std::byte> buffer;
+  write_frame(buffer, cluster, false,
+              map_message{.sender = 8, .offers = {head, head}, .requests = {head}, .deltas = {delta}});
+  const std::string expected = "1408000000000000000002" + head_bytes + head_bytes + "01" + head_bytes + "01" +
+                               head_bytes +
+                               "0402887766554433221103"  // up to the count
+                               "0161ac02046f6e65"        // a value
+                               "01620500"                // a tombstone
+                               "01630601";               // an empty value
+  CHECK(hex(buffer) == expected);
+  for (std::size_t size = 0; size < buffer.size(); ++size)
+    CHECK(read_frame(bytes_view{buffer}.first(size), cluster, false).error == errc::malformed);
+  const auto read = read_frame(buffer, cluster, false);
+  write_frame(buffer, cluster, false, read.value.body);
+  CHECK(hex(buffer) == expected);
+
+  map_message comparison{.sender = 8, .sums = {0x01020304}};
+  comparison.sums.resize(view_bucket_count);
+  write_frame(buffer, cluster, false, comparison);
+  CHECK(hex(buffer) == "1408000000000000000104030201" + std::string((view_bucket_count - 1) * 8, '0') + "000000");
+}
+
+TEST_CASE("a delta with entries out of order or outside the limits is rejected", "[membership][message][robust]") {
+  const auto read_back = [](const std::vector<map_entry>& entries, std::uint64_t from = 4,
+                            std::uint64_t collected = 0) {
+    const map_delta delta{.head = {.stamp = {3, 6}}, .from = from, .collected = collected, .entries = entries};
+    std::vector<std::byte> buffer;
+    write_frame(buffer, cluster, false, map_message{.deltas = {delta}});
+    return read_frame(buffer, cluster, false).error;
+  };
+  CHECK_FALSE(read_back({{"a", "v", 5}, {"b", "v", 6}}));
+  CHECK(read_back({{"b", "v", 5}, {"a", "v", 6}}) == errc::malformed);
+  CHECK(read_back({{"a", "v", 5}, {"a", "v", 6}}) == errc::malformed);
+  CHECK(read_back({{"a", "v", 4}}) == errc::malformed);
+  CHECK(read_back({{"a", "v", 7}}) == errc::malformed);
+  CHECK(read_back({{"", "v", 5}}) == errc::malformed);
+  CHECK(read_back({{bytes{std::string(map_key_size_max + 1, 'k')}, "v", 5}}) == errc::malformed);
+  CHECK(read_back({{"a", bytes{std::string(map_value_size_max + 1, 'v')}, 5}}) == errc::malformed);
+  CHECK(read_back({}, 7) == errc::malformed);
+  CHECK(read_back({}, 4, 7) == errc::malformed);
+}
+
+TEST_CASE("pings and acks carry the check of the maps in the flags of their header", "[membership][message]") {
+  std::vector<std::byte> buffer;
+  datagram_writer writer{buffer, cluster, 1'400};
+  writer.begin(ping{.sender = {3}, .map_check = 0xfe});
+  CHECK(hex(bytes_view{buffer}.first(5)) == "a70141fe00");
+  CHECK(std::get<ping>(read_datagram(writer.seal(), cluster).value.body).map_check == 0xfe);
+  writer.begin(ack{.map_check = 1});
+  CHECK(hex(bytes_view{buffer}.first(5)) == "a701420100");
+  CHECK(std::get<ack>(read_datagram(writer.seal(), cluster).value.body).map_check == 1);
+}
