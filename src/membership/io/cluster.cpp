@@ -4,6 +4,7 @@
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
 #include "membership/io/cluster_state.hpp"
+#include "membership/io/embedding.hpp"
 
 namespace artillery::membership {
 namespace {
@@ -23,7 +24,9 @@ cluster::cluster(asio::any_io_executor executor, config options) : executor_{exe
 }
 
 cluster::~cluster() {
-  if (state_ != nullptr) state_->shut_down();
+  if (state_ == nullptr) return;
+  state_->map_file.close();  // another node may open the file before the strand stops this one
+  state_->shut_down();
 }
 
 cluster::cluster(cluster&& other) noexcept = default;
@@ -68,13 +71,14 @@ void cluster::start_leave(const std::shared_ptr<state>& self, std::string reason
   });
 }
 
-void cluster::start_broadcast(const std::shared_ptr<state>& self, tag_map /*tags*/, std::string topic, bytes payload,
+void cluster::start_broadcast(const std::shared_ptr<state>& self, tag_map tags, std::string topic, bytes payload,
                               detail::completion<void(std::error_code)> done) {
   const auto number = self->sending.reserve();
   detail::on_cancel(done.slot(), self, [number](state& of) { of.cancel_broadcast(number); });
-  net::submit(
-      self, [number, topic = std::move(topic), payload = std::move(payload), done = std::move(done)](
-                state& of) mutable { of.broadcast({number, std::move(topic), std::move(payload), std::move(done)}); });
+  net::submit(self, [number, tags = std::move(tags), topic = std::move(topic), payload = std::move(payload),
+                     done = std::move(done)](state& of) mutable {
+    of.broadcast({number, std::move(tags), std::move(topic), std::move(payload), std::move(done)});
+  });
 }
 
 void cluster::start_send(const std::shared_ptr<state>& self, const node_id& to, std::string topic, bytes payload,
@@ -120,6 +124,23 @@ void cluster::start_answer(const std::shared_ptr<state>& self, const node_id& as
 void cluster::start_forget(const std::shared_ptr<state>& self, const node_id& member,
                            detail::completion<void(std::error_code)> done) {
   net::submit(self, [member, done = std::move(done)](state& of) mutable { done(of.forget(member)); });
+}
+
+void cluster::start_owners_changed(const std::shared_ptr<state>& self, std::uint64_t seen,
+                                   detail::completion<void(std::error_code, std::uint64_t)> done) {
+  const auto number = self->watching_owners.reserve();
+  detail::on_cancel(done.slot(), self, [number](state& of) { of.watching_owners.cancel(number); });
+  net::submit(self, [number, seen, done = std::move(done)](state& of) mutable {
+    of.watch_owners(number, seen, std::move(done));
+  });
+}
+
+std::vector<member> cluster::find_owners(std::string_view key, std::size_t count, const owner_options& options) const {
+  return state_->seen.owners(key, count, options);
+}
+
+shared_state cluster::shared_state() const {
+  return {executor_, state_->maps};
 }
 
 std::error_code cluster::add_seed(const endpoint& at) {
@@ -189,6 +210,10 @@ std::string cluster::address_remark() const {
 void cluster::visit_metrics(const metric_sink& visit) const {
   visit(detail::gauge("membership.members_present", state_->seen.present() + 1,
                       "Members that are alive or suspected, including this node"));
+  visit(detail::gauge("membership.maps_bytes", state_->seen.maps_weight(),
+                      "Memory for the maps of other members; config::maps_bytes_max limits it"));
+  visit(detail::gauge("membership.maps_incomplete", state_->maps->incomplete(),
+                      "Maps whose newest version does not fit into config::maps_bytes_max"));
   state_->seen.counted().visit(visit);
   visit(detail::counter("membership.datagrams_unread", state_->datagrams_unread(), net::datagrams_unread_help));
   state_->visit_refused_datagrams(visit);
@@ -196,6 +221,16 @@ void cluster::visit_metrics(const metric_sink& visit) const {
 
 void cluster::metrics(const metric_visitor& visit) const {
   visit_metrics(detail::names_and_values(visit));
+}
+
+void embedding::end_sharing(cluster& of, std::error_code why) {
+  net::submit(of.state_, [why](auto& self) { self.end_sharing(why); });
+}
+
+shared_state embedding::ended_state(const asio::any_io_executor& executor, std::error_code why) {
+  auto service = std::make_shared<map_service>(net::strand{executor});
+  service->close(why);
+  return {executor, std::move(service)};
 }
 
 }  // namespace artillery::membership

@@ -4,6 +4,8 @@
 #include <asio/error.hpp>
 #include <asio/post.hpp>
 #include <filesystem>
+#include <optional>
+#include <span>
 
 #include "membership/io/member_snapshot.hpp"
 #include "membership/messaging/event_size.hpp"
@@ -11,12 +13,12 @@
 namespace artillery::membership {
 namespace {
 
-/// Larger than any frame of the core without a message or an event: a push-pull part and its last entry.
-constexpr std::size_t frame_size_max = 4 * push_pull_frame_size;
+// A frame of maps is larger than any other without a message or an event, such as a push-pull part and its last entry.
+static_assert(map_frame_size_max >= 4 * push_pull_frame_size);
 /// Number of broadcasts that wait for room; further ones are refused.
 constexpr std::size_t broadcasts_waiting_max = 1'024;
-/// Most bytes of a message's frame without its payload.
-constexpr std::size_t message_frame_overhead_max = 256;
+/// Most bytes of the frame of a message or an event without its payload, including the tags of a group.
+constexpr std::size_t message_frame_overhead_max = 1'024;
 
 /// Number of the datagram socket that receives from the group; 0 is the node's own.
 constexpr std::uint64_t group_port = 1;
@@ -27,8 +29,8 @@ net::driver_options driver_options_of(const config& options) {
   result.log = options.log;
   result.keys = options.keys;
   result.purpose = "membership/" + options.cluster;
-  result.streams.frame_size_max =
-      std::max(frame_size_max, std::max(options.message_size_max, options.event_size_max) + message_frame_overhead_max);
+  result.streams.frame_size_max = std::max(
+      map_frame_size_max, std::max(options.message_size_max, options.event_size_max) + message_frame_overhead_max);
   // A stream's queue has room for everything that may wait for one member.
   result.streams.queue_bytes_max =
       std::max(result.streams.queue_bytes_max,
@@ -54,10 +56,17 @@ cluster::state::state(asio::any_io_executor executor, config given, identity ide
       options{std::move(given)},
       who{identity},
       seen{driver::core()},
+      maps{std::make_shared<map_service>(driver::executor())},
+      map_file{*this, options.map_file},
       events{options.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; },
              options.event_queue_bytes_max, payload_size_of},
       answers{options.event_queue_bytes_max},
       address_{*this, options.advertise.without_scope(), options.advertise_interface} {}
+
+/// If the context is destroyed before it stops the driver, waiting handlers that own a handle must still be released.
+cluster::state::~state() {
+  if (!stopped()) maps->close(asio::error::operation_aborted);
+}
 
 std::error_code cluster::state::on_start() {
   if (const std::string problem = options.validate(); !problem.empty()) {
@@ -68,6 +77,7 @@ std::error_code cluster::state::on_start() {
     log(log_level::error, "cannot listen at " + to_string(options.bind) + ": " + error.message());
     return error;
   }
+  if (const auto error = load_map()) return error;
   seen.bound_to(datagrams_bound());
   open_group();
   call([&, at = address_.start()](core_type& c, time_point now, effects<event>& out) { c.start(at, now, out); });
@@ -75,11 +85,14 @@ std::error_code cluster::state::on_start() {
   read_snapshot();
   keep_snapshot();
   look_names_up();
+  start_sharing();
   starting.complete_all({}, datagrams_bound());
   return {};
 }
 
 void cluster::state::on_stop(std::error_code why) {
+  map_file.stop();
+  end_sharing(why);
   events.close(why);
   starting.close(why);
   joining.close(why);
@@ -124,8 +137,10 @@ void cluster::state::after_input(time_point now) {
     });
   }
   if (!changes) return;
+  follow_owners();
   if (changed.present() > 0) joining.complete_all({});
   if (changed.has_left()) {
+    maps->abandon_writes();
     // The caller may end the process at once.
     if (snapshot_ != nullptr && options.snapshot_after_leave && !leaving.empty()) snapshot_->stop();
     leaving.complete_all({});
@@ -139,6 +154,13 @@ void cluster::state::on_notice(driver_notice what, time_point now) {
   if (const auto* sent = std::get_if<finished_call>(&what))
     return static_cast<void>(sending.complete(sent->call, sent->error));
   if (auto* progress = std::get_if<query_news>(&what)) return answers.push(std::move(*progress));
+  if (const auto* written = std::get_if<finished_write>(&what))
+    return maps->finish_write(written->call, written->error);
+  if (auto* unsaved = std::get_if<map_to_save>(&what)) return save_map(std::move(unsaved->map));
+  if (const auto* map = std::get_if<member_map>(&what)) {
+    if (maps->publish(*map)) problems_.log_incomplete(*map, options.maps_bytes_max, now);
+    return;
+  }
   if (const auto* foreign = std::get_if<foreign_node>(&what)) return problems_.log_foreign(foreign->at, now);
   if (const auto* misnamed = std::get_if<misnamed_node>(&what)) return problems_.log_misnamed(*misnamed, now);
   if (const auto* path = std::get_if<path_news>(&what)) return problems_.log_path(*path, core().self().at);
@@ -180,7 +202,7 @@ void cluster::state::leave(std::uint64_t number, std::string reason, done waitin
 std::error_code cluster::state::try_broadcast(const waiting_broadcast& what) {
   std::error_code error;
   const bool ran = call([&](core_type& c, time_point now, effects<event>& out) {
-    error = c.broadcast(what.topic, what.payload, now, out);
+    error = c.broadcast_to(what.tags, what.topic, what.payload, now, out);
   });
   return ran ? error : ended();
 }
@@ -270,6 +292,49 @@ std::error_code cluster::state::forget(const node_id& id) {
   std::error_code error;
   const bool ran = call([&](core_type& c, time_point now, effects<event>& out) { error = c.forget(id, now, out); });
   return ran ? error : ended();
+}
+
+// ---- shared state and owners ----
+
+std::error_code cluster::state::load_map() {
+  std::optional<versioned_map> saved;
+  const std::error_code error = map_file.load(saved);
+  if (saved) mutable_core().restore_map(*std::move(saved));
+  return error;
+}
+
+void cluster::state::save_map(shared_map map) {
+  map_file.save(std::move(map), [this](std::error_code error) {
+    call([&](core_type& c, time_point now, effects<event>& out) { c.map_saved(error, now, out); });
+  });
+}
+
+void cluster::state::start_sharing() {
+  maps->start([this](std::uint64_t number, std::span<const map_change> changes) {
+    std::error_code error = errc::not_running;
+    call([&](core_type& c, time_point now, effects<event>& out) { error = c.write_map(number, changes, now, out); });
+    return error;
+  });
+  follow_owners();
+}
+
+void cluster::state::end_sharing(std::error_code why) {
+  map_file.close();
+  maps->close(why);
+  watching_owners.close(maps->closed());
+}
+
+void cluster::state::watch_owners(std::uint64_t number, std::uint64_t known,
+                                  detail::completion<void(std::error_code, std::uint64_t)> waiting) {
+  watching_owners.add(number, std::move(waiting));
+  if (owners_.value() == 0) return follow_owners();
+  if (owners_.value() != known) watching_owners.complete(number, {}, owners_.value());
+}
+
+/// Costs nothing until the application first asks for the revision.
+void cluster::state::follow_owners() {
+  if (!running() || (owners_.value() == 0 && watching_owners.empty())) return;
+  if (owners_.follow(core().self(), core().table())) watching_owners.complete_all({}, owners_.value());
 }
 
 // ---- the group ----

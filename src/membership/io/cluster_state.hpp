@@ -10,12 +10,15 @@
 #include "membership/core.hpp"
 #include "membership/io/address_source.hpp"
 #include "membership/io/group_receiver.hpp"
+#include "membership/io/map_keeper.hpp"
+#include "membership/io/map_service.hpp"
 #include "membership/io/named_seeds.hpp"
 #include "membership/io/problem_log.hpp"
 #include "membership/io/query_streams.hpp"
 #include "membership/io/shared_view.hpp"
 #include "membership/io/snapshot_keeper.hpp"
 #include "membership/io/topic_streams.hpp"
+#include "membership/owners_revision.hpp"
 #include "net/driver.hpp"
 #include "net/event_queue.hpp"
 #include "net/host/interfaces.hpp"
@@ -27,6 +30,7 @@ struct cluster::state final : net::driver<core, event> {
   using done = detail::completion<void(std::error_code)>;
 
   state(asio::any_io_executor executor, config given, identity who, detail::random random);
+  ~state() override;
 
   void ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting);
   void join(std::uint64_t number, done waiting);
@@ -34,6 +38,7 @@ struct cluster::state final : net::driver<core, event> {
   /// A broadcast to send. It waits while there is no room for it.
   struct waiting_broadcast {
     std::uint64_t number;
+    tag_map tags;
     std::string topic;
     bytes payload;
     done waiting;
@@ -50,6 +55,10 @@ struct cluster::state final : net::driver<core, event> {
   void set_tags(tag_map tags);
   std::error_code forget(const node_id& id);
   void set_advertise(const endpoint& at);
+  void watch_owners(std::uint64_t number, std::uint64_t known,
+                    detail::completion<void(std::error_code, std::uint64_t)> waiting);
+  /// Ends the calls for shared state and owners.
+  void end_sharing(std::error_code why);
   /// The error of a call while the driver is not running: why it stopped, or `errc::not_running` before the start.
   [[nodiscard]] std::error_code ended() const;
 
@@ -60,12 +69,17 @@ struct cluster::state final : net::driver<core, event> {
   // thread-safe
   shared_view seen;
 
+  // thread-safe in part
+  const std::shared_ptr<map_service> maps;
+  map_keeper map_file;
+
   // only on the strand
   net::event_queue<event> events;
   detail::waiting_list<void(std::error_code, endpoint)> starting;
   detail::waiting_list<void(std::error_code)> joining;
   detail::waiting_list<void(std::error_code)> leaving;
   detail::waiting_list<void(std::error_code)> sending;
+  detail::waiting_list<void(std::error_code, std::uint64_t)> watching_owners;
   query_streams answers;
   topic_streams topics;
 
@@ -78,6 +92,10 @@ private:
   }
   void after_input(time_point now) override;
   void on_notice(driver_notice what, time_point now);
+  [[nodiscard]] std::error_code load_map();
+  void save_map(shared_map map);
+  void start_sharing();
+  void follow_owners();
   void open_group();
   void choose_address();
   void choose_source();
@@ -94,6 +112,7 @@ private:
 
   problem_log problems_{*this};
   address_source address_;
+  owners_revision owners_;
   std::uint64_t posted_revision_ = 0;
   std::uint64_t posted_round_trips_ = 0;
   std::uint64_t posted_address_news_ = 0;

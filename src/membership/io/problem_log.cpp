@@ -15,13 +15,24 @@ constexpr duration foreign_over_after = std::chrono::minutes{2};
 /// A seed that was not missed for this long has answered, or was removed. `config::seed_retry_max` is shorter.
 constexpr duration silent_seed_over_after = std::chrono::hours{1};
 
+/// A map near the limit may become incomplete with every other write.
+constexpr duration incomplete_over_after = std::chrono::hours{1};
+
 }  // namespace
 
 problem_log::problem_log(const net::driver_base& network)
     : network_{network},
       foreign_{foreign_over_after},
       silent_seeds_{silent_seed_over_after},
-      misnamed_{silent_seed_over_after} {}
+      misnamed_{silent_seed_over_after},
+      incomplete_{incomplete_over_after} {}
+
+void problem_log::log_incomplete(const member_map& map, std::size_t bytes_max, time_point now) {
+  if (!incomplete_.is_news(map.owner, now)) return;
+  warn("the map of " + map.name + " (" + to_short_string(map.owner) +
+       ") is incomplete here: its newest version does not fit into the " + std::to_string(bytes_max) +
+       " bytes for all maps. Raise maps_bytes_max, erase keys, or forget members that are gone");
+}
 
 void problem_log::log_silent_seed(const endpoint& at, const std::string& seed, time_point now) {
   // If the seed has another cluster key, the log has that already.

@@ -24,6 +24,7 @@ public:
   void log_foreign(const endpoint& at, time_point now);
   void log_conflict(const conflict& what);
   void log_misnamed(const misnamed_node& which, time_point now);
+  void log_incomplete(const member_map& map, std::size_t bytes_max, time_point now);
   void log_shared_address(const shared_address& found) const;
   void log_path(const path_news& what, const endpoint& own) const;
   void log_way(const way_news& what) const;
@@ -39,6 +40,7 @@ private:
   net::recurring<endpoint> foreign_;
   net::recurring<endpoint> silent_seeds_;
   net::recurring<node_id> misnamed_;  ///< by the id in the certificate
+  net::recurring<node_id> incomplete_;
   std::set<std::string> conflicts_logged_;
   bool is_confined_ = false;  ///< it was logged that this node is bound to loopback, though it has other seeds
 };

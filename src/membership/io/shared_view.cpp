@@ -1,13 +1,19 @@
 #include "membership/io/shared_view.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace artillery::membership {
 
 void shared_view::post(const core& from, bool all) {
+  std::shared_ptr<const std::vector<member>> outdated;  // is freed outside the lock
   std::shared_ptr<const rows> fresh;
   if (all) fresh = std::make_shared<const rows>(from.table().begin(), from.table().end());
   const std::lock_guard lock{mutex_};
   counters_ = from.counted();
+  maps_weight_ = from.maps().weight();
   if (!all) return;
+  if (std::exchange(revision_, from.revision()) != from.revision()) outdated.swap(listed_);
   self_ = from.self();
   present_ = from.present();
   observed_ = from.observed();
@@ -37,6 +43,31 @@ std::vector<member> shared_view::members() const {
     if (row.is_listed()) all.push_back(to_member(row));
   }
   return all;
+}
+
+std::vector<member> shared_view::owners(std::string_view key, std::size_t count, const owner_options& options) const {
+  std::unique_lock lock{mutex_};
+  auto listed = listed_;
+  if (listed == nullptr) {
+    const std::uint64_t revision = revision_;
+    lock.unlock();
+    listed = std::make_shared<const std::vector<member>>(members());
+    lock.lock();
+    if (revision == revision_) listed_ = listed;
+  }
+  const std::shared_ptr<const rows> measured = rows_;
+  lock.unlock();
+  std::vector<member> found = owners_of(*listed, key, count, options);
+  for (member& each : found) {  // round trips change within a revision
+    const auto row = std::ranges::find(*measured, each.id, &member_row::key);
+    if (row != measured->end()) each.round_trip = row->round_trip.smoothed();
+  }
+  return found;
+}
+
+std::size_t shared_view::maps_weight() const {
+  const std::lock_guard lock{mutex_};
+  return maps_weight_;
 }
 
 member shared_view::self() const {

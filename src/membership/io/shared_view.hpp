@@ -3,8 +3,10 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "artillery/membership/owners.hpp"
 #include "membership/core.hpp"
 
 namespace artillery::membership {
@@ -18,12 +20,14 @@ public:
   void bound_to(const endpoint& at);
   void remark_on_address(std::string remark);
   [[nodiscard]] std::vector<member> members() const;
+  [[nodiscard]] std::vector<member> owners(std::string_view key, std::size_t count, const owner_options& options) const;
   [[nodiscard]] member self() const;
   [[nodiscard]] endpoint bound() const;
   [[nodiscard]] endpoint observed() const;
   [[nodiscard]] std::string address_remark() const;
   [[nodiscard]] counters counted() const;
   [[nodiscard]] std::size_t present() const;
+  [[nodiscard]] std::size_t maps_weight() const;
   void foreign(std::vector<endpoint> nodes);
   [[nodiscard]] std::vector<endpoint> foreign() const;
 
@@ -34,6 +38,9 @@ private:
   mutable std::mutex mutex_;
   member self_;
   std::shared_ptr<const rows> rows_;
+  std::uint64_t revision_ = 0;
+  mutable std::shared_ptr<const std::vector<member>> listed_;  // `members()` at this revision, once `owners` needs it
+  std::size_t maps_weight_ = 0;
   std::size_t present_ = 0;
   endpoint bound_;
   endpoint observed_;

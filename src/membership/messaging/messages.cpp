@@ -181,6 +181,11 @@ const member_row* messages::on_direct(const endpoint& from, const direct& m, dat
 }
 
 const member_row* messages::on_direct(stream& by, const direct& m, stream_table& streams, const step_context& step) {
+  if (m.payload.size() > step.settings.message_size_max) {  // streams pass larger frames, for maps and events
+    ++step.counted.dropped_over_limit;
+    streams.close(by.number, step);
+    return nullptr;
+  }
   const auto [what, highest, answered_by] = receive(m, true, step);
   by.deadline = step.now + step.settings.stream_timeout;
   streams.send(by, receipt{m.number, what, highest}, step);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -41,6 +42,10 @@ namespace artillery::net {
 /// Syncs a file and its directory entry. Call it for a file that an earlier process wrote, before you send anything
 /// that relies on it: a file that can be read may still be in memory only.
 [[nodiscard]] std::error_code sync_file(const std::string& path);
+
+/// Waits for an exclusive lock on the file `path`, and calls `work` while it holds it. That excludes other threads and
+/// processes. The file is created empty if it does not exist. It need not survive a power failure.
+[[nodiscard]] std::error_code with_file_lock(const std::string& path, const std::function<std::error_code()>& work);
 
 /// Returns whether the disk is full, or this user's quota on it.
 [[nodiscard]] bool is_disk_full(std::error_code error) noexcept;

@@ -1,5 +1,6 @@
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
@@ -186,6 +187,15 @@ std::error_code sync_file(const std::string& path) {
   // for it.
   if (directory.handle() < 0) return errno == EACCES ? std::error_code{} : last_file_error();
   return sync(directory.handle());
+}
+
+std::error_code with_file_lock(const std::string& path, const std::function<std::error_code()>& work) {
+  const open_file file{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, file_mode)};
+  if (file.handle() < 0) return last_file_error();
+  if (const auto error = call_whole([&] { return ::flock(file.handle(), LOCK_EX); })) return error;
+  const std::error_code result = work();
+  ::flock(file.handle(), LOCK_UN);  // closing is not enough if a child process has the descriptor, too
+  return result;
 }
 
 bool is_disk_full(std::error_code error) noexcept {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/metrics.hpp"
+#include "membership/io/embedding.hpp"
 #include "node/io/node_driver.hpp"
 #include "node/keys_tag.hpp"
 #include "node/module_configs.hpp"
@@ -191,6 +192,26 @@ void node::start_answer(detail::node_impl& impl, const membership::lent_query& a
 void node::start_forget(detail::node_impl& impl, const node_id& member, completion<detail::done_signature> done) {
   if (!impl.is_running()) return done(errc::not_running);
   impl.modules().cluster->async_forget(member, forwarding(std::move(done)));
+}
+
+// --- shared state and owners ---
+
+membership::shared_state node::shared_state() const {
+  const auto& cluster = impl_->modules().cluster;
+  return cluster ? cluster->shared_state()
+                 : membership::embedding::ended_state(user_executor(), errc::invalid_configuration);
+}
+
+std::vector<membership::member> node::find_owners(std::string_view key, std::size_t count,
+                                                  const membership::owner_options& options) const {
+  const auto& cluster = impl_->modules().cluster;
+  return cluster ? cluster->owners(key, count, options) : std::vector<membership::member>{};
+}
+
+void node::start_owners_changed(detail::node_impl& impl, std::uint64_t seen,
+                                completion<detail::revision_signature> done) {
+  if (!impl.modules().cluster) return done(errc::invalid_configuration, 0);
+  impl.modules().cluster->async_owners_changed(seen, forwarding(std::move(done)));
 }
 
 // --- data ---

@@ -9,6 +9,7 @@
 
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
+#include "membership/io/embedding.hpp"
 #include "membership/messaging/event_size.hpp"
 #include "net/driver.hpp"
 #include "node/diagnosis/replica_metrics.hpp"
@@ -128,6 +129,7 @@ void node_impl::stop(std::error_code why) {
   set_remark("not running");
   const std::error_code end = why ? why : make_error_code(asio::error::operation_aborted);
   if (modules_.replica != nullptr) replication::embedding::end_log(*modules_.replica, end);
+  if (modules_.cluster) membership::embedding::end_sharing(*modules_.cluster, end);
   events_.close(end);
   plain_calls_.close(end);
   force_calls_.close(errc::not_running);

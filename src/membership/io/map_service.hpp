@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "artillery/detail/async.hpp"
+#include "membership/maps/map_reader.hpp"
+#include "net/strand.hpp"
+
+namespace artillery::membership {
+
+/// One subscription, and its waiting calls.
+struct map_stream {
+  explicit map_stream(std::string prefix) : reader{std::move(prefix)} {}
+
+  map_reader reader;
+  detail::waiting_list<void(std::error_code, map_update)> waiting;
+};
+
+/// What `shared_state` refers to: the newest snapshots, the subscriptions, and the writes that have not ended. It
+/// exists before the driver runs, and may outlive it.
+class map_service {
+public:
+  /// Passes a write to the core. Unless it returns an error, `finish_write` follows.
+  using writer = std::function<std::error_code(std::uint64_t call, std::span<const map_change> changes)>;
+
+  explicit map_service(net::strand on) : strand_{std::move(on)} {}
+
+  // --- thread-safe ---
+  [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
+  [[nodiscard]] std::uint64_t reserve_write() noexcept { return writing_.reserve(); }
+  [[nodiscard]] std::optional<member_map> map_of(const node_id& owner) const;
+  [[nodiscard]] std::vector<member_map> maps() const;
+  [[nodiscard]] std::size_t incomplete() const;
+
+  // --- on the strand, for the handles ---
+  void write(std::uint64_t call, std::vector<map_change> changes, detail::completion<void(std::error_code)> done);
+  void cancel_write(std::uint64_t call);
+  void subscribe(std::shared_ptr<map_stream> stream);
+  void unsubscribe(const std::shared_ptr<map_stream>& stream);
+  /// Completes the waiting calls for which there are updates.
+  void serve(map_stream& stream) const;
+
+  // --- on the strand, for the driver ---
+  /// `to_core` is used until `close`.
+  void start(writer to_core);
+  /// Returns true if that map has just become incomplete.
+  bool publish(const member_map& map);
+  void finish_write(std::uint64_t call, std::error_code error) { writing_.complete(call, error); }
+  /// The core will not report the writes that it has.
+  void abandon_writes() { writing_.complete_all(errc::outcome_unknown); }
+  /// Only the first call counts.
+  void close(std::error_code why);
+  [[nodiscard]] std::error_code closed() const noexcept { return closed_; }
+
+private:
+  void pass_on(std::uint64_t call, std::span<const map_change> changes);
+
+  const net::strand strand_;
+  mutable std::mutex mutex_;
+  std::map<node_id, member_map> maps_;  // guarded by mutex_
+
+  writer to_core_;
+  std::error_code closed_;
+  detail::waiting_list<void(std::error_code)> writing_{SIZE_MAX};  // the core and `early_` have the limits
+  std::map<std::uint64_t, std::vector<map_change>> early_;         // writes that wait for the start, by call
+  std::size_t early_bytes_ = 0;
+  std::vector<std::shared_ptr<map_stream>> streams_;
+};
+
+}  // namespace artillery::membership
