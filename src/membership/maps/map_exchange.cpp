@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
 namespace {
+
+/// Later turns take no new requests. So an exchange with a busy owner ends, and makes room for comparisons.
+constexpr std::uint32_t map_turns_with_news_max = 16;
 
 /// The answers to the first requests, up to the size of a turn.
 std::vector<map_delta> answer_map_requests(const std::vector<map_head>& requests, const map_store& store) {
@@ -16,7 +19,8 @@ std::vector<map_delta> answer_map_requests(const std::vector<map_head>& requests
   for (const map_head& theirs : requests) {
     const versioned_map* const held = store.find(theirs.owner);
     if (held == nullptr || held->head().stamp <= theirs.stamp) continue;
-    size += encoded_size_max(deltas.emplace_back(held->delta_for(theirs).value()));
+    const map_head base = mutant(map_mutation::repairs_whole_maps) ? map_head{} : theirs;
+    size += encoded_size_max(deltas.emplace_back(held->delta_for(base).value()));
     if (size >= map_turn_size) break;
   }
   return deltas;
@@ -55,13 +59,11 @@ void map_exchange::on_delta(const map_delta& delta, const offer& from, parts wit
 
 void map_exchange::on_frame(stream& by, const member_row& sender, const map_message& message, parts with,
                             const step_context& step) {
-  if (!sessions_.contains(by.number) && sessions_.size() - own_sessions() >= served_map_streams_max(step.settings)) {
-    ++step.counted.dropped_over_limit;
-    return with.streams.close(by.number, step);
-  }
+  if (!sessions_.contains(by.number) && !serves(message, step)) return with.streams.close(by.number, step);
   session& in = sessions_.try_emplace(by.number, session{sender.key, false, !message.sums.empty()}).first->second;
   if (in.peer != sender.key) return with.streams.close(by.number, step);  // another process has that address now
   if (message.empty()) return end(by.number, with, step);
+  by.deadline = step.now + step.settings.stream_timeout;
   take_answers(in, message, with, step);
   map_message reply{.deltas = answer_map_requests(message.requests, with.store)};
   if (!message.sums.empty()) {
@@ -69,14 +71,23 @@ void map_exchange::on_frame(stream& by, const member_row& sender, const map_mess
     std::uint32_t digest = 0;
     for (const std::uint32_t sum : message.sums) digest ^= sum;
     in.fruitless = digest;
+    in.revision = with.store.revision();
   }
-  for (const map_head& each : message.offers) {
-    if (on_offer({each, in.peer, each.owner == message.sender}, with.store, step)) in.fruitless.reset();
-  }
-  choose_requests(in, with, step);
+  take_offers(in, message, with, step);
+  if (++in.turns <= map_turns_with_news_max) choose_requests(in, with, step);
   send(by, std::move(reply), with, step);
 }
 
+/// Whether this node takes part in an exchange that begins with this frame.
+bool map_exchange::serves(const map_message& first, const step_context& step) const noexcept {
+  // A node that leaves takes no copy, so it must not confirm the hand-over of another one.
+  if (step.self.is_leaving() && !first.sums.empty()) return false;
+  if (sessions_.size() - own_sessions() < served_map_streams_max(step.settings)) return true;
+  ++step.counted.dropped_over_limit;
+  return false;
+}
+
+/// Requests for which the turn had no room stay first in line, so that a busy owner does not displace them.
 void map_exchange::take_answers(session& in, const map_message& message, parts with, const step_context& step) {
   const std::vector<offer> asked = std::exchange(in.asked, {});
   auto next = asked.begin();
@@ -85,8 +96,18 @@ void map_exchange::take_answers(session& in, const map_message& message, parts w
     if (next == asked.end()) return;
     on_delta(delta, *next++, with, step);
   }
-  if (message.deltas.empty()) return;
-  for (; next != asked.end(); ++next) on_offer(*next, with.store, step);  // the turn had no room for these
+  if (!message.deltas.empty()) in.asked.assign(next, asked.end());
+}
+
+/// The peer's own map is requested here even if another stream may bring it: the peer may leave after this exchange, or
+/// accept no streams.
+void map_exchange::take_offers(session& in, const map_message& message, parts with, const step_context& step) {
+  for (const map_head& each : message.offers) {
+    const offer offered{each, in.peer, each.owner == message.sender};
+    if (!on_offer(offered, with.store, step)) continue;
+    in.fruitless.reset();
+    if (offered.is_news && in.asked.size() < map_requests_max) in.asked.push_back(offered);
+  }
 }
 
 void map_exchange::choose_requests(session& in, parts with, const step_context& step) {
@@ -109,14 +130,14 @@ void map_exchange::send(stream& by, map_message message, parts with, const step_
   std::erase_if(in.asked, [&](const offer& each) { return !with.store.wants(each.head, step); });
   for (const offer& each : in.asked) message.requests.push_back(with.store.base_of(each.head.owner));
   const bool is_last = message.empty();
-  by.deadline = step.now + step.settings.stream_timeout;
   with.streams.send(by, std::move(message), step);
   if (is_last) end(by.number, with, step);
 }
 
 void map_exchange::end(std::uint64_t number, parts with, const step_context& step) {
   const session ended = std::move(sessions_.extract(number).mapped());
-  if (ended.fruitless) with.repair.note_fruitless(*ended.fruitless, with.store, step);
+  if (ended.fruitless && ended.revision == with.store.revision())
+    with.repair.note_fruitless(*ended.fruitless, with.store, step);
   compared_ = std::max(compared_, ended.own);
   with.streams.close(number, step);
 }
@@ -153,6 +174,10 @@ bool map_exchange::open(const node_id& peer, bool compares, parts with, const st
   return true;
 }
 
+bool map_exchange::is_transferring() const noexcept {
+  return std::ranges::any_of(sessions_, [](const auto& each) { return each.second.turns > 0; });
+}
+
 bool map_exchange::talks_to(const node_id& peer) const noexcept {
   return std::ranges::any_of(sessions_, [&](const auto& each) { return each.second.peer == peer; });
 }
@@ -172,8 +197,10 @@ bool map_exchange::is_asked(std::uint64_t owner, stream_table& streams, const st
 }
 
 void map_exchange::hash(detail::state_hash& into) const {
-  for (const auto& [number, each] : sessions_)
+  for (const auto& [number, each] : sessions_) {
     into.add(number).add(each.peer).add(each.compares).add(each.asked.size()).add(each.fruitless.has_value());
+    into.add(each.turns).add(each.revision);
+  }
   for (const node_id& each : due_) into.add(each);
   for (const auto& [owner, each] : wanted_)
     into.add(owner).add(each.head.stamp.version).add(each.source).add(each.is_news);

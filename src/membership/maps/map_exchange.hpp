@@ -38,6 +38,8 @@ public:
   void poll(parts with, const step_context& step);
 
   [[nodiscard]] bool is_idle() const noexcept { return sessions_.empty() && due_.empty(); }
+  /// Whether an exchange runs whose other end has sent a frame.
+  [[nodiscard]] bool is_transferring() const noexcept;
   /// Whether a comparison has ended that this node began with this map of its own, while it was leaving.
   [[nodiscard]] bool has_compared(const map_stamp& own) const noexcept { return own <= compared_; }
   [[nodiscard]] std::size_t held() const noexcept { return sessions_.size() + due_.size() + wanted_.size(); }
@@ -51,14 +53,18 @@ private:
     std::vector<offer> asked{};
     map_stamp own{};                           // of this node's map in those sums
     std::optional<std::uint32_t> fruitless{};  // the peer's digest, unless it has offered a copy that is wanted
+    std::uint64_t revision = 0;                // of the store, when that digest arrived
+    std::uint32_t turns = 0;                   // number of frames received
   };
 
+  [[nodiscard]] bool serves(const map_message& first, const step_context& step) const noexcept;
   [[nodiscard]] bool talks_to(const node_id& peer) const noexcept;
   [[nodiscard]] std::size_t own_sessions() const noexcept;
   [[nodiscard]] bool is_asked(std::uint64_t owner, stream_table& streams, const step_context& step) const;
   [[nodiscard]] bool open(const node_id& peer, bool compares, parts with, const step_context& step);
   void choose_requests(session& in, parts with, const step_context& step);
   void take_answers(session& in, const map_message& message, parts with, const step_context& step);
+  void take_offers(session& in, const map_message& message, parts with, const step_context& step);
   void send(stream& by, map_message message, parts with, const step_context& step);
   void end(std::uint64_t number, parts with, const step_context& step);
 

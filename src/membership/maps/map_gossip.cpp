@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
@@ -22,6 +22,7 @@ std::vector<const member_row*> draw_map_peers(std::size_t count, const step_cont
 }
 
 void map_gossip::add(const map_head& before) {
+  if (mutant(map_mutation::no_map_gossip)) return;
   queue_.push(before.owner);
   bases& known = bases_.try_emplace(before.owner, bases{before, before}).first->second;
   if (std::exchange(known.was_sent, false)) known.newest = before;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
@@ -14,6 +14,7 @@ std::uint8_t map_check_of(std::uint32_t digest, std::uint32_t sequence) noexcept
 
 bool map_repair::should_compare(std::uint8_t check, std::uint32_t sequence, const map_store& store,
                                 const step_context& step) {
+  if (mutant(map_mutation::no_map_repair)) return false;
   std::erase_if(fruitless_,
                 [&](const fruitless& each) { return each.revision != store.revision() || each.until <= step.now; });
   const auto matches = [&](std::uint32_t digest) { return map_check_of(digest, sequence) == check; };
@@ -31,6 +32,7 @@ bool map_repair::should_compare(std::uint8_t check, std::uint32_t sequence, cons
 
 void map_repair::note_fruitless(std::uint32_t digest, const map_store& store, const step_context& step) {
   constexpr std::size_t fruitless_max = 32;  // each hides one check in 255
+  if (mutant(map_mutation::compares_without_end)) return;
   if (fruitless_.size() == fruitless_max) fruitless_.erase(fruitless_.begin());
   fruitless_.push_back({digest, store.revision(), step.now + step.settings.push_pull_interval});
 }

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
@@ -67,21 +67,25 @@ void map_sharing::publish_own(const step_context& step) {
   store_.publish_own(std::make_shared<const versioned_map>(own_.stable()), step);
 }
 
-/// Gossip is not confirmed, and offers need their sender. So a node that leaves compares its maps with another member.
+/// Gossip is not confirmed, and offers need their sender. So a node that leaves compares its maps with other members.
+/// It tries several at once, since a stream to one that has just failed may outlast `leave_timeout`.
 void map_sharing::hand_over(stream_table& streams, const step_context& step) {
-  const map_stamp own = store_.base_of(step.self.name().value).stamp;
-  for (; hand_overs_left_ > 0 && !own_.is_saving() && exchange_.is_idle() && !exchange_.has_compared(own);
-       --hand_overs_left_) {
-    for (const member_row* peer : draw_map_peers(1, step)) exchange_.compare_with(peer->key);
+  constexpr std::size_t peers = 3;
+  constexpr std::uint32_t attempts_max = 3;
+  if (own_.is_saving() || exchange_.has_compared(store_.base_of(step.self.name().value).stamp)) return;
+  for (; hand_overs_ < attempts_max && (hand_overs_ == 0 || exchange_.is_idle()); ++hand_overs_) {
+    for (const member_row* peer : draw_map_peers(peers, step)) exchange_.compare_with(peer->key);
     exchange_.poll(parts(streams), step);
   }
 }
 
 bool map_sharing::delays_leave(const step_context& step) const noexcept {
   if (own_.is_saving()) return true;
-  const std::uint64_t self = step.self.name().value;
-  return step.members.present() > 0 && store_.find(self) != nullptr &&
-         (gossip_.has_news_of(self) || !exchange_.is_idle());
+  const versioned_map* const published = store_.find(step.self.name().value);
+  if (step.members.present() == 0 || published == nullptr || mutant(map_mutation::leaves_without_hand_over))
+    return false;
+  if (gossip_.has_news_of(published->head().owner)) return true;
+  return exchange_.has_compared(published->head().stamp) ? exchange_.is_transferring() : !exchange_.is_idle();
 }
 
 void map_sharing::hash(detail::state_hash& into, time_point now) const {
@@ -90,7 +94,7 @@ void map_sharing::hash(detail::state_hash& into, time_point now) const {
   gossip_.hash(into, now);
   repair_.hash(into, now);
   exchange_.hash(into);
-  into.add(hand_overs_left_);
+  into.add(hand_overs_);
 }
 
 }  // namespace artillery::membership

@@ -48,7 +48,7 @@ private:
   map_repair repair_;
   map_exchange exchange_;
   std::uint64_t members_revision_ = 0;
-  std::uint32_t hand_overs_left_ = 3;
+  std::uint32_t hand_overs_ = 0;
 };
 
 }  // namespace artillery::membership

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
@@ -30,7 +30,8 @@ map_stamp stamp_of_map(const versioned_map* map) noexcept {
 /// Returns null if this node keeps no map of that member.
 const member_row* owner_of_map(std::uint64_t owner, const step_context& step) noexcept {
   const member_row* const row = step.members.find(short_name{owner});
-  return row != nullptr && row->is_listed() && has_maps(*row) ? row : nullptr;
+  if (row == nullptr || (mutant(map_mutation::drops_maps_of_failed) && !row->present())) return nullptr;
+  return (row->is_listed() || mutant(map_mutation::keeps_forgotten_maps)) && has_maps(*row) ? row : nullptr;
 }
 
 }  // namespace
@@ -41,16 +42,19 @@ void map_store::publish_own(shared_map map, const step_context& step) {
 
 bool map_store::wants(const map_head& offered, const step_context& step) {
   if (!step.self.is_running()) return false;
-  if (offered.owner == step.self.name().value) is_own_expected_ = true;
+  if (offered.owner == step.self.name().value) is_own_expected_ = !mutant(map_mutation::keeps_earlier_map);
   const member_row* const row = owner_of_map(offered.owner, step);
   if (row == nullptr || offered.stamp.boot > row->standing.boot) return false;
-  if (offered.stamp <= stamp_of_map(find(offered.owner))) return false;
+  const map_stamp held = stamp_of_map(find(offered.owner));
+  if (mutant(map_mutation::takes_older_copies) ? offered.stamp == held : offered.stamp <= held) return false;
   if (const auto gone = forgotten_.find(offered.owner); gone != forgotten_.end()) {
-    if (!row->present() || offered.stamp < gone->second.last) return false;
+    if (!row->present() && !mutant(map_mutation::takes_forgotten_maps)) return false;
+    if (offered.stamp < gone->second.last && !mutant(map_mutation::forgets_last_stamp)) return false;
   }
-  if (offered.weight <= room_for(offered.owner, step.settings)) return true;
+  if (offered.weight <= room_for(offered.owner, step.settings) || mutant(map_mutation::ignores_memory_limit))
+    return true;
   slot& at = slots_[offered.owner];
-  at.too_large = std::max(at.too_large, offered.stamp);
+  if (!mutant(map_mutation::hides_incomplete)) at.too_large = std::max(at.too_large, offered.stamp);
   if (describe(offered.owner, at, step)) step.notices.emplace_back(at.shown);
   return false;
 }
@@ -111,6 +115,7 @@ bool map_store::describe(std::uint64_t owner, slot& at, const step_context& step
     shown.owner = row->key;
     if (is_current || shown.name.empty()) shown.name = row->facts->name;
     shown.state = is_current ? row->standing.state : std::max(shown.state, member_state::failed);
+    if (mutant(map_mutation::hides_failures)) shown.state = member_state::alive;
     shown.status = held < at.too_large ? map_status::incomplete : map_status::complete;
   } else {
     shown.state = std::max(shown.state, member_state::failed);

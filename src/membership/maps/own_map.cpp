@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
@@ -30,6 +30,8 @@ std::error_code own_map::write(std::uint64_t call, std::span<const map_change> c
 
 void own_map::saved(std::error_code error) {
   ARTILLERY_INVARIANT(saving_ != nullptr);
+  if (mutant(map_mutation::ignores_failed_saves)) error = {};
+  is_file_in_doubt_ = error && !mutant(map_mutation::trusts_file_after_error);
   if (error) {
     newest_ = stable_;
   } else {
@@ -42,11 +44,12 @@ void own_map::saved(std::error_code error) {
 void own_map::poll(const step_context& step) {
   follow_boot(step);
   if (waiting_.empty() || saving_ != nullptr) return;
-  if (step.settings.map_file.empty() || newest_.head().stamp == stable_.head().stamp) {
+  if (step.settings.map_file.empty() || (newest_.head().stamp == stable_.head().stamp && !is_file_in_doubt_)) {
     stable_ = newest_;
     return finish(waiting_.size(), {});
   }
   saving_ = std::make_shared<const versioned_map>(newest_);
+  if (mutant(map_mutation::publishes_unsaved)) stable_ = newest_;
   calls_in_save_ = waiting_.size();
   step.notices.emplace_back(map_to_save{saving_});
 }
@@ -62,7 +65,7 @@ void own_map::report(const step_context& step) {
 
 void own_map::hash(detail::state_hash& into) const {
   into.add(stable_.head().stamp.version).add(newest_.head().stamp.version).add(newest_.entries().checksum());
-  into.add(waiting_.size()).add(saving_ == nullptr ? 0 : calls_in_save_);
+  into.add(waiting_.size()).add(saving_ == nullptr ? 0 : calls_in_save_).add(is_file_in_doubt_);
 }
 
 }  // namespace artillery::membership

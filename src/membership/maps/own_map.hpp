@@ -42,6 +42,7 @@ private:
   versioned_map newest_;
   std::deque<std::uint64_t> waiting_;
   std::size_t calls_in_save_ = 0;
+  bool is_file_in_doubt_ = false;  // the last save has failed, but may have replaced the file
   std::vector<finished_write> finished_;
 };
 

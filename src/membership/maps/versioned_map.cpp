@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "artillery/error.hpp"
-#include "membership/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
 
@@ -36,6 +36,7 @@ std::error_code versioned_map::write(std::span<const map_change> changes) {
     fresh.push_back({key, value, head_.stamp.version + 1});
   }
   if (fresh.empty()) return {};
+  if (mutant(map_mutation::tears_writes)) fresh.resize(1);
   entry_list next = entries_;
   next.merge(fresh);
   if (!is_within_limits(next)) return errc::map_full;
@@ -48,7 +49,8 @@ std::error_code versioned_map::write(std::span<const map_change> changes) {
 std::optional<map_delta> versioned_map::delta_for(const map_head& theirs, std::size_t size_max) const {
   if (size_max < map_delta_overhead_max) return std::nullopt;
   const std::uint64_t base = theirs.stamp.version;
-  const bool continues = theirs.generation == head_.generation && collected_ <= base && base <= head_.stamp.version;
+  const bool has_tombstones = collected_ <= base || mutant(map_mutation::ignores_collection);
+  const bool continues = theirs.generation == head_.generation && has_tombstones && base <= head_.stamp.version;
   const std::uint64_t from = continues ? base : 0;
   auto entries = entries_.above(from, size_max - map_delta_overhead_max);
   if (!entries) return std::nullopt;
@@ -58,20 +60,23 @@ std::optional<map_delta> versioned_map::delta_for(const map_head& theirs, std::s
 bool versioned_map::is_continued_by(const map_delta& delta) const noexcept {
   if (delta.from == 0) return true;
   const std::uint64_t own = head_.stamp.version;
-  return delta.head.generation == head_.generation && delta.from <= own && own <= delta.head.stamp.version;
+  if (delta.head.generation != head_.generation && !mutant(map_mutation::mixes_generations)) return false;
+  return (delta.from <= own || mutant(map_mutation::applies_after_gap)) && own <= delta.head.stamp.version;
 }
 
 std::optional<versioned_map> versioned_map::after(const map_delta& delta) const {
   versioned_map next = delta.from == 0 ? versioned_map{} : *this;
-  if (delta.from == 0) next.collected_ = delta.collected;
+  if (delta.from == 0 && !mutant(map_mutation::forgets_collection)) next.collected_ = delta.collected;
   next.entries_.merge(delta.entries);
   next.head_ = delta.head;
   next.head_.weight = next.entries_.live().weight();
-  if (next.entries_.checksum() != delta.checksum || !is_within_limits(next.entries_)) return std::nullopt;
+  if (next.entries_.checksum() != delta.checksum && !mutant(map_mutation::ignores_checksums)) return std::nullopt;
+  if (!is_within_limits(next.entries_)) return std::nullopt;
   return next;
 }
 
 void versioned_map::collect(std::size_t count_max) {
+  if (mutant(map_mutation::keeps_all_tombstones)) return;
   if (entries_.tombstones().count > count_max) collected_ = std::max(collected_, entries_.collect(count_max / 2));
 }
 

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "artillery/detail/enum_names.hpp"
+#include "base/mutant.hpp"
+
+namespace artillery::membership {
+
+/// Mutants of shared state. `./dev sim mutants maps` finds them.
+enum class map_mutation : std::uint8_t {
+  none,
+  tears_writes,              ///< only one key of a write changes
+  applies_after_gap,         ///< a delta is applied although it starts above the copy's version
+  mixes_generations,         ///< a delta is applied to a copy of another generation
+  ignores_checksums,         ///< a copy stays although it differs from its source
+  takes_older_copies,        ///< any other stamp replaces a copy
+  keeps_earlier_map,         ///< a process that never writes does not replace the map of an earlier one
+  ignores_collection,        ///< a copy that has missed a collected tombstone receives a delta
+  forgets_collection,        ///< a whole map counts as having all tombstones
+  keeps_all_tombstones,      ///< tombstones are never collected
+  publishes_unsaved,         ///< a version is published while it is being saved
+  ignores_failed_saves,      ///< a write succeeds although its save has failed
+  trusts_file_after_error,   ///< a failed save counts as having left the file unchanged
+  hides_failures,            ///< the map of a failed or departed member is not marked
+  drops_maps_of_failed,      ///< such a map is dropped at once
+  keeps_forgotten_maps,      ///< a map stays although its owner is no longer listed
+  takes_forgotten_maps,      ///< a forgotten map returns without its owner
+  forgets_last_stamp,        ///< a forgotten map may return as an older copy
+  ignores_memory_limit,      ///< all copies are taken
+  hides_incomplete,          ///< a copy is not marked when a newer one does not fit
+  no_map_gossip,             ///< a change waits for a comparison
+  no_map_repair,             ///< another digest never causes a comparison
+  repairs_whole_maps,        ///< each request is answered by the whole map
+  compares_without_end,      ///< a lasting difference causes a comparison at each ping
+  leaves_without_hand_over,  ///< a member leaves before another one has its last write
+};
+
+inline constexpr auto map_mutation_names =
+    detail::enumerator_names<map_mutation, static_cast<std::size_t>(map_mutation::leaves_without_hand_over) + 1>();
+
+using detail::mutant;
+
+}  // namespace artillery::membership
