@@ -46,7 +46,8 @@ enum artillery_status {
   ARTILLERY_NO_MEMORY = -15,    /**< a write may have taken effect */
   ARTILLERY_FORKED = -16,       /**< the node belongs to the parent of this process */
   ARTILLERY_OTHER_ERROR = -17,  /**< see the message; a write may have taken effect */
-  ARTILLERY_NO_SPACE = -18      /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
+  ARTILLERY_NO_SPACE = -18,     /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
+  ARTILLERY_MAP_FULL = -19      /**< this node's map would exceed 2 MiB or 32,768 keys */
 };
 
 /** Any bytes. `data` may be NULL if `size` is 0. In a result, `data` is never NULL, and a zero byte follows the data.
@@ -72,13 +73,13 @@ const char* artillery_library_version(void);
 /* ---- results ---- */
 
 enum artillery_change {
-  ARTILLERY_CHANGE_NONE = 0, /**< the object is from a scan */
+  ARTILLERY_CHANGE_NONE = 0, /**< the object is from a scan, or from a read of maps */
   ARTILLERY_CHANGE_WRITTEN = 1,
   ARTILLERY_CHANGE_ERASED = 2,
   ARTILLERY_CHANGE_EXPIRED = 3
 };
 
-/** An object of a scan, or a change of a watch. Can grow. */
+/** An object of a scan, a change of a watch, or an entry of a map. Can grow. */
 typedef struct artillery_object {
   artillery_bytes key;
   artillery_bytes value;
@@ -108,6 +109,25 @@ typedef struct artillery_member {
   int state;   /**< an `artillery_member_state` */
   int is_self; /**< 1 for this node */
 } artillery_member;
+
+enum artillery_map_status {
+  ARTILLERY_MAP_COMPLETE = 0,   /**< the newest version that has reached this node */
+  ARTILLERY_MAP_INCOMPLETE = 1, /**< older or empty, since a newer version does not fit into `maps_bytes_max` */
+  ARTILLERY_MAP_FORGOTTEN = 2   /**< only in an update: the copy was dropped, and its keys are reported as erased */
+};
+
+/** One member's map, as it was after one of that member's writes. Can grow. */
+typedef struct artillery_map {
+  const char* owner;                      /**< id of the member */
+  artillery_bytes name;                   /**< of the member */
+  const artillery_object* const* entries; /**< sorted by key; their `version` is 0 */
+  size_t entry_count;
+  uint64_t generation; /**< changes when the owner starts without its earlier map */
+  uint64_t version;    /**< number of writes that have changed the map in this generation */
+  int state;           /**< the `artillery_member_state` of the process that wrote the map */
+  int status;          /**< an `artillery_map_status` */
+  int is_self;         /**< 1 for this node */
+} artillery_map;
 
 /** The comments name the members of `artillery_event` that are set. */
 enum artillery_event_kind {
@@ -151,11 +171,13 @@ typedef struct artillery_result {
   artillery_version version;
   artillery_version as_of; /**< position in the chain's log, after which a watch can begin */
   artillery_bytes cursor;
-  size_t count; /**< length of the one array that is set: `objects`, `members` or `numbers` */
+  size_t count; /**< length of the one array that is set: `objects`, `members`, `numbers` or `maps` */
   const artillery_object* const* objects;
   const artillery_member* const* members;
   const int64_t* numbers;
   const artillery_event* event;
+  const artillery_map* const* maps;
+  uint64_t revision;
 } artillery_result;
 
 /** Frees a result. NULL is allowed. */
@@ -333,9 +355,76 @@ artillery_call artillery_next_log(artillery_node* node, const artillery_options*
 artillery_call artillery_broadcast(artillery_node* node, artillery_bytes topic, artillery_bytes payload,
                                    const artillery_options* options);
 
+/** Like `artillery_broadcast`, but only members with all of these tags receive the event. Others may carry it. */
+artillery_call artillery_broadcast_to(artillery_node* node, const artillery_tag* tags, size_t tag_count,
+                                      artillery_bytes topic, artillery_bytes payload, const artillery_options* options);
+
 /** Sends a message to the member with this id. Completes when the message is in the member's queue of events. */
 artillery_call artillery_send(artillery_node* node, const char* member_id, artillery_bytes topic,
                               artillery_bytes payload, const artillery_options* options);
+
+/* ---- shared state ---- */
+/* Each member writes its own map, and has copies of all others. These functions need no chain and no other member. A
+ * key has 1 to 256 bytes, and a value at most 256 KiB. The reads do not wait, and never return NULL. Their `owner` is
+ * the id of a member, or NULL for this node. docs/guides/shared-state.md explains the guarantees. */
+
+/** Sets a key of this node's map. Completes when reads at this node return it. With `directory`, it is then on disk.
+ * Options with a condition or a lifetime are refused. */
+artillery_call artillery_state_put(artillery_node* node, artillery_bytes key, artillery_bytes value,
+                                   const artillery_options* options);
+
+/** Erases a key, and completes like `artillery_state_put`. An absent key is no error. */
+artillery_call artillery_state_erase(artillery_node* node, artillery_bytes key, const artillery_options* options);
+
+/** Changes several keys as one, and completes like `artillery_state_put`. There may be 65,536 steps. Each is an
+ * `ARTILLERY_STEP_PUT` without a lifetime, or an `ARTILLERY_STEP_ERASE`. The last step for a key counts. */
+artillery_call artillery_state_write(artillery_node* node, const artillery_step* steps, size_t count,
+                                     const artillery_options* options);
+
+/** Returns a result with `found` and `value`. An absent key or map is no error. */
+const artillery_result* artillery_state_get(artillery_node* node, const char* owner, artillery_bytes key);
+
+/** Returns a result with `maps`: all maps, sorted by owner, each with the entries whose keys begin with `prefix`. */
+const artillery_result* artillery_state_maps(artillery_node* node, artillery_bytes prefix);
+
+/** Like `artillery_state_maps` for one owner. `count` is 0 if this node has no map of it. */
+const artillery_result* artillery_state_map_of(artillery_node* node, const char* owner, artillery_bytes prefix);
+
+/** The number of a subscription (positive), or an `artillery_status` (negative). */
+typedef int64_t artillery_subscription;
+
+/** Follows the keys that begin with `prefix` in all maps. Returns `ARTILLERY_BUSY` if the node has 1,024 subscriptions.
+ * A subscription has no queue: a slow reader receives several writes of an owner as one update. */
+artillery_subscription artillery_state_subscribe(artillery_node* node, artillery_bytes prefix);
+
+/** Waits for the next update: first what exists, then each difference. Sets `maps` to one map, whose `entries` are the
+ * changes since its last update. There are none if only its state, status, name or generation has changed.
+ * Cancellation loses no update. After `ARTILLERY_NO_MEMORY`, subscribe again. */
+artillery_call artillery_state_next(artillery_node* node, artillery_subscription subscription,
+                                    const artillery_options* options);
+
+/** Ends a subscription, as the node's end does. Its waiting and later calls get `ARTILLERY_CANCELLED`. Repeated calls
+ * are allowed. Returns a status. */
+int artillery_state_unsubscribe(artillery_node* node, artillery_subscription subscription);
+
+/* ---- owners of a key ---- */
+
+/** Use the same options at every node. A NULL pointer, or all zeros, means the defaults. */
+typedef struct artillery_owner_options {
+  const artillery_tag* tags; /**< only members with all of these tags own keys */
+  size_t tag_count;
+  const char* weight_tag; /**< name of the tag with a member's weight (NULL: "weight"; "": equal weights) */
+  const char* zone_tag;   /**< name of the tag with a member's zone (NULL: "zone"; "": no zones) */
+} artillery_owner_options;
+
+/** Returns a result with `members`: the first `count` owners of a key among the present members. There are fewer, or
+ * none, if fewer members match. Each side of a split network has its own owners. Never returns NULL. */
+const artillery_result* artillery_owners(artillery_node* node, artillery_bytes key, size_t count,
+                                         const artillery_owner_options* options);
+
+/** Waits until `artillery_owners` may have other results. Sets `revision`. Pass 0 at first, and then the last revision:
+ * the call completes as soon as the node's revision differs from `seen`. */
+artillery_call artillery_owners_changed(artillery_node* node, uint64_t seen, const artillery_options* options);
 
 #ifdef __cplusplus
 }

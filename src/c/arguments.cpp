@@ -28,6 +28,13 @@ void check_size(artillery_bytes given, const std::string& what, std::size_t size
     refuse("the " + what + " has " + std::to_string(given.size) + " bytes: expected 1 to " + std::to_string(size_max));
 }
 
+void check_list(const void* list, std::size_t count, const std::string& what, std::size_t count_max) {
+  if (list == nullptr && count != 0) refuse("the " + what + " are NULL, but their count is not 0");
+  if (count > count_max)
+    throw refusal{ARTILLERY_TOO_LARGE, "there are " + std::to_string(count) + " " + what + ": expected at most " +
+                                           std::to_string(count_max)};
+}
+
 void add_step(replication::transaction& all, const artillery_step& step, std::size_t value_size_max) {
   const auto value = [&] { return bytes_from(step.value, "value", value_size_max); };
   switch (step.kind) {
@@ -41,6 +48,14 @@ void add_step(replication::transaction& all, const artillery_step& step, std::si
     case ARTILLERY_STEP_OTHERWISE: all.otherwise(); break;
     default: refuse("the kind is " + std::to_string(step.kind) + ": expected an artillery_step_kind");
   }
+}
+
+membership::map_change map_change_from(const artillery_step& step) {
+  if (step.kind == ARTILLERY_STEP_ERASE) return {map_key_from(step.key), std::nullopt};
+  if (step.kind != ARTILLERY_STEP_PUT)
+    refuse("the kind is " + std::to_string(step.kind) + ": expected ARTILLERY_STEP_PUT or ARTILLERY_STEP_ERASE");
+  if (step.number != 0) refuse("the keys of a map have no lifetime: set the number to 0");
+  return {map_key_from(step.key), bytes_from(step.value, "value", membership::map_value_size_max)};
 }
 
 }  // namespace
@@ -106,8 +121,9 @@ replication::transaction transaction_from(const artillery_step* steps, std::size
   constexpr std::size_t steps_max = transaction::conditions_max + (2 * transaction::operations_max) + 1;
   if (steps == nullptr && count != 0) refuse("the steps are NULL, but their count is not 0");
   if (count > steps_max)
-    throw refusal{ARTILLERY_TOO_LARGE, "the transaction has " + std::to_string(count) +
-                                           " steps: expected at most 256 conditions, and 256 operations in each list"};
+    throw refusal{ARTILLERY_TOO_LARGE,
+                  "the transaction has " + std::to_string(count) +
+                      " steps: expected at most 10000 conditions, and as many operations in each list"};
   transaction all;
   for (std::size_t i = 0; i < count; ++i) {
     try {
@@ -117,6 +133,51 @@ replication::transaction transaction_from(const artillery_step* steps, std::size
     }
   }
   return all;
+}
+
+std::string map_key_from(artillery_bytes given) {
+  check_size(given, "key", membership::map_key_size_max);
+  return std::string{bytes_from(given, "key", membership::map_key_size_max).text()};
+}
+
+std::string map_prefix_from(artillery_bytes given) {
+  return std::string{bytes_from(given, "prefix", membership::map_key_size_max).text()};
+}
+
+std::vector<membership::map_change> map_changes_from(const artillery_step* steps, std::size_t count) {
+  constexpr std::size_t steps_max = 2 * membership::map_keys_max;  // enough to replace all keys
+  check_list(steps, count, "steps", steps_max);
+  std::vector<membership::map_change> all;
+  for (std::size_t i = 0; i < count; ++i) {
+    try {
+      all.push_back(map_change_from(steps[i]));
+    } catch (const refusal& why) {
+      if (count == 1) throw;
+      throw refusal{why.status(), "step " + std::to_string(i) + ": " + why.what()};
+    }
+  }
+  return all;
+}
+
+membership::tag_map tags_from(const artillery_tag* tags, std::size_t count) {
+  using membership::tags_size_max;
+  check_list(tags, count, "tags", tags_size_max);
+  membership::tag_map all;
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string key{bytes_from(tags[i].key, "key of a tag", tags_size_max).text()};
+    if (!all.emplace(key, bytes_from(tags[i].value, "value of a tag", tags_size_max).text()).second)
+      refuse("the tag '" + key + "' is repeated: give one value for each key");
+  }
+  return all;
+}
+
+membership::owner_options owner_options_from(const artillery_owner_options* given) {
+  membership::owner_options options;
+  if (given == nullptr) return options;
+  options.tags = tags_from(given->tags, given->tag_count);
+  if (given->weight_tag != nullptr) options.weight_tag = given->weight_tag;
+  if (given->zone_tag != nullptr) options.zone_tag = given->zone_tag;
+  return options;
 }
 
 duration timeout_from(const artillery_options& options, duration usual) {

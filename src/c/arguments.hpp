@@ -3,8 +3,11 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "artillery.h"
+#include "artillery/membership/member_map.hpp"
+#include "artillery/membership/owners.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/queries.hpp"
 
@@ -23,6 +26,12 @@ namespace artillery::c_api {
 [[nodiscard]] replication::key_range range_from(const artillery_range* given);
 [[nodiscard]] replication::transaction transaction_from(const artillery_step* steps, std::size_t count,
                                                         std::size_t value_size_max);
+
+[[nodiscard]] std::string map_key_from(artillery_bytes given);
+[[nodiscard]] std::string map_prefix_from(artillery_bytes given);
+[[nodiscard]] std::vector<membership::map_change> map_changes_from(const artillery_step* steps, std::size_t count);
+[[nodiscard]] membership::tag_map tags_from(const artillery_tag* tags, std::size_t count);
+[[nodiscard]] membership::owner_options owner_options_from(const artillery_owner_options* given);
 
 [[nodiscard]] duration timeout_from(const artillery_options& options, duration usual = call_options::default_timeout);
 [[nodiscard]] replication::consistency level_from(const artillery_options& options);

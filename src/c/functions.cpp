@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 #include <memory>
 #include <optional>
@@ -44,6 +45,25 @@ const artillery_result* guarded_result(artillery_node* host, Work work) noexcept
     return ARTILLERY_OK;
   });
   return status == ARTILLERY_OK ? outcome : static_result(status);
+}
+
+/// Returns a result that `fill(result&)` sets on the caller's thread.
+template <class Fill>
+const artillery_result* read_now(artillery_node* host, Fill fill) noexcept {
+  return guarded_result(host, [&] {
+    auto outcome = std::make_unique<result>();
+    try {
+      fill(*outcome);
+    } catch (const refusal&) {
+      outcome->fail_by_exception();
+    }
+    return outcome.release();
+  });
+}
+
+std::optional<membership::member_map> find_map(node_host& host, const char* owner) {
+  const node_id id = owner == nullptr ? host.id() : member_from(owner);
+  return host.with_node([&](node& at) { return at.shared_state().map_of(id); });
 }
 
 /// Opens a call. `prepare(options)` copies the arguments, and returns the function that starts the operation.
@@ -169,7 +189,7 @@ artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, con
 // ---- fetching results ----
 
 const artillery_result* artillery_wait(artillery_node* host, artillery_call call, int timeout_ms) {
-  if (call < 0 && call >= ARTILLERY_NO_SPACE) return static_result(static_cast<int>(call));
+  if (call < 0 && call >= ARTILLERY_MAP_FULL) return static_result(static_cast<int>(call));
   return guarded_result(host, [&] { return host->calls().wait(call, timeout_ms); });
 }
 
@@ -254,7 +274,8 @@ artillery_call artillery_watch(artillery_node* host, const artillery_range* rang
 // ---- members and events ----
 
 const artillery_result* artillery_members(artillery_node* host) {
-  return guarded_result(host, [&] { return host->members().release(); });
+  return read_now(
+      host, [&](result& outcome) { outcome.take(host->with_node([](node& at) { return at.members(); }), host->id()); });
 }
 
 int artillery_add_seed(artillery_node* host, const char* seed) {
@@ -276,10 +297,15 @@ artillery_call artillery_next_log(artillery_node* host, const artillery_options*
 
 artillery_call artillery_broadcast(artillery_node* host, artillery_bytes topic, artillery_bytes payload,
                                    const artillery_options* given) {
+  return artillery_broadcast_to(host, nullptr, 0, topic, payload, given);
+}
+
+artillery_call artillery_broadcast_to(artillery_node* host, const artillery_tag* tags, size_t tag_count,
+                                      artillery_bytes topic, artillery_bytes payload, const artillery_options* given) {
   return begin_call(host, given, [&](const artillery_options&) {
-    return once_started([about = topic_from(topic), content = payload_from(payload)](node& at, operation& call) {
-      at.async_broadcast(about, content, call.handler());
-    });
+    return once_started(
+        [group = tags_from(tags, tag_count), about = topic_from(topic), content = payload_from(payload)](
+            node& at, operation& call) { at.async_broadcast_to(group, about, content, call.handler()); });
   });
 }
 
@@ -290,5 +316,89 @@ artillery_call artillery_send(artillery_node* host, const char* member_id, artil
     how.timeout = timeout_from(options, how.timeout);
     return once_started([to = member_from(member_id), about = topic_from(topic), content = payload_from(payload), how](
                             node& at, operation& call) { at.async_send(to, about, content, how, call.handler()); });
+  });
+}
+
+// ---- shared state ----
+
+artillery_call artillery_state_put(artillery_node* host, artillery_bytes key, artillery_bytes value,
+                                   const artillery_options* given) {
+  const artillery_step step{ARTILLERY_STEP_PUT, key, value, {0, 0}, 0};
+  return artillery_state_write(host, &step, 1, given);
+}
+
+artillery_call artillery_state_erase(artillery_node* host, artillery_bytes key, const artillery_options* given) {
+  const artillery_step step{ARTILLERY_STEP_ERASE, key, {nullptr, 0}, {0, 0}, 0};
+  return artillery_state_write(host, &step, 1, given);
+}
+
+artillery_call artillery_state_write(artillery_node* host, const artillery_step* steps, size_t count,
+                                     const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options& options) {
+    if (condition_from(options) != replication::condition{} || options.ttl_ms != 0)
+      throw refusal{ARTILLERY_INVALID_ARGUMENT, "a map has no conditions or lifetimes: remove them from the options"};
+    return once_started([changes = map_changes_from(steps, count)](node& at, operation& call) {
+      at.shared_state().async_write(changes, call.handler());
+    });
+  });
+}
+
+const artillery_result* artillery_state_get(artillery_node* host, const char* owner, artillery_bytes key) {
+  return read_now(host, [&](result& outcome) {
+    const std::string wanted = map_key_from(key);
+    if (const auto map = find_map(*host, owner)) outcome.take_value(map->get(wanted));
+  });
+}
+
+const artillery_result* artillery_state_maps(artillery_node* host, artillery_bytes prefix) {
+  return read_now(host, [&](result& outcome) {
+    const std::string wanted = map_prefix_from(prefix);
+    const auto all = host->with_node([](node& at) { return at.shared_state().maps(); });
+    for (const membership::member_map& map : all) outcome.take(map, wanted, host->id());
+  });
+}
+
+const artillery_result* artillery_state_map_of(artillery_node* host, const char* owner, artillery_bytes prefix) {
+  return read_now(host, [&](result& outcome) {
+    const std::string wanted = map_prefix_from(prefix);
+    if (const auto map = find_map(*host, owner)) outcome.take(*map, wanted, host->id());
+  });
+}
+
+artillery_subscription artillery_state_subscribe(artillery_node* host, artillery_bytes prefix) {
+  return guarded(host, [&] { return host->subscribe(map_prefix_from(prefix)); });
+}
+
+artillery_call artillery_state_next(artillery_node* host, artillery_subscription subscription,
+                                    const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) {
+    host->check_subscription(subscription);
+    return starter{[subscription](node&, operation& call) { call.host->next_update(call, subscription); }};
+  });
+}
+
+int artillery_state_unsubscribe(artillery_node* host, artillery_subscription subscription) {
+  return guarded(host, [&]() -> int {
+    host->unsubscribe(subscription);
+    return ARTILLERY_OK;
+  });
+}
+
+// ---- owners of a key ----
+
+const artillery_result* artillery_owners(artillery_node* host, artillery_bytes key, size_t count,
+                                         const artillery_owner_options* given) {
+  return read_now(host, [&](result& outcome) {
+    const bytes wanted = bytes_from(key, "key", INT32_MAX);
+    const membership::owner_options options = owner_options_from(given);
+    outcome.take(host->with_node([&](node& at) { return at.owners(wanted.text(), count, options); }), host->id());
+  });
+}
+
+artillery_call artillery_owners_changed(artillery_node* host, uint64_t seen, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) {
+    return once_started([seen](node& at, operation& call) {
+      at.async_owners_changed(seen, call.handler([](result& outcome, std::uint64_t now) { outcome.revision = now; }));
+    });
   });
 }

@@ -15,6 +15,7 @@ namespace {
 
 /// Limit for the handlers that still run after the node is destroyed. They normally take a few milliseconds.
 constexpr std::chrono::seconds drain_time_max{10};
+constexpr std::size_t subscriptions_max = 1024;
 
 std::error_code add_any_seed(node& to, std::string_view seed) {
   const std::optional<endpoint> at = parse_endpoint(seed);
@@ -74,6 +75,8 @@ void node_host::end_node() {
   {
     const std::lock_guard lock{mutex_};
     is_open_ = false;
+    const std::lock_guard subscribed{subscriptions_mutex_};
+    subscriptions_.clear();  // they must not outlive the context
   }
   for (auto& [number, call] : running_) {
     call.is_cancelled = true;
@@ -196,14 +199,33 @@ std::string node_host::explain(std::error_code error) const {
   return cause.empty() ? text : text + " (" + cause + ")";
 }
 
-std::unique_ptr<result> node_host::members() {
-  auto outcome = std::make_unique<result>();
-  const std::lock_guard lock{mutex_};
-  if (is_open_)
-    outcome->take(node_->members(), id_);
-  else
-    outcome->fail(ARTILLERY_NOT_RUNNING, {});
-  return outcome;
+artillery_subscription node_host::subscribe(std::string prefix) {
+  return with_node([&](node& at) -> artillery_subscription {
+    const std::lock_guard lock{subscriptions_mutex_};
+    if (subscriptions_.size() >= subscriptions_max) return ARTILLERY_BUSY;
+    subscriptions_.emplace(last_subscription_ + 1, at.shared_state().subscribe(std::move(prefix)));
+    return ++last_subscription_;
+  });
+}
+
+void node_host::unsubscribe(artillery_subscription number) {
+  check_subscription(number);
+  const std::lock_guard lock{subscriptions_mutex_};
+  subscriptions_.erase(number);
+}
+
+void node_host::check_subscription(artillery_subscription number) const {
+  if (number <= 0 || number > last_subscription_)
+    throw refusal{ARTILLERY_INVALID_ARGUMENT, "the subscription is " + std::to_string(number) +
+                                                  ": expected a positive number from artillery_state_subscribe"};
+}
+
+void node_host::next_update(operation& call, artillery_subscription number) {
+  const std::lock_guard lock{subscriptions_mutex_};
+  const auto found = subscriptions_.find(number);
+  if (found == subscriptions_.end()) return complete(call, asio::error::operation_aborted);
+  found->second.async_next(
+      call.handler([this](result& outcome, const membership::map_update& update) { outcome.take(update, id_); }));
 }
 
 int node_host::add_seed(std::string_view seed) {

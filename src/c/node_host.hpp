@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -66,13 +67,25 @@ public:
   void stop();
   /// Returns true for the first caller only.
   [[nodiscard]] bool begin_destruction() noexcept { return !is_being_destroyed_.exchange(true); }
-  [[nodiscard]] std::unique_ptr<result> members();
+  [[nodiscard]] const node_id& id() const noexcept { return id_; }
+  /// Returns `work(node)`, which must be quick. Throws `refusal` if the node has stopped.
+  template <class Work>
+  auto with_node(Work work) {
+    const std::lock_guard lock{mutex_};
+    if (!is_open_) throw refusal{ARTILLERY_NOT_RUNNING, {}};
+    return work(*node_);
+  }
+  [[nodiscard]] artillery_subscription subscribe(std::string prefix);
+  void unsubscribe(artillery_subscription number);
+  /// Throws `refusal` unless `subscribe` has returned this number.
+  void check_subscription(artillery_subscription number) const;
   [[nodiscard]] int add_seed(std::string_view seed);
 
   // --- on the node's thread ---
   /// Runs `start` once the node's sockets are bound. Fails the call if the node cannot start.
   void after_start(operation& call, starter start);
   void next_event(operation& call);
+  void next_update(operation& call, artillery_subscription number);
   /// Delivers the result of a call, and destroys `call`.
   void complete(operation& call, std::error_code error, const std::function<void(result&)>& fill = {});
 
@@ -93,6 +106,10 @@ private:
   std::optional<asio::io_context> context_;
   std::optional<node> node_;
   node_id id_;
+
+  std::mutex subscriptions_mutex_;  // taken after `mutex_`; separate, so that readers never delay the node's thread
+  std::map<artillery_subscription, membership::map_subscription> subscriptions_;
+  std::atomic<artillery_subscription> last_subscription_{0};
 
   std::map<artillery_call, operation> running_;
   std::optional<std::error_code> start_;  // not set while the node starts

@@ -28,7 +28,8 @@ constexpr std::array static_results{
                  "callback and poll, and for a call that is not open for artillery_wait"),
     plain_result(ARTILLERY_INVALID_CONFIGURATION, "a setting is invalid: see docs/reference/other-languages.md"),
     plain_result(ARTILLERY_TOO_LARGE, "the data is larger than its limit"),
-    plain_result(ARTILLERY_BUSY, "too many calls are open: fetch their results, and try again"),
+    plain_result(ARTILLERY_BUSY,
+                 "too many calls or subscriptions are open: fetch results or unsubscribe, and try again"),
     plain_result(ARTILLERY_TIMED_OUT, "the time limit passed before an answer came"),
     plain_result(ARTILLERY_OUTCOME_UNKNOWN, "the operation may or may not have taken effect: read to find out"),
     plain_result(ARTILLERY_CANCELLED, "the call was cancelled, or the node was stopped; a write may still take effect"),
@@ -42,7 +43,8 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_NO_MEMORY, "there is not enough memory"),
     plain_result(ARTILLERY_FORKED, "the node belongs to the parent of this process: create nodes after the fork"),
     plain_result(ARTILLERY_OTHER_ERROR, "an unexpected error occurred: see the node's log"),
-    plain_result(ARTILLERY_NO_SPACE, "the chain is full: erase objects, free disk space, or raise store_bytes_max")};
+    plain_result(ARTILLERY_NO_SPACE, "the chain is full: erase objects, free disk space, or raise store_bytes_max"),
+    plain_result(ARTILLERY_MAP_FULL, "the map of this node would exceed 2 MiB or 32,768 keys: erase some keys")};
 static_assert(static_results.back().status == 1 - static_cast<int>(static_results.size()));
 
 artillery_version to_c(const replication::version& which) noexcept {
@@ -72,6 +74,7 @@ int status_of(std::error_code error) noexcept {
     case errc::foreign_data: return ARTILLERY_INVALID_CONFIGURATION;
     case errc::store_full:
     case errc::disk_full: return ARTILLERY_NO_SPACE;
+    case errc::map_full: return ARTILLERY_MAP_FULL;
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
     case errc::too_many_watches:
@@ -132,9 +135,13 @@ void result::fail_by_exception() noexcept {
   }
 }
 
+void result::take_value(const std::optional<bytes>& content) {
+  found = content ? 1 : 0;
+  if (content) value = keep(content->text());
+}
+
 void result::take(const replication::read_result& read) {
-  found = read.found() ? 1 : 0;
-  if (read.value) value = keep(read.value->text());
+  take_value(read.value);
   version = to_c(read.version);
   as_of = to_c(read.as_of);
 }
@@ -189,6 +196,31 @@ void result::take(const std::vector<membership::member>& all, const node_id& sel
   for (const membership::member& one : all) member_pointers_.push_back(add_member(one, self));
   members = member_pointers_.data();
   count = member_pointers_.size();
+}
+
+void result::add_map(const membership::member_map& map, const std::vector<membership::map_change>& entries,
+                     int change_of_values, const node_id& self) {
+  static_assert(static_cast<int>(membership::map_status::forgotten) == ARTILLERY_MAP_FORGOTTEN);
+  std::vector<const artillery_object*>& pointers = entry_pointers_.emplace_back();
+  for (const auto& [key, content] : entries) {
+    const int change = content ? change_of_values : int{ARTILLERY_CHANGE_ERASED};
+    objects_.push_back({keep(key), content ? keep(content->text()) : no_bytes, {0, 0}, change});
+    pointers.push_back(&objects_.back());
+  }
+  maps_.push_back({keep(to_string(map.owner)).data, keep(map.name), pointers.data(), pointers.size(), map.generation(),
+                   map.version(), static_cast<int>(map.state), static_cast<int>(map.status),
+                   map.owner == self ? 1 : 0});
+  map_pointers_.push_back(&maps_.back());
+  maps = map_pointers_.data();
+  count = map_pointers_.size();
+}
+
+void result::take(const membership::map_update& update, const node_id& self) {
+  if (status == ARTILLERY_OK) add_map(update.map, update.changes, ARTILLERY_CHANGE_WRITTEN, self);
+}
+
+void result::take(const membership::member_map& map, std::string_view prefix, const node_id& self) {
+  add_map(map, map.changes_since({}, prefix), ARTILLERY_CHANGE_NONE, self);
 }
 
 bool result::set_event(int kind, std::string_view payload, std::uint64_t number) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "artillery.h"
+#include "artillery/membership/member_map.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/queries.hpp"
 
@@ -43,6 +45,10 @@ public:
   void take(const replication::objects_result& page);
   void take(const replication::change_batch& batch);
   void take(const std::vector<membership::member>& all, const node_id& self);
+  void take(const membership::map_update& update, const node_id& self);
+  /// Adds a map with the entries that have this prefix.
+  void take(const membership::member_map& map, std::string_view prefix, const node_id& self);
+  void take_value(const std::optional<bytes>& content);
   /// Returns false if the C interface does not report such events.
   [[nodiscard]] bool take(const node_event& what, const node_id& self);
   void take_log(log_level level, std::string_view component, std::string_view line);
@@ -51,6 +57,8 @@ private:
   artillery_bytes keep(std::string_view text);
   void add_object(const bytes& key, const std::optional<bytes>& content, const replication::version& of, int change);
   const artillery_member* add_member(const membership::member& one, const node_id& self);
+  void add_map(const membership::member_map& map, const std::vector<membership::map_change>& entries,
+               int change_of_values, const node_id& self);
   bool take_membership(const membership::event& what, const node_id& self);
   bool set_event(int kind, std::string_view payload = {}, std::uint64_t number = 0);
 
@@ -59,6 +67,9 @@ private:
   std::list<artillery_object> objects_;
   std::list<artillery_member> members_;
   std::list<std::vector<artillery_tag>> tags_;
+  std::list<artillery_map> maps_;
+  std::list<std::vector<const artillery_object*>> entry_pointers_;
+  std::vector<const artillery_map*> map_pointers_;
   std::vector<const artillery_object*> object_pointers_;
   std::vector<const artillery_member*> member_pointers_;
   std::vector<std::int64_t> numbers_;

@@ -117,6 +117,8 @@ constexpr auto known_settings = std::to_array<setting>({
     {"watches_max", [](settings& all, std::string_view text) { all.node.watches_max = number_in<std::size_t>(text); }},
     {"history_bytes_max",
      [](settings& all, std::string_view text) { all.node.history_bytes_max = number_in<std::size_t>(text); }},
+    {"maps_bytes_max",
+     [](settings& all, std::string_view text) { all.node.maps_bytes_max = number_in<std::size_t>(text); }},
     {"events_bytes_max",
      [](settings& all, std::string_view text) { all.node.events_bytes_max = number_in<std::size_t>(text); }},
     {"events_max", [](settings& all, std::string_view text) { all.node.events_max = number_in<std::size_t>(text); }},

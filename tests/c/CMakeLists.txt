@@ -8,6 +8,7 @@ artillery_test(c_tests SOURCES interface_test.cpp LINKS artillery_c Threads::Thr
 if(NOT ARTILLERY_SANITIZE)
   set(tests "${CMAKE_CURRENT_SOURCE_DIR}")
   artillery_python_test("python: objects, members and events" python "${tests}/python_api.py")
+  artillery_python_test("python: shared state, owners and groups" python "${tests}/python_state.py")
   artillery_python_test("python: garbage collection, Ctrl-C, fork and exit" python "${tests}/python_lifetime.py")
   artillery_python_test("python: the package installs offline, and matches the header" "python;system" "${tests}/python_package.py")
 endif()

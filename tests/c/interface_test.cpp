@@ -91,7 +91,9 @@ std::string problem_of(const char* setting) {
 static_assert(sizeof(void*) != 8 ||
               (offsetof(artillery_options, keys_only) == 100 && offsetof(artillery_result, event) == 136 &&
                offsetof(artillery_member, is_self) == 52 && offsetof(artillery_event, kind) == 56 &&
-               offsetof(artillery_object, change) == 48 && sizeof(artillery_step) == 64));
+               offsetof(artillery_object, change) == 48 && sizeof(artillery_step) == 64 &&
+               offsetof(artillery_result, revision) == 152 && offsetof(artillery_map, is_self) == 64 &&
+               sizeof(artillery_owner_options) == 32));
 
 }  // namespace
 
@@ -102,11 +104,18 @@ TEST_CASE("every function accepts NULL for the node") {
         artillery_erase(nullptr, key, nullptr), artillery_transact(nullptr, nullptr, 0, nullptr),
         artillery_scan(nullptr, nullptr, nullptr), artillery_watch(nullptr, nullptr, nullptr, nullptr),
         artillery_next_event(nullptr, nullptr), artillery_next_log(nullptr, nullptr),
-        artillery_broadcast(nullptr, key, key, nullptr), artillery_send(nullptr, nullptr, key, key, nullptr)})
+        artillery_broadcast(nullptr, key, key, nullptr), artillery_send(nullptr, nullptr, key, key, nullptr),
+        artillery_broadcast_to(nullptr, nullptr, 0, key, key, nullptr), artillery_state_put(nullptr, key, key, nullptr),
+        artillery_state_erase(nullptr, key, nullptr), artillery_state_write(nullptr, nullptr, 0, nullptr),
+        artillery_state_subscribe(nullptr, key), artillery_state_next(nullptr, 1, nullptr),
+        artillery_owners_changed(nullptr, 0, nullptr)})
     CHECK(call == ARTILLERY_INVALID_ARGUMENT);
-  for (const int status : {artillery_node_create(nullptr, nullptr, nullptr, 9), artillery_descriptor(nullptr),
-                           artillery_cancel(nullptr, 1), artillery_add_seed(nullptr, nullptr),
-                           artillery_members(nullptr)->status, artillery_wait(nullptr, 1, -1)->status})
+  for (const int status :
+       {artillery_node_create(nullptr, nullptr, nullptr, 9), artillery_descriptor(nullptr),
+        artillery_cancel(nullptr, 1), artillery_add_seed(nullptr, nullptr), artillery_members(nullptr)->status,
+        artillery_wait(nullptr, 1, -1)->status, artillery_state_get(nullptr, nullptr, key)->status,
+        artillery_state_maps(nullptr, key)->status, artillery_state_map_of(nullptr, nullptr, key)->status,
+        artillery_state_unsubscribe(nullptr, 1), artillery_owners(nullptr, key, 1, nullptr)->status})
     CHECK(status == ARTILLERY_INVALID_ARGUMENT);
   CHECK(artillery_poll(nullptr) == nullptr);
   CHECK(artillery_text(nullptr).size == 0);
@@ -175,6 +184,50 @@ TEST_CASE("an invalid argument gives a result that names it") {
   CHECK(node.wait(artillery_get(node.at, key, &options))->status == ARTILLERY_OK);
   options.timeout_ms = -1;
   node.refuses(artillery_get(node.at, key, &options), "timeout_ms");
+}
+
+TEST_CASE("a map refuses what only the chain can do, and invalid lists") {
+  const test_node node{"expect=0"};
+  std::array<artillery_step, 2> steps{
+      {{ARTILLERY_STEP_PUT, key, key, {0, 0}, 0}, {ARTILLERY_STEP_ADD, key, key, {0, 0}, 5}}};
+  node.refuses(artillery_state_write(node.at, steps.data(), 2, nullptr), "step 1: the kind is 6");
+  steps[1].kind = ARTILLERY_STEP_PUT;
+  node.refuses(artillery_state_write(node.at, steps.data(), 2, nullptr), "no lifetime");
+  node.refuses(artillery_state_write(node.at, nullptr, 1, nullptr), "NULL");
+  node.refuses(artillery_state_write(node.at, steps.data(), SIZE_MAX, nullptr), "65536", ARTILLERY_TOO_LARGE);
+  artillery_options options = defaults();
+  options.condition = ARTILLERY_IF_ABSENT;
+  node.refuses(artillery_state_put(node.at, key, key, &options), "no conditions");
+  const owned_result read{artillery_state_get(node.at, nullptr, key), artillery_result_free};
+  CHECK((read->status == ARTILLERY_OK && read->found == 0));
+
+  const std::array<artillery_tag, 2> tags{{{key, key}, {key, {"other", 5}}}};
+  node.refuses(artillery_broadcast_to(node.at, tags.data(), 2, key, key, nullptr), "repeated");
+  node.refuses(artillery_broadcast_to(node.at, nullptr, 1, key, key, nullptr), "NULL");
+  node.refuses(artillery_state_next(node.at, 1, nullptr), "artillery_state_subscribe");
+  CHECK(artillery_state_unsubscribe(node.at, 0) == ARTILLERY_INVALID_ARGUMENT);
+}
+
+TEST_CASE("a subscription continues after a cancelled call, and its end cancels the others") {
+  const test_node node{"expect=0"};
+  const artillery_subscription subscription = artillery_state_subscribe(node.at, {nullptr, 0});
+  const auto next = [&] { return artillery_state_next(node.at, subscription, nullptr); };
+  const artillery_call cancelled = next();
+  artillery_cancel(node.at, cancelled);
+  CHECK(node.wait(cancelled)->status == ARTILLERY_CANCELLED);
+  artillery_state_put(node.at, key, {"value", 5}, nullptr);
+  const owned_result update = node.wait(next());
+
+  const artillery_call waiting = next();
+  CHECK(node.wait(artillery_started(node.at, nullptr))->status == ARTILLERY_OK);
+  CHECK(artillery_state_unsubscribe(node.at, subscription) == ARTILLERY_OK);
+  for (const artillery_call call : {waiting, next()}) CHECK(node.wait(call)->status == ARTILLERY_CANCELLED);
+  artillery_node_stop(node.at);
+  CHECK(artillery_state_unsubscribe(node.at, subscription) == ARTILLERY_OK);
+  CHECK(artillery_state_subscribe(node.at, key) == ARTILLERY_NOT_RUNNING);
+
+  REQUIRE((update->count == 1 && update->maps[0]->entry_count == 1));
+  CHECK(std::string{update->maps[0]->entries[0]->value.data} == "value");
 }
 
 TEST_CASE("options of a newer header work unless they ask for something new") {
@@ -269,10 +322,13 @@ TEST_CASE("destroying a node runs the callback of each open call once") {
           artillery_next_event(node.at, &options);
           artillery_next_log(node.at, &options);
           artillery_broadcast(node.at, key, key, &options);
+          artillery_state_put(node.at, key, key, &options);
+          artillery_state_next(node.at, artillery_state_subscribe(node.at, {"quiet", 5}), &options);
+          artillery_owners_changed(node.at, 1, &options);
         }
         artillery_get(node.at, key, nullptr);  // never fetched
       }
-      CHECK(called == 100);
+      CHECK(called == 160);
     }
   }
 }
@@ -319,6 +375,14 @@ TEST_CASE("threads share a node, also while it is stopped") {
       const artillery_options options = defaults();
       for (bool goes_on = true; goes_on;) {
         artillery_result_free(artillery_members(node.at));
+        const artillery_subscription subscription = artillery_state_subscribe(node.at, key);
+        const artillery_call update = artillery_state_next(node.at, subscription, nullptr);
+        const std::string value = std::to_string(written);
+        const artillery_call put = artillery_state_put(node.at, key, artillery_text(value.c_str()), nullptr);
+        artillery_result_free(artillery_state_maps(node.at, key));
+        artillery_result_free(artillery_owners(node.at, key, 1, nullptr));
+        artillery_state_unsubscribe(node.at, subscription);
+        for (const artillery_call call : {update, put}) artillery_result_free(artillery_wait(node.at, call, -1));
         const artillery_result* result = artillery_wait(node.at, artillery_put(node.at, key, key, &options), -1);
         goes_on = result->status == ARTILLERY_OK;
         artillery_result_free(result);

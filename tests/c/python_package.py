@@ -43,12 +43,12 @@ class Test(unittest.TestCase):
     def test_constants_are_those_of_the_header(self):
         constants = {name: int(value) for name, value in re.findall(r"ARTILLERY_(\w+) = (-?\d+)", HEADER)}
         for prefix, values in {"": artillery.Status, "EVENT_": artillery.EventKind, "CHANGE_": artillery.ChangeKind,
-                               "MEMBER_": artillery.MemberState}.items():
+                               "MEMBER_": artillery.MemberState, "MAP_": artillery.MapStatus}.items():
             for one in values:
                 self.assertEqual(constants.get(prefix + one.name, 0), one.value, one)
 
     def test_structures_have_the_members_of_the_header(self):
-        for name in ("Version", "Object", "Tag", "Member", "Event", "Result", "Options", "Step"):
+        for name in ("Version", "Object", "Tag", "Member", "Map", "Event", "Result", "Options", "Step"):
             body = re.search(rf"struct artillery_{name.lower()} {{(.*?)}}", HEADER, flags=re.S)[1]
             self.assertEqual([field[0] for field in getattr(_library, name)._fields_], re.findall(r"(\w+);", body))
 

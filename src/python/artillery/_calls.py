@@ -70,6 +70,12 @@ class Calls:
         """Runs a function of the library that does not need the loop."""
         return getattr(self._library, "artillery_" + name)(self._node, *arguments)
 
+    def read(self, name: str, *arguments: object) -> Outcome:
+        """Like `call`, for a function that returns its result at once."""
+        outcome = Outcome(self.run(name, *arguments))
+        outcome.check()
+        return outcome
+
     def _begin(self, name: str, *arguments: object, **options: object) -> int:
         return int(self.run(name, *arguments, c.Options(size=ctypes.sizeof(c.Options), poll=1, **options)))
 

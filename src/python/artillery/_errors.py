@@ -25,6 +25,7 @@ class Status(enum.IntEnum):
     FORKED = -16
     OTHER_ERROR = -17
     NO_SPACE = -18
+    MAP_FULL = -19
 
 
 class Error(Exception):
@@ -66,6 +67,10 @@ class NoSpace(Error):
     """The chain's disks are full, or `store_bytes_max` is reached. Nothing has changed. Erasing still works."""
 
 
+class MapFull(Error):
+    """This node's map would exceed 2 MiB or 32,768 keys. Nothing has changed."""
+
+
 _CLASSES: dict[int, type[Error]] = {
     Status.INVALID_ARGUMENT: InvalidArgument,
     Status.INVALID_CONFIGURATION: InvalidArgument,
@@ -77,6 +82,7 @@ _CLASSES: dict[int, type[Error]] = {
     Status.FORKED: NotRunning,
     Status.COMPACTED: Compacted,
     Status.NO_SPACE: NoSpace,
+    Status.MAP_FULL: MapFull,
 }
 
 

@@ -47,6 +47,12 @@ class Member(Structure):
                 ("tag_count", c_size_t), ("state", c_int), ("is_self", c_int)]
 
 
+class Map(Structure):
+    _fields_ = [("owner", c_char_p), ("name", View), ("entries", POINTER(POINTER(Object))), ("entry_count", c_size_t),
+                ("generation", c_uint64), ("version", c_uint64), ("state", c_int), ("status", c_int),
+                ("is_self", c_int)]
+
+
 class Event(Structure):
     _fields_ = [("member", POINTER(Member)), ("origin", c_char_p), ("topic", View), ("payload", View),
                 ("number", c_uint64), ("kind", c_int)]
@@ -56,7 +62,8 @@ class Result(Structure):
     _fields_ = [("status", c_int), ("found", c_int), ("applied", c_int), ("message", c_char_p), ("call", c_int64),
                 ("user_data", c_void_p), ("value", View), ("version", Version), ("as_of", Version), ("cursor", View),
                 ("count", c_size_t), ("objects", POINTER(POINTER(Object))), ("members", POINTER(POINTER(Member))),
-                ("numbers", POINTER(c_int64)), ("event", POINTER(Event))]
+                ("numbers", POINTER(c_int64)), ("event", POINTER(Event)), ("maps", POINTER(POINTER(Map))),
+                ("revision", c_uint64)]
 
 
 class Options(Structure):
@@ -74,6 +81,15 @@ class Range(Structure):
     _fields_ = [("prefix", Bytes), ("start", Bytes), ("end", Bytes)]
 
 
+class TagArgument(Structure):
+    _fields_ = [("key", Bytes), ("value", Bytes)]
+
+
+class OwnerOptions(Structure):
+    _fields_ = [("tags", POINTER(TagArgument)), ("tag_count", c_size_t), ("weight_tag", c_char_p),
+                ("zone_tag", c_char_p)]
+
+
 # Name: the type of the result, then those of the arguments.
 _FUNCTIONS: dict[str, list[Any]] = {
     "library_version": [c_char_p],
@@ -87,6 +103,12 @@ _FUNCTIONS: dict[str, list[Any]] = {
     "cancel": [c_int, c_void_p, c_int64],
     "members": [POINTER(Result), c_void_p],
     "add_seed": [c_int, c_void_p, c_char_p],
+    "state_get": [POINTER(Result), c_void_p, c_char_p, Bytes],
+    "state_maps": [POINTER(Result), c_void_p, Bytes],
+    "state_map_of": [POINTER(Result), c_void_p, c_char_p, Bytes],
+    "state_subscribe": [c_int64, c_void_p, Bytes],
+    "state_unsubscribe": [c_int, c_void_p, c_int64],
+    "owners": [POINTER(Result), c_void_p, Bytes, c_size_t, POINTER(OwnerOptions)],
 }
 # Name: the types of the arguments between the node and the options.
 _CALLS: dict[str, list[Any]] = {
@@ -101,7 +123,13 @@ _CALLS: dict[str, list[Any]] = {
     "next_event": [],
     "next_log": [],
     "broadcast": [Bytes, Bytes],
+    "broadcast_to": [POINTER(TagArgument), c_size_t, Bytes, Bytes],
     "send": [c_char_p, Bytes, Bytes],
+    "state_put": [Bytes, Bytes],
+    "state_erase": [Bytes],
+    "state_write": [POINTER(Step), c_size_t],
+    "state_next": [c_int64],
+    "owners_changed": [c_uint64],
 }
 
 

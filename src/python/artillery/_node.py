@@ -12,6 +12,7 @@ from . import _library as c
 from . import _values as values
 from ._calls import Calls, Outcome, Stream
 from ._errors import InvalidArgument, NotRunning, Status
+from ._state import SharedState
 from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
                       Version, milliseconds, to_bytes, to_text, version_of)
 
@@ -139,9 +140,8 @@ class Node:
 
     def members(self) -> list[Member]:
         """Returns all known members, including this node once it has started."""
-        outcome = Outcome(self._calls.run("members"))
-        outcome.check()
-        return [values.member_of(outcome.result.members[i].contents) for i in range(outcome.result.count)]
+        outcome = self._calls.read("members")
+        return values.members_of(outcome.result)
 
     def add_seed(self, seed: str) -> None:
         """Adds "host:port" of another node, through which this node joins the cluster."""
@@ -168,14 +168,38 @@ class Node:
                 return
             yield event
 
-    async def broadcast(self, topic: Data, payload: Data = b"") -> None:
-        """Sends an event to all other members, each of which receives it at most once."""
-        await self._calls.call("broadcast", to_bytes(topic), to_bytes(payload))
+    async def broadcast(self, topic: Data, payload: Data = b"", *, tags: Mapping[str, str] | None = None) -> None:
+        """Sends an event to all other members, or to those with all of `tags`. Each receives it at most once."""
+        group = values.to_tags(tags or {})
+        await self._calls.call("broadcast_to", group, len(group), to_bytes(topic), to_bytes(payload))
 
     async def send(self, member_id: str, topic: Data, payload: Data = b"", *, timeout: float | None = None) -> None:
         """Sends a message to one member, and waits until it is in that member's queue of events."""
         await self._calls.call("send", to_text(member_id, "the member's id"), to_bytes(topic), to_bytes(payload),
                                timeout_ms=milliseconds(timeout, "timeout"))
+
+    # ---- shared state and owners: these need no chain ----
+
+    @property
+    def state(self) -> SharedState:
+        """The maps of all members."""
+        return SharedState(self, self._calls)  # not stored, since a cycle would delay the node's end
+
+    def owners(self, key: Data, count: int = 1, *, tags: Mapping[str, str] | None = None, weight_tag: str = "weight",
+               zone_tag: str = "zone") -> list[Member]:
+        """Returns up to `count` owners of a key among the present members with all of `tags`.
+
+        Each side of a split network has its own owners. An empty `weight_tag` or `zone_tag` ignores weights or zones.
+        """
+        group = values.to_tags(tags or {})
+        options = c.OwnerOptions(group, len(group), to_text(weight_tag, "weight_tag"), to_text(zone_tag, "zone_tag"))
+        outcome = self._calls.read("owners", to_bytes(key), values.in_range(count, "the count", 0, 2**32 - 1), options)
+        return values.members_of(outcome.result)
+
+    async def owners_changed(self, seen: int) -> int:
+        """Waits until `owners` may have other results, and returns a revision. Pass 0 at first, then the last one."""
+        outcome = await self._calls.call("owners_changed", values.in_range(seen, "the revision", 0, 2**64 - 1))
+        return int(outcome.result.revision)
 
 
 class Watch:

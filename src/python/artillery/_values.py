@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import ctypes
 import enum
 import math
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -213,6 +215,11 @@ def to_version(version: Version) -> c.Version:
     return c.Version(in_range(epoch, "the epoch", 0, 2**64 - 1), in_range(seq, "the sequence number", 0, 2**64 - 1))
 
 
+def to_tags(tags: Mapping[str, str]) -> ctypes.Array[c.TagArgument]:
+    listed = [c.TagArgument(to_bytes(key), to_bytes(value)) for key, value in tags.items()]
+    return (c.TagArgument * len(listed))(*listed)
+
+
 # ---- results ----
 
 def version_of(given: c.Version) -> Version:
@@ -235,6 +242,10 @@ def member_of(given: c.Member) -> Member:
     tags = {given.tags[i].key.text(): given.tags[i].value.text() for i in range(given.tag_count)}
     return Member(given.id.decode(), given.name.text(), given.address.decode(), MemberState(given.state), tags,
                   bool(given.is_self))
+
+
+def members_of(result: c.Result) -> list[Member]:
+    return [member_of(result.members[i].contents) for i in range(result.count)]
 
 
 def event_of(result: c.Result) -> Event:
