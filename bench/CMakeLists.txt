@@ -25,11 +25,34 @@ endif()
 
 add_subdirectory(peers/state_machine)
 
+# Builds <peer>_peer for a benchmark. Debian installs the sources of Go libraries in a separate tree. Nothing is downloaded.
+function(artillery_go_peer benchmark peer source)
+  find_program(ARTILLERY_GO go DOC "Compiles peers that are written in Go")
+  set(go_tree /usr/share/gocode)
+  if(NOT ARTILLERY_GO OR NOT EXISTS "${go_tree}/src/github.com/hashicorp/${peer}")
+    message(STATUS "artillery: ${benchmark} lacks the peer ${peer}; it needs golang-go and golang-github-hashicorp-${peer}-dev")
+    return()
+  endif()
+  set(folder "${PROJECT_SOURCE_DIR}/bench/peers/membership/go")  # Go needs the files of a program in one folder
+  set(sources "${folder}/lines.go" "${folder}/${source}")
+  set(program "${CMAKE_CURRENT_BINARY_DIR}/${peer}_peer")
+  add_custom_command(
+    OUTPUT "${program}"
+    COMMAND "${CMAKE_COMMAND}" -E env GO111MODULE=off "GOPATH=${go_tree}" "GOCACHE=${PROJECT_BINARY_DIR}/bench/go-cache"
+      "${ARTILLERY_GO}" build -o "${program}" ${sources}
+    DEPENDS ${sources}
+    COMMENT "Building the peer ${peer}"
+    VERBATIM)
+  add_custom_target(${benchmark}_${peer} DEPENDS "${program}")
+  add_dependencies(${benchmark} ${benchmark}_${peer})
+endfunction()
+
 # These benchmarks run the artillery command, as the demo does.
 if(TARGET artillery_demo)
   add_subdirectory(peers/discovery)
   add_subdirectory(peers/membership)
   add_subdirectory(peers/replication)
+  add_subdirectory(peers/shared_state)
   add_subdirectory(peers/storage)
 endif()
 

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include <fstream>
 #include <sstream>
 #include <utility>
 
@@ -71,6 +72,19 @@ traffic own_network::sent() const {
     return found;
   }
   throw failure{exit_code::failed, "nft did not report what it counted"};
+}
+
+std::uint64_t own_network::bytes_sent() const {
+  enter();
+  std::ifstream devices{"/proc/thread-self/net/dev"};
+  for (std::string word; devices >> word;) {
+    if (word == device_ + ':') break;
+  }
+  constexpr int bytes_sent_column = 9;
+  std::uint64_t count = 0;
+  for (int i = 0; i < bytes_sent_column; ++i) devices >> count;
+  if (!devices) throw failure{exit_code::failed, "/proc/thread-self/net/dev has no counters for " + device_};
+  return count;
 }
 
 std::string own_network::path() const {

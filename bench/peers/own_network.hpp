@@ -37,6 +37,8 @@ public:
   void lose(unsigned percent) const;
   /// Everything sent since the network was created.
   [[nodiscard]] traffic sent() const;
+  /// Size of all packets sent on the device, of any protocol and with their headers.
+  [[nodiscard]] std::uint64_t bytes_sent() const;
 
 private:
   std::string remarks_;

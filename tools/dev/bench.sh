@@ -35,7 +35,7 @@ command_bench() {
   if [[ " $* " == *" --peers "* ]]; then
     for name in "${names[@]}"; do
       case "$name" in
-        membership) need "$packages_peers" ;;
+        membership | shared_state) need "$packages_peers" ;;
         state_machine) need "$packages_raft" ;;
         discovery)
           need "$packages_namespaces"

@@ -30,6 +30,8 @@ public:
   [[nodiscard]] const own_network& network() const noexcept { return network_; }
   [[nodiscard]] std::vector<std::unique_ptr<peer>>& peers() noexcept { return peers_; }
   [[nodiscard]] peer& at(std::size_t index) const noexcept { return *peers_[index]; }
+  /// Address and port of a node.
+  [[nodiscard]] const std::string& place(std::size_t index) const noexcept { return places_[index]; }
   [[nodiscard]] std::size_t size() const noexcept { return peers_.size(); }
 
   [[nodiscard]] bool all_ready() const;
