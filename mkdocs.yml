@@ -28,6 +28,7 @@ nav:
       - guides/state-machine.md
       - guides/your-engine.md
       - guides/home-network.md
+      - guides/shared-state.md
       - guides/locks.md
       - guides/kubernetes.md
       - guides/upgrade.md
@@ -64,6 +65,7 @@ nav:
   - Internals:
       - internals/discovery.md
       - internals/membership.md
+      - internals/shared-state.md
       - internals/replication.md
       - internals/replicated-log.md
       - internals/register.md

@@ -8,12 +8,27 @@ artillery_precompile(artillery_example_headers
 
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"
     "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node"
-    "counter node")
+    "counter node" "presence membership" "divided_cache membership")
   separate_arguments(pair UNIX_COMMAND "${name_and_room}")
   list(GET pair 0 name)
   list(GET pair 1 room)
   artillery_example(${name} LINKS ${room})
 endforeach()
+
+# With an expected output, ctest ignores the exit code. The anchors reject any other text, such as a sanitizer's report.
+set_tests_properties("example: presence" PROPERTIES PASS_REGULAR_EXPRESSION [[
+^apart: 2 and 3 visits
+bob .alive.: on a train
+together: 5 visits
+bob .alive.: back tomorrow
+bob .left.: back tomorrow
+$]])
+set_tests_properties("example: divided_cache" PROPERTIES PASS_REGULAR_EXPRESSION [[
+^00000001: <h1>home</h1> computed
+00000002: <h1>help</h1> computed
+00000001: <h1>home</h1> cached
+00000001: <h1>help</h1> computed
+$]])
 
 # The program of README.md.
 artillery_example(hello LINKS node)
