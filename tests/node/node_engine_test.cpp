@@ -187,3 +187,12 @@ TEST_CASE("a barrier fails without an engine, without a chain, and after the end
   REQUIRE(with.of.all.until([&] { return alone.ended.has_value(); }));
   CHECK(error_at(alone) == errc::not_running);
 }
+
+TEST_CASE("a barrier at a spare node fails without waiting for its timeout", "[node][engine]") {
+  engines with{2};
+  const std::vector<watched*> two{&with.start(0), &with.start(1)};
+  REQUIRE(with.of.all.until([&] { return have_formed_chain(two); }));
+  watched& spare =
+      with.of.start("spare", 2, std::make_shared<replication::engine_store>(std::make_shared<map_engine>()));
+  CHECK(with.of.all.error_of([&](auto done) { spare.node->async_engine_barrier(15s, done); }) == errc::not_serving);
+}

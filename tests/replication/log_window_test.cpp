@@ -1,4 +1,5 @@
 // The part of the replicated log that the chain holds.
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -240,6 +241,22 @@ TEST_CASE("a replica warns once if it runs no log for ten seconds", "[replicatio
   chain.world.run_for(12s);
   CHECK(chain.warnings[0].size() == 1);
   CHECK(chain.warnings[1].empty());
+}
+
+TEST_CASE("a restart of the chain warns at a node without a complete machine", "[replication][window]") {
+  const bool is_complete = GENERATE(false, true);
+  chain_with_window chain;
+  chain.append({"a"});
+  chain.set_log(0, true, is_complete ? std::optional{machines::position{}} : std::nullopt);
+  for (const std::size_t other : {1U, 2U}) chain.world.hold(chain.host(0), chain.host(other));
+  chain.say_failed(1, 0);
+  REQUIRE(chain.becomes({1, 2}));
+  chain.crash(1);
+  chain.crash(2);
+  chain.world.run_for(2s);
+  CHECK(chain.change(0, view_change::restart(), 10s) == std::error_code{});
+  const auto names_loss = [](const std::string& text) { return text.starts_with("a restart of the chain"); };
+  CHECK(std::ranges::count_if(chain.warnings[0], names_loss) == (is_complete ? 0 : 1));
 }
 
 TEST_CASE("the plan, the query and the rows of the window keep their bytes", "[replication][window]") {

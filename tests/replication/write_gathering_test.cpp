@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "catch.hpp"
+#include "replication/simulated_healing_chain.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;
@@ -34,4 +35,23 @@ TEST_CASE("the head waits until all clients have written again, but not longer t
     CHECK_FALSE(head.wait_for_more(15, 15, sync_takes, begin + 1200us));
     CHECK_FALSE(head.wait_for_more(15, 15, sync_takes, begin + 2ms));  // it is no longer expected
   }
+}
+
+TEST_CASE("the head does not count a writer that it has answered before the acknowledgement", "[replication]") {
+  simulated_healing_chain chain{3};
+  chain.put("k", "acknowledged");
+  chain.world.run_for(5ms);
+  const replication::core& head = chain.replica(0).core();
+  chain.world.hold(chain.host(1), chain.host(0));
+  chain.put("k", "answered on the tail's watermark");
+  REQUIRE(head.log().size() == 1);
+  CHECK(head.unanswered() == 0);
+
+  chain.world.hold(chain.host(2), chain.host(0));
+  const auto next = chain.begin_put("k", "answered on the acknowledgement");
+  chain.world.run_for(5ms);
+  CHECK(head.unanswered() == 1);
+  chain.world.release(chain.host(1), chain.host(0));
+  REQUIRE(chain.written(next));
+  CHECK(head.unanswered() == 0);
 }

@@ -34,7 +34,7 @@ struct noted_effects final : log_effects {
     errors[request] = error;
     problem = result.problem;
   }
-  void trimmed(ticket /*request*/, std::error_code /*error*/) override {}
+  void trimmed(ticket request, std::error_code error) override { errors[request] = error; }
   void barrier_passed(ticket request, std::error_code error, std::uint64_t /*index*/) override {
     errors[request] = error;
   }
@@ -77,7 +77,45 @@ TEST_CASE("a chain with an older release ends the log's calls with the remedy", 
   CHECK(out.errors.at(1) == errc::unsupported_version);
   CHECK(out.errors.at(2) == errc::unsupported_version);
   CHECK(out.problem.ends_with("upgrade it"));
+  CHECK(core.status().problem == out.problem);
   CHECK(!core.ending());
+}
+
+TEST_CASE("the status names the older release for which the head refuses entries", "[log]") {
+  noted_effects out;
+  const log_context at{time_point{}, out};
+  log_core core{{.has_machine = false}};
+  core.set_chain({.epoch = 1});
+  core.flush(at);
+  core.finished(out.last, {}, at);
+  core.flush(at);
+  core.queried(out.last, {}, {.epoch = 1, .has_position = true}, at);
+  core.submit(7, "entry", {}, at);
+  core.flush(at);
+  core.appended(out.last, {errc::unsupported_version, "upgrade b"}, at);
+  CHECK(core.status().problem == "upgrade b");
+  SECTION("the view changes") {
+    core.set_chain({.epoch = 2});
+  }
+  SECTION("another node appends") {
+    core.committed({}, {}, at);
+  }
+  SECTION("this node appends") {
+    core.submit(8, "entry", {}, at);
+    core.flush(at);
+    core.appended(out.last, {.first = 1}, at);
+  }
+  CHECK(core.status().problem.empty());
+}
+
+TEST_CASE("at most waiting_max trims are open", "[log]") {
+  noted_effects out;
+  out.setup.config.waiting_max = 1;
+  submissions calls;
+  calls.trim(1, {}, {}, out.step());
+  calls.trim(2, {}, {}, out.step());
+  CHECK(out.appends.size() == 1);
+  CHECK(out.errors[2] == errc::would_overflow);
 }
 
 TEST_CASE("an entry that a force has lost does not get the result of its successor", "[log]") {
@@ -144,6 +182,29 @@ TEST_CASE("writers do not wait for a node while it erases a snapshot", "[log]") 
   CHECK(!limits_writers());
   log.finished(out.last, {.stored = log.stored()}, out.step());
   CHECK(limits_writers());
+}
+
+TEST_CASE("a slow erasure of a snapshot is a stall only if it hangs, or holds entries back", "[log]") {
+  noted_effects out;
+  out.setup.config.memory_bytes = 1024;
+  local_log log;
+  applier machine;
+  out.start(log, machine, 10);
+  log.change(disk::erase_snapshot{});
+  log.flush(10, out.step());
+  out.now += 2 * out.setup.config.apply_timeout;
+  log.flush(10, out.step());
+  CHECK(log.problem().empty());
+  SECTION("it hangs") {
+    out.now += out.setup.config.snapshot_timeout;
+  }
+  SECTION("new entries fill the memory") {
+    log.take({{1, 1, 10}, {1, 1, 11}, {}, bytes{std::string(1024, 'x')}}, out.step());
+  }
+  log.flush(10, out.step());
+  CHECK(log.problem().find("old snapshot is erased") != std::string::npos);
+  log.finished(out.last, {.stored = log.stored()}, out.step());
+  CHECK(log.problem().empty());
 }
 
 TEST_CASE("a machine whose entries cannot be read counts as stalled", "[log]") {

@@ -12,6 +12,7 @@
 #include "catch.hpp"
 #include "worlds/log/log_users.hpp"
 #include "worlds/nodes/node_cluster.hpp"
+#include "worlds/nodes/node_process.hpp"
 
 namespace {
 
@@ -315,6 +316,33 @@ TEST_CASE("a machine that differs from most others supplies no snapshot", "[log]
   scene.at(2).ailments = {};
   scene.await([&] { return scene.status(2).snapshots_loaded == 1; });
   CHECK(scene.status(wrong).snapshots_written == 0);
+}
+
+TEST_CASE("a machine that differs from most others is no copy, and blocks nobody", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.at(2).ailments.has_other_digest = true;
+  scene.write(0, 7);
+  scene.await_problem(2, "differs from that of most replicas");
+  scene.write_past_trim(0);
+  CHECK(scene.status(2).state == machine_state::failed);
+  CHECK(scene.at(2).process->status().replica.machine == machine_state::catching_up);  // for can-stop and leaving
+  CHECK(scene.at(0).process->status().replica.machine == machine_state::complete);
+}
+
+TEST_CASE("a spare whose machine stalls leaves only after a replica is complete", "[log][sim]") {
+  log_scene scene{log_kind::on_disk};
+  scene.cluster.start(scene.at(3));
+  scene.write(0, 3);
+  scene.converge();
+  for (sim::machine& each : scene.cluster.machines()) each.ailments.hangs = true;
+  REQUIRE(!scene.answer(scene.users.submit(scene.at(0))).error);
+  for (std::size_t i = 0; i < 4; ++i) scene.await_problem(i, "stalls after entry 3");
+  scene.world.run_for(1s);
+  scene.at(3).process->leave();
+  scene.world.run_for(10s);
+  CHECK(scene.at(3).process != nullptr);
+  scene.at(0).ailments = {};
+  scene.await([&] { return scene.at(3).process == nullptr; });
 }
 
 TEST_CASE("a log without machines is read, followed and trimmed", "[log][sim]") {

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "artillery/error.hpp"
+#include "replication/chain/placement.hpp"
 #include "replication/deadline.hpp"
 
 namespace artillery::replication {
@@ -45,10 +46,8 @@ engine_barriers::outcomes engine_barriers::take_ended(std::optional<std::uint64_
 }
 
 engine_barriers::outcomes engine_barriers::take_refused(const view& chain, const node_id& self, std::size_t wanted) {
-  const auto is_own = [&](const member& each) { return each.id.node == self; };
-  if (chain.replicas.size() < wanted || std::ranges::any_of(chain.replicas, is_own) ||
-      std::ranges::any_of(chain.learners, is_own))
-    return {};
+  const bool is_full = chain.epoch != 0 && chain.replicas.size() >= wanted;
+  if (!is_full || includes_node(chain.replicas, self) || includes_node(chain.learners, self)) return {};
   outcomes ended;
   for (const call& each : std::exchange(calls_, {})) ended.emplace_back(each.request, errc::not_serving);
   return ended;
