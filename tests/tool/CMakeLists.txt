@@ -79,7 +79,7 @@ endif()
 
 # Each subject is a class of tests in the script.
 if(ARTILLERY_PYTHON)
-  foreach(subject IN ITEMS Reload StoredTags Limits Scripts Locks Monitor Input Backup OlderAgent)
+  foreach(subject IN ITEMS Reload StoredTags Limits Scripts Locks Monitor Input Backup State Groups OlderAgent)
     add_test(NAME "tool: running agents, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/running_agents.py" $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/released/27cdf93/artillery" ${subject})

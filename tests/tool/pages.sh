@@ -78,6 +78,9 @@ offers alive suspect failed left -- members --state ''
 offers artillery.1 artillery.fish -- put --file ''
 offers discover announce seek -- ''
 offers links !--once -- discover --provider ''
+offers put del write get list watch maps !cas -- state ''
+offers --member -- state get --m
+offers --watch --weight-tag -- owners --w
 offers check -- config ''
 offers debug info warning error -- monitor --log-level ''
 offers --yes --force -- chain repair --

@@ -1,4 +1,4 @@
-"""Reload, stored tags, limits, event scripts, the live log and unusual input of real agents.
+"""Reload, stored tags, limits, event scripts, the live log, shared state and unusual input of real agents.
 
 Arguments: the command, the command of release 27cdf93, and the classes of tests to run.
 """
@@ -548,6 +548,166 @@ class Backup(WithAgents):
             process = self.start(ARTILLERY, "backup", self.file, "--dir", "dir", "--yes", preexec_fn=interrupt)
             self.assertIn("interrupted", process.communicate(timeout=PATIENCE)[1])
             self.assertFalse(self.file.exists() or self.part.exists())
+
+
+class State(WithAgents):
+    def watch(self, agent, *words):
+        return Lines(self.start(ARTILLERY, "state", "watch", *words, "--socket", agent.socket, "-o", "jsonl").stdout)
+
+    def entries(self, agent, *words):
+        return [(row["name"], row["key"], row.get("value")) for row in agent.ask("state", "list", *words)["entries"]]
+
+    def test_members_share_their_maps_while_no_chain_can_form(self):
+        a = Agent(self, "a", "--expect", "5")
+        a.ask("state", "write", "--put", "job/1", "open", "--put", "load", "7")
+        b = Agent(self, "b", "--expect", "5", "--seed", a.address)
+        changes = self.watch(b, "job/")
+        changes.until('"job/1".*"put"')
+        a.ask("state", "write", "--del", "job/1", "--put", "job/2", "")
+        changes.until('"job/1","kind":"del","last":false.*"version":2')
+        changes.until('"job/2","kind":"put","last":true.*"value":"","version":2')
+        b.ask("state", "put", "load", "1")
+        self.assertEqual(self.entries(b, "lo"), [("a", "load", "7"), ("b", "load", "1")])
+        self.assertEqual(self.entries(b, "--member", b.ready["id"][:8], "--keys-only"), [("b", "load", None)])
+        self.assertRegex(b.run("state", "watch", "--member", "b", "--count", "1").stdout, "^put +b +alive +load")
+        self.assert_fails(b.run("state", "get", "job/2"), 6, "--member names another")
+        b.ask("state", "del", "load", "absent")
+        self.assertEqual(self.entries(b, "--member", "b"), [])
+        a.ask("leave")
+        changes.until('"kind":"map".*"state":"left"')
+        self.assertRegex(b.run("state", "get", "load", "--member", "a").stdout, "a +left +load +1 B +7")
+        b.ask("forget", "a")
+        changes.until('"job/2","kind":"del".*"forgotten"')
+
+    def test_keys_and_values_stay_as_they_are(self):
+        agent = Agent(self, "a", "--expect", "0", "--value-size-max", "1")
+        words = sorted(["[a,b]", "[[aa]]", "++", "list", "state", " a\n", "-5"])
+        agent.ask("state", "write", *(each for word in words for each in ("--put", word, word)))
+        self.assertEqual(self.entries(agent), [("a", word, word) for word in words])
+        self.assertEqual(agent.run("state", "del", "--", *words).returncode, 0)
+        self.assertEqual(self.entries(agent), [])
+        for key, *value in (["list", "get"], ["[a,b]", "++"], ["empty", ""], ["k", "--", "--x"]):
+            self.assertEqual(agent.run("state", "put", key, *value).returncode, 0)
+            self.assertEqual(agent.run("state", "get", key, "--raw").stdout, value[-1])
+        content = bytes(range(256)) * 1024
+        subprocess.run([ARTILLERY, "state", "put", b"\xff\x1b", "-", "--socket", agent.socket], input=content,
+                       check=True, timeout=PATIENCE)
+        agent.ask("state", "get", b"\xff\x1b", "--output", self.scratch / "copy")
+        self.assertEqual((self.scratch / "copy").read_bytes(), content)
+        self.assertEqual(self.entries(agent, b"\xff"),
+                         [("a", {"base64": "/xs="}, {"base64": base64.b64encode(content).decode()})])
+        self.assertIn(r"\xff\x1b", agent.run("state", "list").stdout)
+
+    def test_a_wrong_write_changes_nothing(self):
+        agent = Agent(self, "a", "--expect", "0")
+        largest, larger = self.scratch / "largest", self.scratch / "larger"
+        largest.write_bytes(bytes(256 << 10))
+        larger.write_bytes(bytes((256 << 10) + 1))
+        for words, code, text in (
+                (["put", "k" * 257, "v"], 2, "1 to 256 bytes"), (["del", ""], 2, "1 to 256 bytes"),
+                (["put", "k"], 2, "VALUE"), (["write"], 2, "--put"), (["write", "--put-file", "k", ""], 2, "empty"),
+                (["write", "--put", "k", "v", "--del", "k"], 2, "give each key once"),
+                (["write", "--put-file", "k", "-", "--put-file", "l", "-"], 2, "give - once"),
+                (["put", "k", "--file", larger], 1, "at most 262144 bytes"),
+                (["write", *(each for key in "12345678" for each in ("--put-file", key, largest))], 1, "of 2097152"),
+                (["list", "--member", "nobody"], 1, "there is no member 'nobody'")):
+            self.assert_fails(agent.run("state", *words), code, text)
+        self.assertEqual(self.entries(agent), [])
+
+    def test_a_long_list_is_whole(self):
+        agent = Agent(self, "a", "--expect", "0")
+        keys = [f"{number:04}" for number in range(1100)]
+        self.write(agent, dict.fromkeys(keys, b"v"))
+        self.assertEqual([line.split()[2] for line in agent.run("state", "list").stdout.splitlines()], ["KEY", *keys])
+
+    def write(self, agent, entries):
+        body = b"".join(json.dumps({"do": "put", "key": key, "body": len(value)}).encode() + b"\n" + value
+                        for key, value in entries.items())
+        with agent.connect()[1] as stream:
+            stream.write(json.dumps({"op": "state_write", "body": len(body)}).encode() + b"\n" + body)
+            stream.flush()
+            self.assertEqual(json.loads(stream.readline()), {"ok": True})
+
+    def test_a_watcher_that_does_not_read_skips_to_the_newest_value(self):
+        agent = Agent(self, "a", "--expect", "0")
+        request, stream = agent.connect()
+        self.addCleanup(stream.close)
+        request(op="state_watch")
+        for number in range(50):
+            self.write(agent, {"k": bytes([number]) * (256 << 10)})
+        seen = []
+        while 49 not in seen:
+            seen.append(stream.read(json.loads(stream.readline())["body"])[0])
+        self.assertEqual(seen, sorted(set(seen)))
+        self.assertLess(len(seen), 25)
+        agent.ask("leave")
+        self.assertEqual(agent.process.wait(PATIENCE), 0)
+
+    def test_a_map_above_the_memory_limit_is_marked(self):
+        a = Agent(self, "a", "--expect", "0")
+        b = Agent(self, "b", "--expect", "0", "--seed", a.address, file="state-memory-max = 4K")
+        changes = self.watch(b)
+        a.ask("state", "put", "small", "1")
+        changes.until('"small"')
+        a.ask("state", "put", "large", "x" * 5000)
+        changes.until('"incomplete"')
+        self.assertIn("incomplete", b.run("state", "maps").stdout)
+        self.assertRegex(b.run("status").stdout, "warning .*--state-memory-max")
+        self.assertEqual(b.ask("state", "list", "large"),
+                         {"entries": [], "incomplete": [{"id": a.ready["id"], "name": "a"}]})
+        self.assert_fails(b.run("state", "get", "small", "--member", "a"), 0, "is incomplete")
+        self.assert_fails(b.run("state", "get", "large", "--member", "a"), 1, "--state-memory-max")
+        a.ask("state", "del", "large")
+        changes.until('"complete"')
+        self.assertNotIn("incomplete", b.run("status").stdout)
+
+
+class Groups(WithAgents):
+    def setUp(self):
+        super().setUp()
+        self.a = Agent(self, "a", "--expect", "0", "--preset", "lan", "--tag", "role=web")
+        self.b = Agent(self, "b", "--expect", "0", "--preset", "lan", "--tag", "role=cache", "--seed", self.a.address)
+        for agent in (self.a, self.b):
+            request, stream = agent.connect()
+            with stream:
+                request(op="owners_watch", key="k", count=2)
+                while len(json.loads(stream.readline())["owners"]) < 2:
+                    pass
+
+    def test_owners_follow_the_members_and_their_tags(self):
+        def names(agent, *words):
+            return [row["name"] for row in agent.ask("owners", *words)]
+
+        both = names(self.a, "k", "5")
+        self.assertEqual((sorted(both), names(self.b, "k", "2"), names(self.b, "k")), (["a", "b"], both, both[:1]))
+        self.assertEqual(names(self.a, "--tag", "role=cache", "k", "2"), ["b"])
+        self.assert_fails(self.a.run("owners", "k", "--tag", "role=db"), 1, "none is present with role=db")
+        self.assert_fails(self.a.run("owners", "k", "0"), 2, "at least 1")
+        watcher = self.start(ARTILLERY, "owners", "k", "--tag", "role=cache", "--watch", "--socket", self.a.socket)
+        lines = Lines(watcher.stdout)
+        lines.until("b at 127")
+        self.a.ask("tags", "unrelated=1")
+        self.b.ask("tags", "weight=0")
+        lines.until("no member matches")
+        self.assertEqual(len(lines.seen), 2)
+        self.assertEqual(names(self.a, "k", "2", "--weight-tag", "other"), both)
+        self.a.ask("leave")
+        self.assertEqual(watcher.wait(PATIENCE), 3)
+
+    def test_only_members_with_the_tags_receive_an_event(self):
+        listeners = {"web": self.a.connect(), "cache": self.b.connect()}
+        for request, stream in listeners.values():
+            self.addCleanup(stream.close)
+            request(op="watch", kinds=["user"])
+        self.assert_fails(self.a.run("event", "t", "--tag", "role"), 2, "expected key=value")
+        self.assert_fails(self.a.run("event", "t", "--tag", "role=" + "x" * 300), 1, "the tags have")
+        self.assertFalse(self.a.connect()[0](op="group_event", topic="t")["ok"])
+        for role in ("web", "cache", "db"):
+            self.a.ask("event", "t", "--tag", f"role={role}", role)
+        self.a.ask("event", "t", "all")
+        for role, (_, stream) in listeners.items():
+            payloads = (event["payload"] for event in map(json.loads, stream) if event["event"] == "user")
+            self.assertEqual([next(payloads), next(payloads)], [role, "all"])
 
 
 class OlderAgent(WithAgents):

@@ -29,6 +29,7 @@ add_library(artillery_command STATIC
   commands/members.cpp
   commands/metrics.cpp
   commands/monitor.cpp
+  commands/owners.cpp
   commands/put_cas_del.cpp
   commands/query.cpp
   commands/reachability.cpp
@@ -36,6 +37,7 @@ add_library(artillery_command STATIC
   commands/scan.cpp
   commands/seek.cpp
   commands/send.cpp
+  commands/state.cpp
   commands/status.cpp
   commands/tags.cpp
   commands/txn_add_append.cpp
@@ -163,9 +165,11 @@ artillery_program(artillery
     control/server/member_request.cpp
     control/server/object_replies.cpp
     control/server/object_request.cpp
+    control/server/owners_request.cpp
     control/server/question.cpp
     control/server/request_fields.cpp
     control/server/session.cpp
+    control/server/state_request.cpp
     control/server/talk_request.cpp
     main.cpp
     redis/server/redis_server.cpp

@@ -14,7 +14,7 @@ enum class exit_code : int {
   unreachable = 3,        ///< no agent listens there, it ended, or it belongs to another user
   timed_out = 4,          ///< no answer in time, or a write that was refused until then; nothing changed
   outcome_unknown = 5,    ///< a write or message may or may not have taken effect
-  absent = 6,             ///< `get`: there is no such object
+  absent = 6,             ///< `get`: there is no such object; `state get`: no such key
   condition_not_met = 7,  ///< `cas`, `txn`: a condition did not hold
   not_confirmed = 8,      ///< a command that needs --yes, without it: nothing was done
   compacted = 9,          ///< `changes`: the next changes are no longer kept

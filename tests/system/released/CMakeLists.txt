@@ -34,6 +34,11 @@ foreach(commit IN ITEMS 27cdf93 054ca21f)
   upgrade_test(${commit} "from the head on, and the data then outlives all agents" onto-disks head)
   upgrade_test(${commit} "from the tail on, and the data then outlives all agents" onto-disks tail)
   upgrade_test(${commit} "with two spares, and the data then outlives all agents" onto-disks head --spares 2)
+  set(name "upgrade from ${commit}: a released agent stays a member beside shared state and events for a group")
+  add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/shared_state.py" $<TARGET_FILE:artillery>
+    "${released}/${commit}/artillery")
+  set_tests_properties("${name}" PROPERTIES
+    FIXTURES_REQUIRED artillery_${commit} SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "upgrade;long")
 endforeach()
 upgrade_test(27cdf93 "in memory, and back again from the tail on" and-back tail)
 upgrade_test(27cdf93 "lifetimes and large values outlive the way back" with-data-model head)

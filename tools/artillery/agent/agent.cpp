@@ -156,6 +156,8 @@ void agent_process::add_handlers() {
   agent::add_agent_handlers(dispatcher_, node_, socket_path_, process);
   agent::add_member_handlers(dispatcher_, node_, times_, tags_, keys_ != nullptr);
   agent::add_talk_handlers(dispatcher_, node_, feed_, options_.value_size_max);
+  agent::add_state_handlers(dispatcher_, node_);
+  agent::add_owner_handlers(dispatcher_, node_);
   agent::add_chain_handlers(dispatcher_, node_);
   agent::add_key_handlers(dispatcher_, node_, keys_, *log_);
 }

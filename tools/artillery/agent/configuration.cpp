@@ -107,6 +107,7 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.large_value_size_max = options.large_value_size_max;
   config.history_bytes_max = options.history_bytes_max;
   config.watches_max = options.watches_max;
+  config.maps_bytes_max = options.state_memory_max;
   config.store_bytes_max = options.memory_max;
   config.start_patience = options.start_timeout;
   if (!options.uses_leases) config.leases = artillery::replication::lease_mode::none;

@@ -19,8 +19,7 @@ artillery::bytes range_bound(const std::string& name, const std::optional<std::s
 
 }  // namespace
 
-const std::string& checked_key(const std::string& name, const std::string& text) {
-  constexpr std::size_t most = artillery::replication::key_size_max;
+const std::string& checked_key(const std::string& name, const std::string& text, std::size_t most) {
   // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): callers copy the key at once
   if (!text.empty() && text.size() <= most) return text;
   throw CLI::ValidationError(name,

@@ -1,16 +1,19 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
 #include "artillery/replication/key_range.hpp"
+#include "artillery/replication/types.hpp"
 #include "command_line/parsed_option.hpp"
 
 // Options that the commands for objects share.
 namespace tool {
 
-/// Returns `text` if it is a valid key. Otherwise throws `CLI::ValidationError` for the option `name`.
-[[nodiscard]] const std::string& checked_key(const std::string& name, const std::string& text);
+/// Returns `text` if it has 1 to `most` bytes. Otherwise throws `CLI::ValidationError` for the option `name`.
+[[nodiscard]] const std::string& checked_key(const std::string& name, const std::string& text,
+                                             std::size_t most = artillery::replication::key_size_max);
 /// Adds the argument KEY.
 CLI::Option* add_object_key(CLI::App& app, std::string& key);
 /// Adds --route, for reads.

@@ -26,6 +26,7 @@ constexpr const char* program_footer = R"(Examples:
   artillery lock nightly -- ./report.sh        run a program at one machine at a time
   artillery members -o json                    list the members; `artillery watch` shows them live
   artillery query load --timeout 2s            send a query to all members; `artillery answer load 0.7` answers it
+  artillery state put load 0.7                 share a value without a chain; `artillery state list` shows those of all
   artillery chain status                       show the replicas of the chain, in order
   artillery key generate shop.key              make a key, with which agents on several machines can work together
   artillery backup shop.backup                 write all objects to a file; `artillery restore` founds a chain with it
@@ -39,7 +40,7 @@ Exit codes:
   3  no agent can be reached
   4  no answer in time, or no service was found
   5  outcome unknown: a write or message may or may not have taken effect
-  6  get: there is no such object
+  6  get: there is no such object. state get: there is no such key
   7  cas: the condition did not hold; nothing changed. txn: likewise, but its --else list was applied
   8  a command that needs --yes, without it: nothing was done
   9  changes: the next changes are no longer kept

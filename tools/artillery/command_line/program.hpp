@@ -31,6 +31,8 @@ namespace tool {
   X(add_send_command)                 \
   X(add_query_command)                \
   X(add_answer_command)               \
+  X(add_state_command)                \
+  X(add_owners_command)               \
   X(add_chain_command)                \
   X(add_key_command)                  \
   X(add_get_command)                  \

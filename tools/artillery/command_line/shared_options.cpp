@@ -167,4 +167,21 @@ CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& 
       ->take_all();
 }
 
+CLI::Option* add_tag_values(CLI::App& app, std::map<std::string, std::string>& tags, const std::string& description) {
+  const auto take = [&tags](const std::vector<std::string>& texts) {
+    for (const std::string& text : texts) {
+      auto tag = parse_tag(text);
+      if (!tag) throw CLI::ValidationError("--tag", "invalid tag '" + text + "': expected key=value");
+      // A configuration file passes its values one by one.
+      const auto& [key, value] = *tags.insert(std::move(*tag)).first;
+      require_one_value_per_key("--tag", {key + '=' + value, text});
+    }
+  };
+  return app.add_option_function<std::vector<std::string>>("--tag", take, description)
+      ->type_name("KEY=VALUE")
+      ->expected(1)
+      ->allow_extra_args(false)
+      ->take_all();
+}
+
 }  // namespace tool

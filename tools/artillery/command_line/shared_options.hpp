@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,6 +44,8 @@ CLI::Option* add_words(CLI::App& app, const std::string& name, const std::string
 void require_one_value_per_key(const std::string& option, const std::vector<std::string>& texts);
 /// Adds --tag KEY[=VALUE], which may be given several times.
 CLI::Option* add_tag_filter(CLI::App& app, tag_filter& tags, const std::string& description);
+/// Adds --tag KEY=VALUE, which may be given several times.
+CLI::Option* add_tag_values(CLI::App& app, std::map<std::string, std::string>& tags, const std::string& description);
 
 /// Returns a parser of whole numbers from `least` to `most`.
 template <class Number>

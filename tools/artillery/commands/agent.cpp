@@ -141,11 +141,11 @@ void add_where(CLI::App& app, agent_options& options) {
                     "Address at which other agents reach this one, or the interface that has it. By default, the agent "
                     "uses the address at which the others see it")
       ->type_name("ADDRESS[:PORT]");
-  app.add_option(
-         "--dir", options.directory,
-         "Directory for the agent's id, its vote on the chain, its objects and the addresses of other agents, so "
-         "that it is the same node after a restart, and finds the others. Without this option each start is a "
-         "new node")
+  app.add_option("--dir", options.directory,
+                 "Directory for the agent's id, its vote on the chain, its objects, its map and the addresses of other "
+                 "agents, so "
+                 "that it is the same node after a restart, and finds the others. Without this option each start is a "
+                 "new node")
       ->type_name("DIR");
   add_parsed_option(app, "--redis", options.redis, parse_redis_address,
                     "a numeric address with or without a port, such as 127.0.0.1 or 127.0.0.1:6380",
@@ -165,21 +165,8 @@ void add_where(CLI::App& app, agent_options& options) {
 }
 
 void add_finding(CLI::App& app, agent_options& options) {
-  app.add_option_function<std::vector<std::string>>(
-         "--tag",
-         [&options](const std::vector<std::string>& texts) {
-           for (const std::string& text : texts) {
-             auto tag = parse_tag(text);
-             if (!tag) throw CLI::ValidationError("--tag", "invalid tag '" + text + "': expected key=value");
-             // A configuration file passes its values one by one.
-             const auto& [key, value] = *options.tags.insert(std::move(*tag)).first;
-             require_one_value_per_key("--tag", {key + '=' + value, text});
-           }
-         },
-         "Tag of this agent, which all members see; may be given several times")
-      ->type_name("KEY=VALUE")
-      ->expected(1)
-      ->take_all();
+  add_tag_values(app, options.tags, "Tag of this agent, which all members see; may be given several times")
+      ->allow_extra_args();
   app.add_option_function<std::vector<std::string>>(
          "--seed", [&options](const std::vector<std::string>& texts) { options.seeds = *parse_seeds(texts); },
          "Address or name of a member to join through, or name of SRV records; may be given several times")
@@ -266,6 +253,11 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       "Refuse writes when all keys and values together have this size, the same at all agents; by default "
       "there is no limit")
       ->type_name("SIZE");
+  add_parsed_option(
+      app, "--state-memory-max", options.state_memory_max, parse_memory, "1K or more, such as 64M, 1G",
+      "Memory for the maps of other members (artillery state); a map that does not fit is marked as incomplete")
+      ->type_name("SIZE")
+      ->default_str("256M");
   app.add_flag("--in-memory", options.in_memory,
                "Keep the objects in memory only; with --dir, they are also on this machine's disk");
   app.add_flag_callback(

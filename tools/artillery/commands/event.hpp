@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -12,6 +13,7 @@ struct event_options {
   bool listen = false;
   std::string topic;  ///< empty with `listen`: all topics
   std::optional<std::string> payload;
+  std::map<std::string, std::string> tags;  ///< of the receivers; empty: all members
   stream_options stream;
 };
 

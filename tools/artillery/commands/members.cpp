@@ -11,7 +11,6 @@
 #include "output/event_text.hpp"
 #include "output/member_text.hpp"
 #include "output/print.hpp"
-#include "output/table.hpp"
 #include "requests/follow.hpp"
 
 namespace tool {
@@ -31,21 +30,6 @@ bool is_wanted(const json& member, const members_options& options) {
     const auto found = tags.find(wanted.first);
     return found != tags.end() && (!wanted.second || bytes_from_json(*found) == wanted.second);
   });
-}
-
-std::string members_text(const json& members) {
-  const bool has_keys =
-      std::any_of(members.begin(), members.end(), [](const json& member) { return !keys_text(member).empty(); });
-  std::vector<std::string> headings{"NAME", "ID", "ADDRESS", "STATE", "TAGS"};
-  if (has_keys) headings.insert(headings.end() - 1, "KEYS");
-  output::table table{std::move(headings)};
-  for (const json& member : members) {
-    std::vector<std::string> cells{member_name_text(member), field_text(member, "id"), field_text(member, "address"),
-                                   field_text(member, "state"), tags_text(member)};
-    if (has_keys) cells.insert(cells.end() - 1, keys_text(member));
-    table.add(std::move(cells));
-  }
-  return table.text();
 }
 
 exit_code run_members(const members_options& options) {

@@ -66,6 +66,7 @@ struct agent_options {
   artillery::duration start_timeout = std::chrono::seconds{10};
   bool uses_leases = true;
   std::size_t memory_max = 0;  ///< 0: no limit
+  std::size_t state_memory_max = std::size_t{256} << 20U;
   bool in_memory = false;
   std::vector<artillery::endpoint> remote_links;
   std::optional<artillery::endpoint> redis;  ///< where clients of Redis connect

@@ -35,9 +35,9 @@ constexpr std::chrono::milliseconds wait_max = std::chrono::hours{1};
 /// Where the agent of the systemd service listens.
 constexpr const char* service_socket = "/run/artillery/agent.sock";
 
-/// Whether a request changes objects.
+/// Whether a request changes objects, or the agent's map.
 bool is_write(const nlohmann::json& head) {
-  constexpr std::array operations{"put", "cas", "del", "txn", "del_range", "finish"};
+  constexpr std::array operations{"put", "cas", "del", "txn", "del_range", "finish", "state_write"};
   const auto operation = head.find("op");
   return operation != head.end() &&
          std::any_of(operations.begin(), operations.end(), [&](const char* each) { return *operation == each; });

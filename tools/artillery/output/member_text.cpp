@@ -1,10 +1,14 @@
 #include "output/member_text.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
 
 #include "artillery/node/types.hpp"
 #include "byte_json.hpp"
 #include "output/event_text.hpp"
+#include "output/table.hpp"
 
 namespace tool {
 
@@ -35,6 +39,22 @@ std::string tags_text(const json& member) {
     text += (text.empty() ? "" : " ") + key + "=" + bytes_from_json(value).value_or("");
   }
   return text;
+}
+
+std::string members_text(const json& members) {
+  const bool has_keys =
+      std::any_of(members.begin(), members.end(), [](const json& member) { return !keys_text(member).empty(); });
+  std::vector<std::string> headings{"NAME", "ID", "ADDRESS", "STATE", "TAGS"};
+  if (has_keys) headings.insert(headings.end() - 1, "KEYS");
+  output::table table{std::move(headings)};
+  for (const json& member : members) {
+    std::vector<std::string> cells{member_name_text(member), output::field_text(member, "id"),
+                                   output::field_text(member, "address"), output::field_text(member, "state"),
+                                   tags_text(member)};
+    if (has_keys) cells.insert(cells.end() - 1, keys_text(member));
+    table.add(std::move(cells));
+  }
+  return table.text();
 }
 
 }  // namespace tool

@@ -14,5 +14,7 @@ namespace tool {
 [[nodiscard]] std::string keys_text(const nlohmann::json& member);
 /// A member's tags on one line, without those of the chain and of the keys.
 [[nodiscard]] std::string tags_text(const nlohmann::json& member);
+/// A list of members as a table.
+[[nodiscard]] std::string members_text(const nlohmann::json& members);
 
 }  // namespace tool

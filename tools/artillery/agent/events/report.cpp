@@ -128,6 +128,18 @@ json seconds_left(std::optional<artillery::duration> time) {
   return time ? json(std::chrono::ceil<std::chrono::seconds>(*time).count()) : json(nullptr);
 }
 
+/// The node's warnings, and one for incomplete maps.
+json warnings_report(const artillery::node& node, std::vector<std::string> warnings) {
+  const auto maps = node.shared_state().maps();
+  const auto count = std::count_if(maps.begin(), maps.end(), [](const auto& map) {
+    return map.status == artillery::membership::map_status::incomplete;
+  });
+  if (count > 0)
+    warnings.push_back("incomplete maps of other members: " + std::to_string(count) +
+                       ". `artillery state maps` names them. Raise artillery agent --state-memory-max");
+  return warnings;
+}
+
 /// State of the replica, beyond the view.
 json replica_report(const artillery::replication::replica_status& replica) {
   using artillery::replication::tail_state;
@@ -195,7 +207,7 @@ json status_report(const artillery::node& node) {
           {"leave_remark", status.leave_remark},
           {"stop_remark", status.stop_remark},
           {"vote_remark", status.vote_remark},
-          {"warnings", status.warnings},
+          {"warnings", warnings_report(node, status.warnings)},
           {"alarms", status.replica.alarms},
           {"advertised", address_report(node.self().at)},
           {"address_remark", status.address_remark}};

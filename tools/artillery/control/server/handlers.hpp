@@ -31,6 +31,10 @@ void add_agent_handlers(dispatcher& to, artillery::node& node, const std::string
 void add_member_handlers(dispatcher& to, artillery::node& node, state_times& times, own_tags& own, bool has_keys);
 /// Requests that exchange data with other members: events, messages, queries and answers.
 void add_talk_handlers(dispatcher& to, artillery::node& node, feed& events, std::size_t value_size_max);
+/// Requests that write this member's map, or read a key or the sizes of the maps.
+void add_state_handlers(dispatcher& to, artillery::node& node);
+/// The request for the owners of a key.
+void add_owner_handlers(dispatcher& to, artillery::node& node);
 /// Reads, scans, writes and transactions.
 void add_object_handlers(dispatcher& to, artillery::node& node, std::size_t value_size_max);
 /// Requests that change the chain.

@@ -230,13 +230,16 @@ private:
 
 bool is_long_request(std::string_view op) noexcept {
   return op == "count" || op == "del_range" || op == "changes" || op == "lock" || op == "put_stream" ||
-         op == "get_stream";
+         op == "get_stream" || op == "state_list" || op == "state_watch" || op == "owners_watch";
 }
 
 std::shared_ptr<long_request> make_long_request(const nlohmann::json& head, std::shared_ptr<session> client,
                                                 artillery::node& node) {
   const std::string op = text_field(head, "op");
   if (op == "lock") return make_lock_request(std::move(client), node);
+  if (op == "state_list") return make_state_list_request(std::move(client), node);
+  if (op == "state_watch") return make_state_watch_request(std::move(client), node);
+  if (op == "owners_watch") return make_owners_watch_request(std::move(client), node);
   if (op == "changes") return std::make_shared<changes_request>(std::move(client), node);
   if (op == "put_stream") return std::make_shared<upload_request>(std::move(client), node);
   if (op == "get_stream") return std::make_shared<download_request>(std::move(client), node);

@@ -74,5 +74,11 @@ private:
 [[nodiscard]] std::shared_ptr<long_request> make_long_request(const nlohmann::json& head,
                                                               std::shared_ptr<session> client, artillery::node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_lock_request(std::shared_ptr<session> client, artillery::node& node);
+[[nodiscard]] std::shared_ptr<long_request> make_state_list_request(std::shared_ptr<session> client,
+                                                                    artillery::node& node);
+[[nodiscard]] std::shared_ptr<long_request> make_state_watch_request(std::shared_ptr<session> client,
+                                                                     artillery::node& node);
+[[nodiscard]] std::shared_ptr<long_request> make_owners_watch_request(std::shared_ptr<session> client,
+                                                                      artillery::node& node);
 
 }  // namespace tool::agent

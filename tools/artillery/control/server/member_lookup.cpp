@@ -77,6 +77,12 @@ node_id gone_node_called(const std::string& text, const std::vector<member>& mem
   return only_one(found, text, members);
 }
 
+node_id present_node_called(const std::string& text, const std::vector<member>& members) {
+  std::vector<member> found = matches(text, members);
+  if (!std::all_of(found.begin(), found.end(), is_gone)) found = present(std::move(found));
+  return only_one(found, text, members);
+}
+
 std::vector<member> with_voters(std::vector<member> members, const std::optional<artillery::replication::view>& chain) {
   if (!chain) return members;
   for (const artillery::replication::member& each : chain->voters) {

@@ -22,6 +22,10 @@ namespace tool::agent {
 [[nodiscard]] artillery::node_id gone_node_called(const std::string& text,
                                                   const std::vector<artillery::membership::member>& members);
 
+/// Likewise, but a member that is present is preferred.
+[[nodiscard]] artillery::node_id present_node_called(const std::string& text,
+                                                     const std::vector<artillery::membership::member>& members);
+
 /// Returns the members, and those voters of the chain that membership has forgotten. They have no name any more.
 [[nodiscard]] std::vector<artillery::membership::member> with_voters(
     std::vector<artillery::membership::member> members, const std::optional<artillery::replication::view>& chain);

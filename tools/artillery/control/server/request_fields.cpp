@@ -117,6 +117,19 @@ artillery::call_options call_fields(const nlohmann::json& head) {
   return options;
 }
 
+artillery::membership::tag_map tag_map_field(const nlohmann::json& head) {
+  artillery::membership::tag_map tags;
+  const auto* found = find(head, "tags");
+  if (found == nullptr) return tags;
+  if (!found->is_object()) refuse("tags", "an object with strings for values");
+  for (const auto& [key, value] : found->items()) {
+    const auto text = bytes_from_json(value);
+    if (!text) refuse("tags", "an object with strings for values");
+    tags.emplace(key, *text);
+  }
+  return tags;
+}
+
 std::vector<std::string> texts_field(const nlohmann::json& head, const char* name) {
   std::vector<std::string> texts;
   const auto* found = find(head, name);

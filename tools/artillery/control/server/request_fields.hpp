@@ -42,6 +42,8 @@ public:
 [[nodiscard]] artillery::replication::lifetime lifetime_field(const nlohmann::json& head);
 /// `timeout_ms`, `route` and `ack`.
 [[nodiscard]] artillery::call_options call_fields(const nlohmann::json& head);
+/// `tags`, each with a value; empty if absent.
+[[nodiscard]] artillery::membership::tag_map tag_map_field(const nlohmann::json& head);
 /// A list of strings; empty if absent.
 [[nodiscard]] std::vector<std::string> texts_field(const nlohmann::json& head, const char* name);
 

@@ -28,6 +28,7 @@ control::decoder::limits request_limits(std::size_t value_size_max) {
     const auto op = head.find("op");
     if (op == head.end()) return value_size_max;
     if (*op == "piece") return control::piece_size_max;
+    if (*op == "state_write") return list_bytes_max;
     return *op == "txn" || *op == "read" ? value_size_max + list_bytes_max : value_size_max;
   };
   return {control::request_line_max, value_size_max, body_max_of};

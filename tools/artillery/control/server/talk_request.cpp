@@ -35,6 +35,9 @@ json too_large(const control::message& request, const std::string& allowed, std:
 }
 
 constexpr const char* event_allowed = "an event can have 1 MiB";
+constexpr const char* group_event_allowed =
+    "an event for a group can have 1 MiB, less its tags and 24 bytes. While a member of release 0.1 is listed, it must "
+    "fit into one datagram: about 1,200 bytes";
 constexpr const char* message_allowed =
     "a reliable message can have 1 MiB, a best-effort message about 1,300 bytes (one datagram)";
 constexpr const char* question_allowed =
@@ -119,11 +122,24 @@ artillery::membership::query_options options_of(const json& head, const std::vec
   return options;
 }
 
+/// Returns the tags that the receivers of an event must have.
+artillery::membership::tag_map group_of(const json& head) {
+  artillery::membership::tag_map tags = tag_map_field(head);
+  if (tags.empty() == (text_field(head, "op") == "group_event"))
+    throw bad_field{"'tags' must have at least one tag in a group_event, and none in an event"};
+  constexpr std::size_t most = artillery::membership::tags_size_max;
+  if (const std::size_t size = artillery::membership::size_of(tags); size > most)
+    throw bad_field{"the tags have " + std::to_string(size) + " bytes; at most " + std::to_string(most) +
+                    " are allowed"};
+  return tags;
+}
+
 void handle_event(artillery::node& node, feed& events, std::size_t value_size_max, const control::message& request,
                   const reply_handler& done) {
   std::string topic = topic_field(request.head);
+  artillery::membership::tag_map tags = group_of(request.head);
   bytes payload{request.body};
-  json large = too_large(request, event_allowed, value_size_max);
+  json large = too_large(request, tags.empty() ? event_allowed : group_event_allowed, value_size_max);
   if (request.body_dropped) return done(std::move(large), std::nullopt);
   // The node reports only events of other members; programs that listen here also receive its own.
   report own{"user",
@@ -132,13 +148,14 @@ void handle_event(artillery::node& node, feed& events, std::size_t value_size_ma
               {"topic", bytes_to_json(topic)},
               {"payload", bytes_to_json(payload.text())},
               {"time", time_text()}}};
-  node.async_broadcast(std::move(topic), std::move(payload),
-                       [done, own = std::move(own), large = std::move(large), &events](std::error_code error) {
-                         if (error == errc::too_large) return done(large, std::nullopt);
-                         if (error) return done(control::error_reply(error), std::nullopt);
-                         events.publish(own);
-                         done({{"ok", true}}, std::nullopt);
-                       });
+  const bool is_receiver = has_all(node.self(), wanted_tags(tags.begin(), tags.end()));
+  auto sent = [done, is_receiver, own = std::move(own), large = std::move(large), &events](std::error_code error) {
+    if (error == errc::too_large) return done(large, std::nullopt);
+    if (error) return done(control::error_reply(error), std::nullopt);
+    if (is_receiver) events.publish(own);
+    done({{"ok", true}}, std::nullopt);
+  };
+  node.async_broadcast_to(std::move(tags), std::move(topic), std::move(payload), std::move(sent));
 }
 
 void handle_send(artillery::node& node, std::size_t value_size_max, const control::message& request,
@@ -184,6 +201,7 @@ void handle_answer(artillery::node& node, std::size_t value_size_max, const cont
 
 void add_talk_handlers(dispatcher& to, artillery::node& node, feed& events, std::size_t value_size_max) {
   to.add("event", std::bind_front(handle_event, std::ref(node), std::ref(events), value_size_max));
+  to.add("group_event", std::bind_front(handle_event, std::ref(node), std::ref(events), value_size_max));
   to.add("send", std::bind_front(handle_send, std::ref(node), value_size_max));
   to.add("answer", std::bind_front(handle_answer, std::ref(node), value_size_max));
 }
