@@ -73,7 +73,7 @@ void map_exchange::on_frame(stream& by, const member_row& sender, const map_mess
     in.fruitless = digest;
     in.revision = with.store.revision();
   }
-  take_offers(in, message, with, step);
+  take_offers(in, sender, message, with, step);
   if (++in.turns <= map_turns_with_news_max) choose_requests(in, with, step);
   send(by, std::move(reply), with, step);
 }
@@ -99,21 +99,23 @@ void map_exchange::take_answers(session& in, const map_message& message, parts w
   if (!message.deltas.empty()) in.asked.assign(next, asked.end());
 }
 
-/// The peer's own map is requested here even if another stream may bring it: the peer may leave after this exchange, or
-/// accept no streams.
-void map_exchange::take_offers(session& in, const map_message& message, parts with, const step_context& step) {
+/// The sender's own map does not wait for another stream if the sender leaves, or if that stream may never open.
+void map_exchange::take_offers(session& in, const member_row& sender, const map_message& message, parts with,
+                               const step_context& step) {
   for (const map_head& each : message.offers) {
     const offer offered{each, in.peer, each.owner == message.sender};
     if (!on_offer(offered, with.store, step)) continue;
     in.fruitless.reset();
-    if (offered.is_news && in.asked.size() < map_requests_max) in.asked.push_back(offered);
+    if (!offered.is_news || in.asked.size() == map_requests_max) continue;
+    const stream* const other = stream_for(each.owner, with.streams, step);
+    if (other == nullptr || !other->up || !sender.present()) in.asked.push_back(offered);
   }
 }
 
 void map_exchange::choose_requests(session& in, parts with, const step_context& step) {
   std::erase_if(wanted_, [&](const auto& each) {
     if (each.second.source != in.peer || in.asked.size() == map_requests_max) return false;
-    if (is_asked(each.first, with.streams, step)) return false;
+    if (stream_for(each.first, with.streams, step) != nullptr) return false;
     in.asked.push_back(each.second);
     return true;
   });
@@ -158,7 +160,7 @@ void map_exchange::poll(parts with, const step_context& step) {
   });
   for (auto next = wanted_.begin(); next != wanted_.end() && has_room();) {
     const offer each = next++->second;
-    if (talks_to(each.source) || is_asked(each.head.owner, with.streams, step)) continue;
+    if (talks_to(each.source) || stream_for(each.head.owner, with.streams, step) != nullptr) continue;
     if (!with.store.wants(each.head, step) || !open(each.source, false, with, step)) wanted_.erase(each.head.owner);
     next = wanted_.upper_bound(each.head.owner);
   }
@@ -187,13 +189,15 @@ std::size_t map_exchange::own_sessions() const noexcept {
       std::ranges::count_if(sessions_, [](const auto& each) { return each.second.is_own; }));
 }
 
-/// Whether a stream brings this map. One without progress for `probe_timeout` does not count.
-bool map_exchange::is_asked(std::uint64_t owner, stream_table& streams, const step_context& step) const {
-  return std::ranges::any_of(sessions_, [&](const auto& each) {
-    const auto is_meant = [owner](const offer& one) { return one.head.owner == owner; };
-    const stream* const by = std::ranges::any_of(each.second.asked, is_meant) ? streams.find(each.first) : nullptr;
-    return by != nullptr && step.now < by->deadline - step.settings.stream_timeout + step.settings.probe_timeout;
-  });
+/// Returns the stream that brings this map, or null. One without progress for `probe_timeout` does not count.
+const stream* map_exchange::stream_for(std::uint64_t owner, stream_table& streams, const step_context& step) const {
+  const auto is_meant = [owner](const offer& one) { return one.head.owner == owner; };
+  for (const auto& [number, each] : sessions_) {
+    const stream* const by = std::ranges::any_of(each.asked, is_meant) ? streams.find(number) : nullptr;
+    if (by != nullptr && step.now < by->deadline - step.settings.stream_timeout + step.settings.probe_timeout)
+      return by;
+  }
+  return nullptr;
 }
 
 void map_exchange::hash(detail::state_hash& into) const {

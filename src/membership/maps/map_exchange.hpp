@@ -60,11 +60,12 @@ private:
   [[nodiscard]] bool serves(const map_message& first, const step_context& step) const noexcept;
   [[nodiscard]] bool talks_to(const node_id& peer) const noexcept;
   [[nodiscard]] std::size_t own_sessions() const noexcept;
-  [[nodiscard]] bool is_asked(std::uint64_t owner, stream_table& streams, const step_context& step) const;
+  [[nodiscard]] const stream* stream_for(std::uint64_t owner, stream_table& streams, const step_context& step) const;
   [[nodiscard]] bool open(const node_id& peer, bool compares, parts with, const step_context& step);
   void choose_requests(session& in, parts with, const step_context& step);
   void take_answers(session& in, const map_message& message, parts with, const step_context& step);
-  void take_offers(session& in, const map_message& message, parts with, const step_context& step);
+  void take_offers(session& in, const member_row& sender, const map_message& message, parts with,
+                   const step_context& step);
   void send(stream& by, map_message message, parts with, const step_context& step);
   void end(std::uint64_t number, parts with, const step_context& step);
 

@@ -42,7 +42,9 @@ void map_sharing::on_check(const member_row* from, std::uint8_t theirs, std::uin
 
 void map_sharing::on_view_served(const node_id& peer, const step_context& step) {
   const member_row* const row = step.members.find(peer);
-  if (store_.digest() != 0 && row != nullptr && row->present() && has_maps(*row)) exchange_.compare_with(peer);
+  if (store_.digest() == 0 || row == nullptr || !row->present() || !has_maps(*row)) return;
+  // Idle members also exchange views, when they try the address of a failed one.
+  if (step.now < row->since + 2 * step.settings.probe_interval) exchange_.compare_with(peer);
 }
 
 void map_sharing::poll(std::uint64_t members_revision, datagram_channel& datagrams, stream_table& streams,

@@ -23,7 +23,7 @@ public:
   }
   /// `from` may be null.
   void on_check(const member_row* from, std::uint8_t theirs, std::uint32_t sequence, const step_context& step);
-  /// A member has received the view of this node. It is new, or was away.
+  /// A member has received the view of this node. It may be new, or have been away.
   void on_view_served(const node_id& peer, const step_context& step);
   /// Ends every input. `members_revision` increases with each change of a member, or of this node.
   void poll(std::uint64_t members_revision, datagram_channel& datagrams, stream_table& streams,
