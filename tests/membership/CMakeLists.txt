@@ -18,6 +18,7 @@ if(TARGET artillery_sim_membership)
       large_views_test.cpp
       load_test.cpp
       made_up_identities_test.cpp
+      map_sharing_test.cpp
       message_test.cpp
       other_address_test.cpp
       own_address_test.cpp

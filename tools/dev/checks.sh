@@ -59,15 +59,15 @@ check_long() {
 # ---- the simulator ---------------------------------------------------------------------------------------------------
 
 # A chain with views that change takes ten times as long for a seed as one without.
-sim_kinds=(membership chain discovery relays register views objects nodes)
+sim_kinds=(membership maps chain discovery relays register views objects nodes)
 # These numbers are the floors of testing depth, not targets.
 declare -A fixed_seeds=([membership]=2000 [chain]=2000 [discovery]=2000 [relays]=1000 [register]=1000 [views]=1000 [objects]=300
-  [nodes]=1200)
+  [nodes]=1200 [maps]=1000)
 declare -A fresh_seeds=([membership]=500 [chain]=500 [discovery]=500 [relays]=250 [register]=250 [views]=250 [objects]=100
-  [nodes]=250)
+  [nodes]=250 [maps]=250)
 # A build with sanitizers takes far longer for a seed. These are also its only seeds, since its tests leave seeds out.
 declare -A compared_seeds=([membership]=100 [chain]=100 [discovery]=100 [relays]=40 [register]=40 [views]=40 [objects]=10
-  [nodes]=20)
+  [nodes]=20 [maps]=40)
 # Each mutant is found within this many seeds. The seeds that are noted for them are tried first.
 mutant_seeds_max=5000
 
@@ -78,7 +78,9 @@ check_seeds() {
   ./dev build quick artillery_simulator artillery_mutants
   for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 4)) || status=1; done
   "build/quick/$simulator" corpus || status=1
-  build/quick/tests/sim/command/artillery_mutants mutants nodes --seeds-max "$mutant_seeds_max" || status=1
+  for kind in nodes maps; do
+    build/quick/tests/sim/command/artillery_mutants mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1
+  done
   return "$status"
 }
 

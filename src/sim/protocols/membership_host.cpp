@@ -17,7 +17,9 @@ public:
     if (!to.is_stream) observer_.sent_datagram(process_, size, now_);
     out_.send(to, header, body);
   }
-  void open(std::uint64_t number, const endpoint& to) override { out_.open(number, to); }
+  void open(std::uint64_t number, const endpoint& to) override {
+    if (observer_.lets_stream_pass(to)) out_.open(number, to);
+  }
   void close(std::uint64_t number) override { out_.close(number); }
   void persist(operation op, std::span<const bytes> slices) override { out_.persist(op, slices); }
   void deliver(membership::event event) override { observer_.delivered(process_, event, now_); }

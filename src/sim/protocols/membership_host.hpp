@@ -17,6 +17,8 @@ public:
   virtual void delivered(std::size_t process, const membership::event& event, time_point now) = 0;
   virtual void sent_datagram(std::size_t process, std::size_t size, time_point now) = 0;
   virtual void heard_datagram(std::size_t /*process*/, bytes_view /*datagram*/, time_point /*now*/) {}
+  /// A firewall: if this returns false, the attempt to open a stream is dropped without an answer.
+  [[nodiscard]] virtual bool lets_stream_pass(const endpoint& /*to*/) { return true; }
   /// A call has ended.
   virtual void ended(std::size_t /*process*/, const membership::finished_call& /*what*/, time_point /*now*/) {}
   /// An own query was answered or has ended.

@@ -3,6 +3,7 @@
 #include "rooms_in_words.hpp"
 #include "run_words.hpp"
 #include "scenarios/membership_words.hpp"
+#include "worlds/maps/map_swarm.hpp"
 #include "worlds/membership/membership_run.hpp"
 
 namespace simulator {
@@ -46,6 +47,28 @@ drawn membership_drawn(std::uint64_t seed, const sim::run_options& options) {
       {"fault phase", time_text(s.length)},
       {"afterwards", s.stays_broken ? "some faults remain" : "all faults end"}};
   for (const sim::membership_choice& one : s.plan) lines.emplace_back(choice_text(one.number, one.at), act_text(one));
+  return lines;
+}
+
+drawn maps_drawn(std::uint64_t seed, const sim::run_options& options) {
+  const sim::map_swarm s = sim::map_swarm_of(seed, options);
+  drawn lines{{"faults", families_text(s.families)},
+              {"limits", limits_text(s.members.front())},
+              {"forgetting", "after " + time_text(s.members.front().tombstone)},
+              {"network", faults_text(s.links)},
+              {"files", "saved within " + time_text(s.save_delay_max) + ", errors " + std::to_string(s.save_errors) +
+                            "/1000" + (s.rolls_back ? ", rolled back" : "")},
+              {"fault phase", time_text(s.length)}};
+  for (sim::host which = 0; which < s.members.size(); ++which) {
+    const artillery::membership::config& c = s.members[which];
+    lines.emplace_back(name_of(which), counted(c.maps_bytes_max, "byte") + ", " +
+                                           counted(c.map_tombstones_max, "tombstone") +
+                                           (c.map_file.empty() ? "" : ", a file"));
+  }
+  for (const sim::map_choice& one : s.plan) {
+    const std::string act{artillery::detail::enumerator_of<sim::map_act>{one.act}.name};
+    lines.emplace_back(choice_text(one.number, one.at), name_of(one.which) + ": " + act);
+  }
   return lines;
 }
 

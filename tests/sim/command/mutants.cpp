@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "discovery/mutant.hpp"
+#include "membership/maps/map_mutant.hpp"
 #include "membership/mutant.hpp"
 #include "node/mutant.hpp"
 #include "replication/machines/mutant.hpp"
@@ -67,6 +68,8 @@ std::vector<room> rooms_with_mutants() {
       add_mutants<artillery::membership::mutation>(one, artillery::membership::mutation_names, any, [](auto which) {
         return artillery::membership::is_found_by_seeds(which);
       });
+    } else if (one.name == "maps") {
+      add_mutants<artillery::membership::map_mutation>(one, artillery::membership::map_mutation_names, any, any);
     } else if (one.name == "discovery") {
       add_mutants<artillery::discovery::mutation>(
           one, artillery::discovery::mutation_names,

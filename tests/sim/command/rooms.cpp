@@ -7,6 +7,7 @@
 #include "worlds/chain/chain_world.hpp"
 #include "worlds/discovery/discovery_world.hpp"
 #include "worlds/discovery/relay_world.hpp"
+#include "worlds/maps/map_world.hpp"
 #include "worlds/membership/membership_run.hpp"
 #include "worlds/nodes/node_hosts.hpp"
 #include "worlds/nodes/node_world.hpp"
@@ -139,6 +140,26 @@ room membership() {
           .words = membership_words};
 }
 
+room maps() {
+  return {.name = "maps",
+          .run = sim::run_map_seed,
+          .operations = {"operations"},
+          .head = {{"copies"}, {"incomplete"}, {"forgotten"}, {"crashes"}},
+          .floors = {{"operations", 46'000},
+                     {"copies", 130'000},
+                     {"incomplete", 2'800},
+                     {"forgotten", 1'100},
+                     {"writes_failed", 1'700},
+                     {"files_restored", 470},
+                     {"crashes", 2'000},
+                     {"pauses", 400},
+                     {"partitions", 900},
+                     {"datagrams_lost", 150'000},
+                     {"rests", 150}},
+          .describe = maps_drawn,
+          .words = membership_words};
+}
+
 room discovery() {
   return {.name = "discovery",
           .run = sim::run_discovery_seed,
@@ -266,7 +287,7 @@ room nodes() {
 }  // namespace
 
 std::vector<room> rooms() {
-  return {chain(), views(), objects(), the_register(), membership(), discovery(), relays(), nodes()};
+  return {chain(), views(), objects(), the_register(), membership(), maps(), discovery(), relays(), nodes()};
 }
 
 }  // namespace simulator

@@ -14,6 +14,7 @@ namespace simulator {
 [[nodiscard]] drawn views_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn objects_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn membership_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
+[[nodiscard]] drawn maps_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn discovery_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn relays_drawn(std::uint64_t seed, const artillery::sim::run_options& options);
 [[nodiscard]] drawn register_drawn(std::uint64_t seed, const artillery::sim::run_options& options);

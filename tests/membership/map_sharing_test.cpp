@@ -1,0 +1,210 @@
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "catch.hpp"
+#include "recorder.hpp"
+#include "worlds/maps/map_cluster.hpp"
+
+using namespace artillery;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A simulated cluster whose members know each other.
+struct sharing_members {
+  sharing_members(std::size_t count, std::uint64_t seed, const membership::config& settings = {}) : cluster{seed} {
+    for (; count > 0; --count) cluster.add(settings);
+    converge(10s);
+    world.run_for(2s);
+  }
+
+  void converge(duration limit) {
+    cluster.converge(limit);
+    REQUIRE(cluster.violations() == std::vector<std::string>{});
+  }
+  void put(sim::host owner, const std::string& key, std::size_t size) {
+    cluster.write(owner, {{key, std::string(size, 'x')}});
+  }
+  /// Writes another value each 20 ms, from now on.
+  void keep_writing(sim::host owner, std::size_t size, duration length) {
+    for (duration at{}; at < length; at += 20ms, --size)
+      world.schedule(world.now() + at, [this, owner, size] { put(owner, "busy", size); });
+  }
+  /// No other member receives the gossip about this write.
+  void put_unnoticed(sim::host owner, const std::string& key) {
+    world.isolate(owner);
+    put(owner, key, 10);
+    world.run_for(50ms);
+    world.heal();
+  }
+
+  sim::map_cluster cluster;
+  sim::world& world = cluster.world();
+};
+
+}  // namespace
+
+TEST_CASE("a small change of a map reaches all members in milliseconds, without a stream", "[membership][maps]") {
+  sharing_members all{16, 1};
+  all.put(3, "large", 65'536);
+  all.converge(50ms);
+  all.world.run_for(100ms);
+  all.put(3, "small", 100);
+  for (const sim::host each : all.cluster.members()) all.cluster.block_streams_to(each);
+  all.converge(25ms);
+}
+
+TEST_CASE("a new member has all maps at once, also that of a member that left", "[membership][maps]") {
+  sharing_members all{8, 1};
+  for (const sim::host each : all.cluster.members()) all.put(each, "state", 65'536);
+  all.cluster.leave(3);
+  all.world.run_for(3s);
+  const sim::host added = all.cluster.add();
+  all.world.run_for(20ms);
+  for (sim::host owner = 0; owner < added; ++owner) CHECK(all.cluster.map_of(owner, added).get("state"));
+  CHECK(all.cluster.map_of(3, added).state == membership::member_state::left);
+  all.converge(1s);
+}
+
+TEST_CASE("the repair of a map sends only what is missing", "[membership][maps]") {
+  sharing_members all{2, 1};
+  all.put(0, "large", 65'536);
+  all.converge(50ms);
+  const std::uint64_t before = all.world.counters().frame_bytes_sent;
+  all.put_unnoticed(0, "small");
+  all.converge(3s);
+  CHECK(all.world.counters().frame_bytes_sent - before < 2'000);
+}
+
+TEST_CASE("an idle cluster sends as many bytes with maps as without", "[membership][maps]") {
+  sharing_members all{4, 1};
+  const auto bytes_of_a_minute = [&all] {
+    all.world.run_for(30s);
+    const sim::world_counters before = all.world.counters();
+    all.world.run_for(1min);
+    const sim::world_counters& after = all.world.counters();
+    return std::pair{after.datagram_bytes_sent - before.datagram_bytes_sent,
+                     after.frame_bytes_sent - before.frame_bytes_sent};
+  };
+  const auto without = bytes_of_a_minute();
+  for (const sim::host each : all.cluster.members()) all.put(each, "state", 2'000);
+  const auto with = bytes_of_a_minute();
+  CHECK(with.first == without.first);
+  CHECK(with.second == without.second);
+}
+
+TEST_CASE("copies converge after their owner has started with an older file", "[membership][maps]") {
+  membership::config settings;
+  settings.map_file = "map";
+  sharing_members all{3, 1, settings};
+  for (const char* key : {"kept", "lost"}) {
+    all.put(0, key, 1);
+    all.converge(50ms);
+  }
+  all.cluster.restart(0, sim::map_cluster::keeps::older_file);
+  all.put_unnoticed(0, "new");  // the same version as "lost"
+  all.converge(5s);
+  CHECK(all.cluster.map_of(0, 1).get("new"));
+  CHECK_FALSE(all.cluster.map_of(0, 1).get("lost"));
+  CHECK(all.cluster.total(&membership::counters::maps_diverged) > 0);
+}
+
+TEST_CASE("large values travel both ways if streams open in one direction only", "[membership][maps]") {
+  sharing_members all{2, 1};
+  all.cluster.block_streams_to(0);
+  all.world.run_for(100ms * GENERATE(range(0, 10)));  // each phase of the probes
+  all.put(0, "large", 5'000);
+  all.put(1, "large", 5'000);
+  all.converge(3s);
+}
+
+TEST_CASE("maps travel where no datagram passes", "[membership][maps]") {
+  sharing_members all{3, 1};
+  all.world.set_faults({.loss = 1'000});
+  all.put(0, "first", 10);
+  all.converge(5s);
+  all.world.run_for(20s);
+  all.put(1, "after the paths are known", 5'000);
+  all.converge(50ms);
+}
+
+TEST_CASE("a member of an earlier release receives no message about maps", "[membership][maps]") {
+  const bool is_earlier = GENERATE(true, false);
+  bench::table node;
+  const bench::peer other = bench::make_peer(1);
+  membership::claim alive = other.claim();
+  const auto facts = std::make_shared<membership::facts>(*alive.facts);
+  facts->version_newest =
+      is_earlier ? membership::messages_version_with_wrapped : membership::messages_version_with_maps;
+  alive.facts = facts;
+  node.receive(other.at, membership::gossip{}, {alive});
+  const std::vector<membership::map_change> changes{{"key", "value"}};
+  REQUIRE_FALSE(node.core.write_map(1, changes, node.now, node.out));
+  CHECK(node.out.all<membership::map_message>().empty() == is_earlier);
+  for (int probes = 0; probes < 4; ++probes) node.answer(node.next_ping());
+  REQUIRE_FALSE(node.core.leave(node.now, node.out));
+  CHECK((node.core.counted().map_comparisons == 0) == is_earlier);
+}
+
+TEST_CASE("a rejected member neither reads maps nor adds its own", "[membership][maps]") {
+  membership::config settings;
+  settings.accept = [](const membership::member& who) { return who.name != "n2" || who.boot == 3; };
+  sharing_members all{3, 1, settings};
+  all.cluster.restart(2, sim::map_cluster::keeps::id);
+  all.world.run_for(1s);
+  all.put(0, "inside", 10);
+  all.put(2, "outside", 10);
+  all.world.run_for(1min);
+  CHECK(all.cluster.map_of(0, 1).get("inside"));
+  CHECK_FALSE(all.cluster.map_of(0, 2).get("inside"));
+  CHECK_FALSE(all.cluster.map_of(2, 0).get("outside"));
+}
+
+TEST_CASE("writes faster than the network are combined, and cause no suspicion", "[membership][maps]") {
+  sharing_members all{4, 1};
+  all.world.set_faults({.stream_bytes_per_ms = 20, .stream_frames_take_time = true});
+  all.keep_writing(0, 10'000, 10s);
+  for (int period = 0; period < 5; ++period) {
+    const std::uint64_t before = all.cluster.map_of(0, 3).version();
+    all.world.run_for(2s);
+    CHECK(all.cluster.map_of(0, 3).version() > before);
+    CHECK(all.cluster.core(0).held() < 20);
+  }
+  all.converge(3s);
+  CHECK(all.cluster.core(3).counted().map_deltas_received < 50);
+  CHECK(all.cluster.total(&membership::counters::suspicions) == 0);
+}
+
+TEST_CASE("a busy owner does not prevent the repair of another map", "[membership][maps]") {
+  sharing_members all{2, 1};
+  all.world.set_faults({.stream_bytes_per_ms = 20, .stream_frames_take_time = true});
+  all.keep_writing(0, 3'000, 10s);
+  all.world.run_for(1s);
+  all.put_unnoticed(1, "missed");
+  all.world.run_for(8s);
+  CHECK(all.cluster.map_of(1, 0).get("missed"));
+}
+
+TEST_CASE("a map arrives although its frame takes longer than the timeout of a stream", "[membership][maps]") {
+  sharing_members all{3, 1};
+  all.world.set_faults({.stream_bytes_per_ms = 10, .stream_frames_take_time = true});
+  all.put(0, "large", 250'000);
+  all.converge(30s);
+  CHECK(all.world.counters().frame_bytes_sent < 3 * 250'000);
+}
+
+TEST_CASE("a member that leaves hands over a large value, while others fail or leave", "[membership][maps]") {
+  sharing_members all{4, GENERATE(range(1U, 6U))};
+  all.world.set_faults({.loss = 300, .stream_bytes_per_ms = 200, .stream_frames_take_time = true});
+  all.world.power_off(2);
+  all.put(0, "last", membership::map_value_size_max);
+  all.cluster.leave(1);
+  all.cluster.leave(0);
+  REQUIRE(all.world.run_until([&all] { return !all.world.is_up(0); }, 4s));
+  CHECK(all.cluster.map_of(0, 3).get("last"));
+}
