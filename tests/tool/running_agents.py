@@ -552,15 +552,17 @@ class Backup(WithAgents):
 
 class State(WithAgents):
     def watch(self, agent, *words):
-        return Lines(self.start(ARTILLERY, "state", "watch", *words, "--socket", agent.socket, "-o", "jsonl").stdout)
+        watcher = self.start(ARTILLERY, "state", "watch", *words, "--socket", agent.socket, "-o", "jsonl")
+        self.addCleanup(watcher.stderr.close)
+        return Lines(watcher.stdout)
 
     def entries(self, agent, *words):
         return [(row["name"], row["key"], row.get("value")) for row in agent.ask("state", "list", *words)["entries"]]
 
     def test_members_share_their_maps_while_no_chain_can_form(self):
-        a = Agent(self, "a", "--expect", "5")
+        a = Agent(self, "a", "--expect", "5", "--preset", "lan")
         a.ask("state", "write", "--put", "job/1", "open", "--put", "load", "7")
-        b = Agent(self, "b", "--expect", "5", "--seed", a.address)
+        b = Agent(self, "b", "--expect", "5", "--preset", "lan", "--seed", a.address)
         changes = self.watch(b, "job/")
         changes.until('"job/1".*"put"')
         a.ask("state", "write", "--del", "job/1", "--put", "job/2", "")
@@ -692,6 +694,7 @@ class Groups(WithAgents):
         self.assertEqual(len(lines.seen), 2)
         self.assertEqual(names(self.a, "k", "2", "--weight-tag", "other"), both)
         self.a.ask("leave")
+        Lines(watcher.stderr).until("closed the connection")
         self.assertEqual(watcher.wait(PATIENCE), 3)
 
     def test_only_members_with_the_tags_receive_an_event(self):

@@ -2,6 +2,7 @@
 # The network of four agents splits into halves, neither with a majority. Both write their shared state, and each has
 # its own owner of a key. In each half an agent is killed and starts again: one with a directory, one without. After the
 # split, all have the same maps and the same owners.
+# shellcheck source=tests/system/networks/lab.sh
 . "$(dirname "$0")/lab.sh"
 start() {
   agent "h$1" "n$1" --bind "10.9.0.$1:7946" --no-discovery --seed 10.9.0.1:7946 --seed 10.9.0.3:7946 --expect 0 \
@@ -48,7 +49,8 @@ left="n1:alive:k/b=left n2:alive:k/a=2 n2:alive:k/b=saved n2:alive:k/c=again"
 right="n3:alive:k/a=right n4:alive:k/c=anew"
 within 30 hold "$left n3:failed:k/a=3 n4:failed:k/a=4" n1 || wrong "the first half has other maps"
 within 30 hold "n1:failed:k/a=1 n2:failed:k/a=2 $right n4:failed:k/a=4" n3 || wrong "the second half has other maps"
-within 30 agree 'n[12] n[12]' n1 n2 && within 30 agree 'n[34] n[34]' n3 n4 || wrong "a half has no owners of its own"
+within 30 agree 'n[12] n[12]' n1 n2 || wrong "the first half has no owners of its own"
+within 30 agree 'n[34] n[34]' n3 n4 || wrong "the second half has no owners of its own"
 
 move_second_half bridge0
 within 60 all_see 4 n1 n2 n3 n4 || wrong "the halves did not join again"
