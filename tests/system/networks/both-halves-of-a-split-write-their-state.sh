@@ -2,7 +2,7 @@
 # The network of four agents splits into halves, neither with a majority. Both write their shared state, and each has
 # its own owner of a key. In each half an agent is killed and starts again: one with a directory, one without. After the
 # split, all have the same maps and the same owners.
-# shellcheck source=tests/system/networks/lab.sh
+# shellcheck source=tests/system/networks/lab.sh disable=SC2317  # `within` calls the functions
 . "$(dirname "$0")/lab.sh"
 start() {
   agent "h$1" "n$1" --bind "10.9.0.$1:7946" --no-discovery --seed 10.9.0.1:7946 --seed 10.9.0.3:7946 --expect 0 \
