@@ -8,6 +8,7 @@ set(sources
   dns_message.cpp
   frame_decoder.cpp
   kept_items.cpp
+  map_file.cpp
   mdns_core.cpp
   member_snapshot.cpp
   membership_core.cpp

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "fuzz/datagrams.hpp"
+#include "membership/maps/versioned_map.hpp"
 #include "membership/wire/message.hpp"
 
 // Messages of a member with the id {1, 2}.
@@ -14,8 +16,10 @@ namespace fuzz {
 namespace membership = artillery::membership;
 
 inline membership::claim a_claim(membership::member_state state) {
-  membership::facts published{
-      .name = "ann", .at = artillery::endpoint::v4(192, 0, 2, 1, 7946), .tags = {{"role", "db"}}};
+  membership::facts published{.name = "ann",
+                              .at = artillery::endpoint::v4(192, 0, 2, 1, 7946),
+                              .tags = {{"role", "db"}},
+                              .version_newest = membership::messages_version};
   return {.about = {1, 2},
           .boot = 3,
           .incarnation = 4,
@@ -34,6 +38,35 @@ inline membership::event_record a_query() {
   asked.question = std::make_shared<const membership::question>(
       membership::question{.timeout_ms = 300, .tags = {{"role", "db"}}, .members = {{8}}});
   return asked;
+}
+
+inline membership::event_record a_group_event() {
+  return {.origin = membership::shorten({1, 2}),
+          .boot = 3,
+          .sequence = 1,
+          .topic = "t",
+          .payload = "payload",
+          .question = membership::group_filter({{"role", "db"}})};
+}
+
+/// The member's map at a version. Each write adds a key, and erases the one before.
+inline membership::versioned_map a_map(unsigned version) {
+  membership::versioned_map map{membership::shorten({1, 2}).value, 3};
+  for (unsigned i = 0; i < version; ++i) {
+    const std::vector<membership::map_change> changes{{std::to_string(i)}, {std::to_string(i + 1), "value"}};
+    check(!map.write(changes), "a small map can be written");
+  }
+  return map;
+}
+
+/// Has every part, and the delta between two versions.
+inline membership::map_message a_map_message(unsigned from, unsigned to) {
+  const membership::versioned_map map = a_map(to);
+  return {.sender = map.head().owner,
+          .sums = std::vector<std::uint32_t>(membership::view_bucket_count),
+          .offers = {map.head()},
+          .requests = {a_map(from).head()},
+          .deltas = {map.delta_for(a_map(from).head()).value()}};
 }
 
 /// One body of each kind.
@@ -64,7 +97,8 @@ inline std::vector<membership::message_body> message_bodies() {
                        .timeout_ms = 300,
                        .topic = "t",
                        .payload = "payload"},
-          wrapped{.sender = {7}, .datagram = "payload"}};
+          wrapped{.sender = {7}, .datagram = "payload"},
+          a_map_message(0, 2)};
 }
 
 /// Returns a whole datagram.
@@ -85,7 +119,8 @@ inline std::vector<input> membership_datagrams(std::uint32_t cluster_tag) {
   std::vector<input> all;
   for (const membership::message_body& each : message_bodies()) all.push_back(written({each, {}}, cluster_tag));
   for (const auto state : {member_state::alive, member_state::suspect, member_state::failed, member_state::left})
-    all.push_back(written({membership::gossip{}, {{a_claim(state)}, {an_event(), a_query()}}}, cluster_tag));
+    all.push_back(
+        written({membership::gossip{}, {{a_claim(state)}, {an_event(), a_query(), a_group_event()}}}, cluster_tag));
   return all;
 }
 

@@ -51,6 +51,7 @@ constexpr std::array every_target{
 #ifdef FUZZ_TLS
     &key_text,
 #endif
+    &map_file,
     &mdns_core,
     &member_snapshot,
     &membership_core,

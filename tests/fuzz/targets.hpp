@@ -22,6 +22,7 @@ extern const target frame_decoder;
 extern const target history_file;
 extern const target kept_items;
 extern const target key_text;
+extern const target map_file;
 extern const target mdns_core;
 extern const target member_snapshot;
 extern const target membership_core;
