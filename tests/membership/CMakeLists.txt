@@ -19,6 +19,8 @@ if(TARGET artillery_sim_membership)
       load_test.cpp
       made_up_identities_test.cpp
       map_sharing_test.cpp
+      map_file_test.cpp
+      map_reader_test.cpp
       message_test.cpp
       other_address_test.cpp
       own_address_test.cpp
@@ -49,6 +51,7 @@ artillery_test(cluster_tests
     cluster_foreign_test.cpp
     cluster_handlers_test.cpp
     cluster_ipv6_test.cpp
+    cluster_maps_test.cpp
     cluster_messages_test.cpp
     cluster_seeds_test.cpp
     cluster_surroundings_test.cpp

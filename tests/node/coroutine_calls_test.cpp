@@ -62,6 +62,14 @@ TEST_CASE("cluster calls accept temporary arguments in a co_await", "[coroutines
   all.add([&]() -> task { co_await it->async_next_event(use_awaitable); });
   all.add([&]() -> task { co_await it->async_join(use_awaitable); });
   all.add([&]() -> task { co_await it->async_broadcast(text, text, use_awaitable); });
+  all.add([&]() -> task { co_await it->shared_state().async_put(text, text, use_awaitable); });
+  all.add([&]() -> task { co_await it->shared_state().async_erase(text, use_awaitable); });
+  all.add([&]() -> task { co_await it->shared_state().async_write({}, use_awaitable); });
+  all.add([&]() -> task { co_await it->async_broadcast_to(tags, text, text, use_awaitable); });
+  all.add([&]() -> task {
+    co_await it->async_owners_changed(it->owners(text).size() + it->owners(text, 2, {.tags = tags}).size(),
+                                      use_awaitable);
+  });
   all.add([&]() -> task { co_await it->async_send({1, 2}, text, text, {}, use_awaitable); });
   all.add([&]() -> task { co_await it->async_query(text, text, {}, use_awaitable); });
   all.add([&]() -> task { co_await it->async_query(text, text, {.members = ids}, use_awaitable); });
@@ -140,6 +148,11 @@ TEST_CASE("node calls accept temporary arguments in a co_await", "[coroutines]")
   const call_options soon{1s};
   all.add([&]() -> task { co_await it->async_next_event(use_awaitable); });
   all.add([&]() -> task { co_await it->async_broadcast(text, text, use_awaitable); });
+  all.add([&]() -> task { co_await it->async_broadcast_to(tags, text, text, use_awaitable); });
+  all.add([&]() -> task {
+    co_await it->async_owners_changed(it->owners(text).size() + it->owners(text, 2, {.tags = tags}).size(),
+                                      use_awaitable);
+  });
   all.add([&]() -> task { co_await it->async_send({1, 2}, text, text, {}, use_awaitable); });
   all.add([&]() -> task { co_await it->async_query(text, text, {.tags = tags, .members = ids}, use_awaitable); });
   all.add([&]() -> task { co_await it->async_next_answer(1, use_awaitable); });

@@ -1,0 +1,44 @@
+#include "membership/maps/map_file.hpp"
+
+#include <string_view>
+#include <vector>
+
+#include "artillery/error.hpp"
+#include "catch.hpp"
+
+namespace map_file_test {
+
+using namespace artillery;
+using namespace artillery::membership;
+using namespace std::string_view_literals;
+
+constexpr std::string_view format_1 =
+    "ARTILMAP\1\0\0\0"                    // magic, format
+    "\7\0\0\0\0\0\0\0\x09\0\0\0\0\0\0\0"  // owner, boot
+    "\2\0\x92\1\0\0"                      // version, generation, memory, from, collected
+    "\xf6\x0b\xe2\x5e\x11\xf7\x64\x98"    // checksum of the map
+    "\2\1j\2\0\1k\1\2v"                   // a tombstone and a value
+    "\x63\x59\x26\xab"sv;                 // checksum of the file
+
+TEST_CASE("a map's file of format 1 has these bytes", "[membership][maps]") {
+  versioned_map map{7, 9};
+  REQUIRE_FALSE(map.write(std::vector<map_change>{{"j", "old"}, {"k", "v"}}));
+  REQUIRE_FALSE(map.write(std::vector<map_change>{{"j"}}));
+  CHECK(as_text(encode_map_file(map)) == format_1);
+  versioned_map decoded;
+  REQUIRE_FALSE(decode_map_file(as_bytes(format_1), decoded));
+  CHECK(as_text(encode_map_file(decoded)) == format_1);
+}
+
+TEST_CASE("a map's file that is cut or changed at any byte is damaged", "[membership][maps]") {
+  const bytes_view whole = as_bytes(format_1);
+  versioned_map decoded;
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    CHECK(decode_map_file(whole.first(at), decoded) == errc::damaged_data);
+    std::vector<std::byte> changed{whole.begin(), whole.end()};
+    changed[at] ^= std::byte{2};
+    CHECK(decode_map_file(changed, decoded) == errc::damaged_data);
+  }
+}
+
+}  // namespace map_file_test
