@@ -3,7 +3,7 @@
 // writes, and the cost of a change in simulated clusters.
 //
 //   ./dev bench shared_state [--peers] [--only processes,probes,simulated,owners] [--nodes 32] [--changes 64]
-//                            [--simulated 10,100,1000] [--keys 1000000] [-o table|json]
+//                            [--simulated 10,100,1000] [--writers 100] [--keys 1000000] [-o table|json]
 
 #include <unistd.h>
 
@@ -27,6 +27,7 @@ struct state_options {
   std::vector<std::string> only{"processes", "probes", "simulated", "owners"};
   peers::process_plan processes;
   std::vector<std::size_t> simulated{10, 100, 1'000};
+  std::size_t writers = 100;
   std::size_t keys = 1'000'000;
 };
 
@@ -43,7 +44,7 @@ void measure_groups(const state_options& wanted, std::vector<bench::row>& rows) 
                              "golang-github-hashicorp-memberlist-dev, and configure again"};
   }
   if (begins("owners")) peers::measure_owners(wanted.keys, rows);
-  if (begins("simulated")) peers::measure_simulated(wanted.simulated, rows);
+  if (begins("simulated")) peers::measure_simulated(wanted.simulated, wanted.writers, rows);
   const auto interrupt = demo::interrupts();  // only now, since the groups above do not watch it
   const support::scratch_directory scratch;
   const peers::process_site site{scratch.path(), interrupt.number()};
@@ -65,6 +66,7 @@ int main(int count, char** words) {
   app.add_option("--simulated", wanted.simulated, "Sizes of the simulated clusters")
       ->delimiter(',')
       ->check(CLI::Range(4, 5'000));
+  app.add_option("--writers", wanted.writers, "Most simulated members with a map")->check(CLI::Range(1, 5'000));
   app.add_option("--keys", wanted.keys, "Number of keys that get an owner")->check(CLI::Range(1'000, 100'000'000));
   app.add_option("-o,--format", format, "How to print")->check(CLI::IsMember({"table", "json"}));
   try {

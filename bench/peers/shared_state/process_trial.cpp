@@ -1,6 +1,8 @@
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +33,14 @@ std::vector<double> time_writes(state_cluster& cluster, const write_shape& shape
     cluster.wait(spacing);
   }
   cluster.wait(5s, [&] { return cluster.has_converged(); });
+  // An overloaded peer would make any target easy.
+  const auto missing =
+      std::ranges::count_if(writes, [&](const auto& each) { return !cluster.last_arrival(each.second); });
+  if (static_cast<std::size_t>(missing) > count / 4) {
+    throw std::runtime_error{std::string{to_string(cluster.processes().of())} + ": " + std::to_string(missing) +
+                             " of " + std::to_string(count) +
+                             " writes did not reach all members; repeat on an idle machine"};
+  }
   std::vector<double> times;
   for (const auto& [began, event] : writes)
     times.push_back(in_ms(cluster.last_arrival(event).value_or(clock::now()) - began));

@@ -29,21 +29,23 @@ struct change_cost {
   double time_ms = 0;
 };
 
-/// A simulated cluster without faults, in which every member has a map.
+/// A simulated cluster without faults, in which the first `writers` members have a map.
 class simulated_maps final : public sim::membership_observer {
 public:
-  explicit simulated_maps(std::size_t members) {
+  simulated_maps(std::size_t members, std::size_t writers) : writers_{std::min(members, writers)} {
     for (sim::host which = 0; which < members; ++which) {
       add_member(which);
       world_.run_for(5ms);
     }
     await_all("all members", [&](const membership::core& each) { return each.present() + 1 == members; });
     await_all("the end of gossip", [](const membership::core& each) { return !each.has_news(); });
-    for (sim::host which = 0; which < members; ++which) {
+    for (sim::host which = 0; which < writers_; ++which) {
       write(which);
       world_.run_for(10ms);
     }
-    await_all("all maps", [&](const membership::core& each) { return each.counted().maps_received + 1 >= members; });
+    await_all("all maps", [this](const membership::core& each) {
+      return each.counted().maps_received + each.counted().map_writes >= writers_;
+    });
     world_.run_for(5s);
   }
 
@@ -53,7 +55,7 @@ public:
     const sim::world_counters first = world_.counters();
     std::vector<double> times;
     for (int i = 0; i < changes; ++i) {
-      times.push_back(in_ms(spread_change(random_.below(world_.hosts()))));
+      times.push_back(in_ms(spread_change(random_.below(writers_))));
       world_.run_for(1s);
     }
     const sim::world_counters busy = world_.counters();
@@ -115,6 +117,7 @@ private:
     return static_cast<const sim::membership_host*>(world_.running(which))->core();
   }
 
+  std::size_t writers_;
   sim::world world_{1};
   artillery::detail::random random_{world_.seed_for("members")};
   std::uint64_t writes_ = 0;
@@ -122,11 +125,11 @@ private:
 
 }  // namespace
 
-void measure_simulated(std::vector<std::size_t> sizes, std::vector<bench::row>& rows) {
+void measure_simulated(std::vector<std::size_t> sizes, std::size_t writers, std::vector<bench::row>& rows) {
   std::ranges::sort(sizes);
   change_cost smallest;
   for (const std::size_t members : sizes) {
-    const change_cost cost = simulated_maps{members}.measure();
+    const change_cost cost = simulated_maps{members, writers}.measure();
     if (members == sizes.front()) smallest = cost;
     const double growth = std::log(static_cast<double>(members)) / std::log(static_cast<double>(sizes.front()));
     const std::string label = std::to_string(members) + " simulated: a change";

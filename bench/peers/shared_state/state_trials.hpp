@@ -27,7 +27,7 @@ struct process_plan {
 
 void measure_processes(const process_plan& plan, const process_site& site, std::vector<bench::row>& rows);
 void measure_probes(const process_site& site, std::vector<bench::row>& rows);
-void measure_simulated(std::vector<std::size_t> sizes, std::vector<bench::row>& rows);
+void measure_simulated(std::vector<std::size_t> sizes, std::size_t writers, std::vector<bench::row>& rows);
 void measure_owners(std::size_t keys, std::vector<bench::row>& rows);
 
 /// Returns a row without a peer.
