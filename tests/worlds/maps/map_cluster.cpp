@@ -40,7 +40,7 @@ void map_cluster::restart(host which, keeps what) {
 }
 
 std::unique_ptr<membership_host> map_cluster::make_process(host which, std::vector<endpoint> seeds) {
-  constexpr std::uint32_t inputs_per_check = 16;
+  constexpr std::uint32_t inputs_per_look = 16;
   machine& it = machines_[which];
   it.who.boot = models_.size() + 1;
   membership::core fresh{it.settings, it.who, detail::random{random_.next()}};
@@ -54,7 +54,7 @@ std::unique_ptr<membership_host> map_cluster::make_process(host which, std::vect
   models_.try_emplace(it.who.boot, std::move(first));
   membership_observer& observer = *this;
   auto process = std::make_unique<membership_host>(which, std::move(fresh), membership_world::address_of(which),
-                                                   std::move(seeds), observer, inputs_per_check);
+                                                   std::move(seeds), observer, inputs_per_look);
   it.core = &process->core();
   it.checks = std::make_unique<map_checks>(*it.core, it.settings, models_);
   return process;
