@@ -25,7 +25,10 @@ std::vector<membership::map_change> draw_map_changes(detail::random& random) {
     each.key += std::to_string(random.below(5));
     if (random.chance(2, 5)) continue;
     std::string value = std::to_string(random.below(1'000'000));
-    if (random.chance(1, 8)) value.resize(random.below(random.chance(1, 16) ? 150'000 : 1'500));
+    if (random.chance(1, 8)) {
+      const std::size_t size_max = random.chance(1, 16) ? 150'000 : 1'500;
+      value.resize(random.below(size_max));
+    }
     each.value = value;
   }
   return changes;
