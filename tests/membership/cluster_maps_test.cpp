@@ -115,7 +115,7 @@ TEST_CASE_METHOD(scene, "a subscriber follows a map from its arrival until its o
   CHECK(b.cluster.shared_state().maps().empty());
 }
 
-TEST_CASE_METHOD(scene, "a full map reaches a member that refuses larger messages than 1 KiB", "[cluster][maps]") {
+TEST_CASE_METHOD(scene, "a full map reaches a member that refuses messages above 128 KiB", "[cluster][maps]") {
   membership::config modest = logging("b");
   modest.message_size_max = modest.event_size_max = 1'024;
   node a{io, logging("a")};
@@ -130,9 +130,11 @@ TEST_CASE_METHOD(scene, "a full map reaches a member that refuses larger message
   CHECK(next(updates).map.size_bytes() == membership::map_size_max);
   CHECK(b.figure("membership.maps_bytes") > membership::map_size_max);
 
-  a.cluster.async_send(b.cluster.id(), "t", std::string(1'025, 'm'), {}, outcome{});
+  // Earlier releases accept that much, whatever their own limit is.
+  for (const std::size_t kib : {127U, 129U})
+    a.cluster.async_send(b.cluster.id(), "t", std::string(kib << 10U, 'm'), {}, outcome{});
   REQUIRE(run_until(io, [&] { return b.figure("membership.dropped.over_limit") > 0; }));
-  CHECK(b.figure("membership.messages_received") == 0);
+  CHECK(b.figure("membership.messages_received") == 1);
 }
 
 TEST_CASE_METHOD(scene, "a map that does not fit is marked, counted, and logged once", "[cluster][maps]") {

@@ -47,6 +47,13 @@ struct sharing_members {
   sim::world& world = cluster.world();
 };
 
+membership::config forgetting_after(duration tombstone) {
+  membership::config settings;
+  settings.tombstone = tombstone;
+  settings.gossip_to_failed = 1s;
+  return settings;
+}
+
 }  // namespace
 
 TEST_CASE("a small change of a map reaches all members in milliseconds, without a stream", "[membership][maps]") {
@@ -69,6 +76,86 @@ TEST_CASE("a new member has all maps at once, also that of a member that left", 
   for (sim::host owner = 0; owner < added; ++owner) CHECK(all.cluster.map_of(owner, added).get("state"));
   CHECK(all.cluster.map_of(3, added).state == membership::member_state::left);
   all.converge(1s);
+}
+
+TEST_CASE("new members pass on the map of an absent owner only for the time of a tombstone", "[membership][maps]") {
+  const membership::config settings = forgetting_after(60s);
+  sharing_members all{2, 1, settings};
+  all.put(1, "state", 10);
+  all.converge(50ms);
+  if (GENERATE(true, false)) {
+    all.cluster.leave(1);
+  } else {
+    all.world.crash(1);
+  }
+  REQUIRE(all.world.run_until([&all] { return all.cluster.core(0).present() == 0; }, 1min));
+  sim::host newest = 0;
+  for (const bool is_in_time : {true, true, false}) {  // after 24, 49 and 74 s, each through the one before
+    all.world.run_for(24s);
+    const sim::host before = std::exchange(newest, all.cluster.add(settings));
+    all.world.run_for(1s);
+    CHECK(all.cluster.map_of(1, newest).get("state").has_value() == is_in_time);
+    if (is_in_time) all.cluster.leave(before);
+  }
+  for (const duration pause : {15s, 60s}) {  // while one member has the map, and after that
+    all.world.run_for(pause);
+    const std::uint64_t comparisons = all.cluster.total(&membership::counters::map_comparisons);
+    all.world.run_for(10s);
+    CHECK(all.cluster.total(&membership::counters::map_comparisons) == comparisons);
+  }
+  for (const sim::host each : all.cluster.members()) CHECK(all.cluster.core(each).maps().digest() == 0);
+  all.converge(1s);
+}
+
+TEST_CASE("a forgotten member shares its map after it has returned with an earlier clock", "[membership][maps]") {
+  membership::config settings = forgetting_after(20s);
+  settings.map_file = "map";
+  sharing_members all{12, 1, settings};
+  all.cluster.set_clock_ahead(true);
+  const sim::host owner = all.cluster.add(settings);
+  all.put(owner, "before", 10);
+  all.converge(5s);
+  all.cluster.leave(owner);
+  all.world.run_for(1min);
+  all.cluster.set_clock_ahead(false);
+  all.cluster.restart(owner, GENERATE(sim::map_cluster::keeps::id, sim::map_cluster::keeps::file));
+  all.world.run_for(5s);
+  all.put(owner, "after", 10);
+  all.converge(3s);
+  CHECK(all.cluster.map_of(owner, 0).get("after"));
+}
+
+TEST_CASE("a member with an outdated list does not bring back an earlier generation", "[membership][maps]") {
+  sharing_members all{3, 1, forgetting_after(20s)};
+  all.put(1, "erased", 10);
+  all.converge(50ms);
+  all.world.isolate(2);
+  all.world.pause(2);
+  all.cluster.write(1, {{"erased"}});
+  all.world.run_for(1s);
+  all.cluster.restart(1, sim::map_cluster::keeps::id);
+  all.world.run_for(5s);
+  all.cluster.leave(1);
+  all.world.run_for(1min);
+  all.world.heal();
+  all.world.resume(2);
+  CHECK_FALSE(all.world.run_until([&all] { return all.cluster.map_of(1, 0).get("erased").has_value(); }, 1min));
+  all.converge(1min);
+}
+
+TEST_CASE("a map that fitted nowhere is forgotten when its owner restarts without it", "[membership][maps]") {
+  membership::config settings;
+  settings.maps_bytes_max = 1'000;
+  sharing_members all{2, 1, settings};
+  all.put(1, "large", 5'000);
+  all.converge(50ms);
+  REQUIRE(all.cluster.map_of(1, 0).status == membership::map_status::incomplete);
+  all.cluster.restart(1, sim::map_cluster::keeps::id);
+  all.converge(5s);
+  CHECK(all.cluster.map_of(1, 0).status == membership::map_status::forgotten);
+  all.put(1, "small", 10);
+  all.converge(50ms);
+  CHECK(all.cluster.map_of(1, 0).get("small"));
 }
 
 TEST_CASE("the repair of a map sends only what is missing", "[membership][maps]") {

@@ -442,7 +442,7 @@ TEST_CASE("an event for a group has the bytes of a query to the reserved name", 
 }
 
 TEST_CASE("a message about maps has the bytes that docs/internals/shared-state.md shows", "[membership][message]") {
-  const map_head head{.owner = 7, .stamp = {3, 300}, .generation = 2, .weight = 9};
+  const map_head head{.owner = 7, .stamp = {3, 300}, .generation = 2, .weight = 9, .absent_ms = 10};
   const std::string head_bytes = "07000000000000000300000000000000ac020109";
   const map_delta delta{.head = head,
                         .from = 4,
@@ -457,7 +457,8 @@ TEST_CASE("a message about maps has the bytes that docs/internals/shared-state.m
                                "0402887766554433221103"  // up to the count
                                "0161ac02046f6e65"        // a value
                                "01620500"                // a tombstone
-                               "01630601";               // an empty value
+                               "01630601"                // an empty value
+                               "0a0a0a";                 // the absences
   CHECK(hex(buffer) == expected);
   for (std::size_t size = 0; size < buffer.size(); ++size)
     CHECK(read_frame(bytes_view{buffer}.first(size), cluster, false).error == errc::malformed);

@@ -24,6 +24,12 @@ TEST_CASE("nodes share maps without a chain, and a directory keeps a map over a 
   first.node.reset();
 
   watched& second = all.start(kept);
+  if (GENERATE(true, false)) {  // both wait until the saved map is loaded
+    REQUIRE(all.until([&] { return second.last<artillery::node_started>() != nullptr; }));
+  } else {
+    REQUIRE_FALSE(all.error_of([&](auto done) { second.node->shared_state().async_write({}, std::move(done)); }));
+  }
+  CHECK(second.node->shared_state().get(id, "before"));
   REQUIRE_FALSE(put_at(all, second, "after"));
   const auto copies = all.start(all.config(0)).node->shared_state();
   CHECK(all.until([&] { return copies.get(id, "before") && copies.get(id, "after"); }));

@@ -42,6 +42,7 @@ void map_exchange::compare_with(const node_id& peer) {
 }
 
 bool map_exchange::on_offer(const offer& offered, map_store& store, const step_context& step) {
+  if (const member_row* const owner = store.owner_to_ask(offered.head, step)) compare_with(owner->key);
   if (!store.wants(offered.head, step)) return false;
   offer& known = wanted_.try_emplace(offered.head.owner, offered).first->second;
   const bool is_news = known.is_news || offered.is_news;
@@ -104,6 +105,7 @@ void map_exchange::take_offers(session& in, const member_row& sender, const map_
                                const step_context& step) {
   for (const map_head& each : message.offers) {
     const offer offered{each, in.peer, each.owner == message.sender};
+    if (each.owner == message.sender) with.store.confirm(each, step);
     if (!on_offer(offered, with.store, step)) continue;
     in.fruitless.reset();
     if (!offered.is_news || in.asked.size() == map_requests_max) continue;
@@ -131,6 +133,7 @@ void map_exchange::send(stream& by, map_message message, parts with, const step_
   }
   std::erase_if(in.asked, [&](const offer& each) { return !with.store.wants(each.head, step); });
   for (const offer& each : in.asked) message.requests.push_back(with.store.base_of(each.head.owner));
+  with.store.add_absences(message, step);
   const bool is_last = message.empty();
   with.streams.send(by, std::move(message), step);
   if (is_last) end(by.number, with, step);

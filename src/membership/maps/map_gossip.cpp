@@ -49,6 +49,7 @@ duration map_gossip::send_round(const map_store& store, datagram_channel& datagr
   });
   queue_.said(settings.gossip_fanout, transmissions_max(settings.retransmit_mult, step.members.present() + 1));
   std::erase_if(bases_, [this](const auto& each) { return !queue_.contains(each.first); });
+  store.add_absences(message, step);
   datagram_writer writer = datagrams.begin(std::move(message));
   for (const member_row* peer : draw_map_peers(settings.gossip_fanout, step)) datagrams.send(peer->at(), writer, step);
   return std::max<duration>(settings.push_spacing, std::chrono::milliseconds{1});

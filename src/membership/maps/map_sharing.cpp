@@ -92,7 +92,7 @@ bool map_sharing::delays_leave(const step_context& step) const noexcept {
 
 void map_sharing::hash(detail::state_hash& into, time_point now) const {
   own_.hash(into);
-  store_.hash(into);
+  store_.hash(into, now);
   gossip_.hash(into, now);
   repair_.hash(into, now);
   exchange_.hash(into);

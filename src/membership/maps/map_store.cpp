@@ -1,6 +1,7 @@
 #include "membership/maps/map_store.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -34,6 +35,19 @@ const member_row* owner_of_map(std::uint64_t owner, const step_context& step) no
   return (row->is_listed() || mutant(map_mutation::keeps_forgotten_maps)) && has_maps(*row) ? row : nullptr;
 }
 
+/// Returns how long the owner has been absent, up to `tombstone`.
+duration absence_of_owner(const map_head& offered, const config& settings) noexcept {
+  using std::chrono::milliseconds;
+  const auto most = static_cast<std::uint64_t>(settings.tombstone / milliseconds{1});
+  if (offered.absent_ms >= most) return settings.tombstone;
+  return milliseconds{static_cast<milliseconds::rep>(offered.absent_ms)};
+}
+
+/// Whether a later process of the owner runs.
+bool is_map_superseded(const map_stamp& stamp, const member_row& owner) noexcept {
+  return owner.present() && stamp.boot < owner.standing.boot;
+}
+
 }  // namespace
 
 void map_store::publish_own(shared_map map, const step_context& step) {
@@ -47,12 +61,15 @@ bool map_store::wants(const map_head& offered, const step_context& step) {
   if (row == nullptr || offered.stamp.boot > row->standing.boot) return false;
   const map_stamp held = stamp_of_map(find(offered.owner));
   if (mutant(map_mutation::takes_older_copies) ? offered.stamp == held : offered.stamp <= held) return false;
+  const bool is_first = held == map_stamp{};
+  if (is_first && !row->present() && absence_of_owner(offered, step.settings) == step.settings.tombstone) return false;
   if (const auto gone = forgotten_.find(offered.owner); gone != forgotten_.end()) {
     if (!row->present() && !mutant(map_mutation::takes_forgotten_maps)) return false;
     if (offered.stamp < gone->second.last && !mutant(map_mutation::forgets_last_stamp)) return false;
   }
   if (offered.weight <= room_for(offered.owner, step.settings) || mutant(map_mutation::ignores_memory_limit))
     return true;
+  if (is_first && is_map_superseded(offered.stamp, *row)) return false;
   slot& at = slots_[offered.owner];
   if (!mutant(map_mutation::hides_incomplete)) at.too_large = std::max(at.too_large, offered.stamp);
   if (describe(offered.owner, at, step)) step.notices.emplace_back(at.shown);
@@ -78,8 +95,22 @@ map_store::outcome map_store::apply(const map_delta& delta, const step_context& 
   if (next->weight() > room_for(owner, step.settings)) next->collect(0);
   ++(delta.from == 0 ? step.counted.maps_received : step.counted.map_deltas_received);
   forgotten_.erase(owner);
+  slots_[owner].absent_since = step.now - absence_of_owner(delta.head, step.settings);
   replace(owner, std::make_shared<const versioned_map>(*std::move(next)), step);
   return outcome::taken;
+}
+
+const member_row* map_store::owner_to_ask(const map_head& offered, const step_context& step) const noexcept {
+  const auto gone = forgotten_.find(offered.owner);
+  if (gone == forgotten_.end() || gone->second.last.boot <= offered.stamp.boot) return nullptr;
+  const member_row* const row = owner_of_map(offered.owner, step);
+  return row != nullptr && row->present() && row->standing.boot == offered.stamp.boot ? row : nullptr;
+}
+
+void map_store::confirm(const map_head& offered, const step_context& step) {
+  if (owner_to_ask(offered, step) == nullptr) return;
+  forgotten_.at(offered.owner).last = offered.stamp;
+  ++revision_;
 }
 
 std::size_t map_store::room_for(std::uint64_t owner, const config& settings) const noexcept {
@@ -117,6 +148,9 @@ bool map_store::describe(std::uint64_t owner, slot& at, const step_context& step
     shown.state = is_current ? row->standing.state : std::max(shown.state, member_state::failed);
     if (mutant(map_mutation::hides_failures)) shown.state = member_state::alive;
     shown.status = held < at.too_large ? map_status::incomplete : map_status::complete;
+    // Perhaps no member has that map. Then nothing makes the new process replace it.
+    if (shown.content == nullptr && is_map_superseded(at.too_large, *row)) shown.status = map_status::forgotten;
+    if (row->present()) at.absent_since.reset();
   } else {
     shown.state = std::max(shown.state, member_state::failed);
     shown.status = map_status::forgotten;
@@ -139,8 +173,10 @@ void map_store::follow_members(const step_context& step) {
 
 /// The stamp outlasts the member's row, since other members may still pass on that row and an older copy.
 void map_store::forget(std::uint64_t owner, const step_context& step) {
-  forgotten_map& gone = forgotten_[owner];
-  gone = {std::max(gone.last, stamp_of_map(find(owner))), revision_};
+  if (owner_of_map(owner, step) == nullptr) {
+    forgotten_map& gone = forgotten_[owner];
+    gone = {std::max(gone.last, stamp_of_map(find(owner))), revision_};
+  }
   replace(owner, nullptr, step);
   slots_.erase(owner);
   if (forgotten_.size() <= step.settings.members_max) return;
@@ -167,9 +203,22 @@ std::vector<map_head> map_store::differing(std::span<const std::uint32_t> theirs
   return heads;
 }
 
-void map_store::hash(detail::state_hash& into) const {
+/// The row alone does not suffice: at a new member, its time begins with the join.
+void map_store::add_absences(map_message& message, const step_context& step) const {
+  const auto absent_ms = [&](std::uint64_t owner) -> std::uint64_t {
+    const member_row* const row = owner_of_map(owner, step);
+    if (row == nullptr || row->present()) return 0;
+    const time_point since = std::min(row->since, slots_.at(owner).absent_since.value_or(row->since));
+    return static_cast<std::uint64_t>((step.now - since) / std::chrono::milliseconds{1});
+  };
+  for (map_head& each : message.offers) each.absent_ms = absent_ms(each.owner);
+  for (map_delta& each : message.deltas) each.head.absent_ms = absent_ms(each.head.owner);
+}
+
+void map_store::hash(detail::state_hash& into, time_point now) const {
   into.add(digest_).add(weight_).add(is_own_expected_);
-  for (const auto& [owner, at] : slots_) into.add(owner).add(at.too_large.version).add(at.has_diverged);
+  for (const auto& [owner, at] : slots_)
+    into.add(owner).add(at.too_large.version).add(at.has_diverged).add(at.absent_since, now);
   for (const auto& [owner, gone] : forgotten_) into.add(owner).add(gone.last.boot).add(gone.last.version);
 }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -15,7 +16,7 @@ namespace artillery::membership {
   return row.facts->version_newest >= messages_version_with_maps;
 }
 
-/// The maps that this node has, including its own. Decides which copies it takes, and for how long (M2, M5, M6). Each
+/// The maps that this node has, including its own. Decides which copies it takes, and for how long (M2, M5 to M7). Each
 /// change is reported as a notice.
 class map_store {
 public:
@@ -29,6 +30,11 @@ public:
   /// Whether this node would take a copy with this head. If only memory is missing, its copy becomes incomplete.
   [[nodiscard]] bool wants(const map_head& offered, const step_context& step);
   [[nodiscard]] outcome apply(const map_delta& delta, const step_context& step);
+  /// Returns the owner if it seems to have returned with an earlier boot, else null. Its clock may have gone back, or
+  /// its row may be outdated. So only the owner can confirm that copy.
+  [[nodiscard]] const member_row* owner_to_ask(const map_head& offered, const step_context& step) const noexcept;
+  /// The owner itself has offered this copy on a stream.
+  void confirm(const map_head& offered, const step_context& step);
   /// Call this when a member has changed.
   void follow_members(const step_context& step);
 
@@ -38,6 +44,8 @@ public:
   [[nodiscard]] map_head base_of(std::uint64_t owner) const noexcept;
   /// Returns the heads in all buckets whose sums differ from `theirs`.
   [[nodiscard]] std::vector<map_head> differing(std::span<const std::uint32_t> theirs) const;
+  /// Sets `absent_ms` in the offers and deltas, which must be of copies that this node has.
+  void add_absences(map_message& message, const step_context& step) const;
   [[nodiscard]] const bucket_sums& sums() const noexcept { return sums_; }
   /// Returns the XOR of the sums; 0 without maps.
   [[nodiscard]] std::uint32_t digest() const noexcept { return digest_; }
@@ -48,13 +56,14 @@ public:
   [[nodiscard]] bool is_own_expected() const noexcept { return is_own_expected_; }
   /// Returns the memory that the copies of other members' maps need.
   [[nodiscard]] std::size_t weight() const noexcept { return weight_; }
-  void hash(detail::state_hash& into) const;
+  void hash(detail::state_hash& into, time_point now) const;
 
 private:
   struct slot {
     member_map shown;
-    map_stamp too_large{};      // the newest copy that did not fit
-    bool has_diverged = false;  // a delta had another checksum, so the whole map is needed
+    map_stamp too_large{};                     // the newest copy that did not fit
+    bool has_diverged = false;                 // a delta had another checksum, so the whole map is needed
+    std::optional<time_point> absent_since{};  // of the owner, according to the source of the copy
   };
   struct forgotten_map {
     map_stamp last;

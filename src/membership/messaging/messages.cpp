@@ -181,7 +181,11 @@ const member_row* messages::on_direct(const endpoint& from, const direct& m, dat
 }
 
 const member_row* messages::on_direct(stream& by, const direct& m, stream_table& streams, const step_context& step) {
-  if (m.payload.size() > step.settings.message_size_max) {  // streams pass larger frames, for maps and events
+  // Streams pass larger frames, for maps. Earlier releases limit only the frame, so programs may rely on this much.
+  constexpr std::size_t accepted_min = std::size_t{128} << 10U;
+  constexpr std::size_t overhead = 256;
+  if (m.payload.size() >
+      std::max({accepted_min, step.settings.message_size_max, step.settings.event_size_max}) + overhead) {
     ++step.counted.dropped_over_limit;
     streams.close(by.number, step);
     return nullptr;

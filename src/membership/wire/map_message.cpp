@@ -84,6 +84,8 @@ void put_map_message(detail::writer& out, const map_message& message) {
   }
   out.put_varint(message.deltas.size());
   for (const map_delta& each : message.deltas) put_map_delta(out, each);
+  for (const map_head& each : message.offers) out.put_varint(each.absent_ms);
+  for (const map_delta& each : message.deltas) out.put_varint(each.head.absent_ms);
 }
 
 map_message take_map_message(detail::reader& in) {
@@ -96,6 +98,8 @@ map_message take_map_message(detail::reader& in) {
   for (map_head& each : message.requests) each = take_map_head(in);
   message.deltas.resize(in.take_count(map_requests_max, map_head_size_min));
   for (map_delta& each : message.deltas) each = take_map_delta(in);
+  for (map_head& each : message.offers) each.absent_ms = in.take_varint();
+  for (map_delta& each : message.deltas) each.head.absent_ms = in.take_varint();
   return message;
 }
 

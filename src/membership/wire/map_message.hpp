@@ -25,6 +25,7 @@ struct map_head {
   map_stamp stamp{};
   std::uint64_t generation = 0;  ///< boot of the process that began the map
   std::uint64_t weight = 0;      ///< memory that it needs without tombstones, in bytes
+  std::uint64_t absent_ms = 0;   ///< time since the owner failed or left; only in offers and deltas of a message
 };
 
 struct map_entry {
@@ -63,7 +64,7 @@ inline constexpr std::size_t map_turn_size = std::size_t{256} << 10U;
 
 // Most bytes on the wire.
 inline constexpr std::size_t map_message_overhead_max = 16;
-inline constexpr std::size_t map_head_size_max = 40;
+inline constexpr std::size_t map_head_size_max = 46;
 inline constexpr std::size_t map_delta_overhead_max = map_head_size_max + 32;
 inline constexpr std::size_t map_entry_overhead_max = 15;
 inline constexpr std::size_t map_frame_size_max =

@@ -126,8 +126,11 @@ void diagnosis::report_waiting(const findings& found, node_step& step) {
   if (waits_for.empty() || !logs_waits_at_ || !step.has_reached(*logs_waits_at_)) return;
   logs_waits_at_.reset();
   has_logged_problem_ = true;
+  // A node without a replica may be in a cluster that is meant to have no chain.
+  const std::string condition =
+      step.settings.has_replica() ? ". If this lasts" : ". Membership and shared state need no chain. If you need one";
   const std::string advice = found.slow_machines.empty()
-                                 ? ". If this lasts, check that these nodes run and that firewalls pass their ports"
+                                 ? condition + ", check that these nodes run and that firewalls pass their ports"
                                  : "; " + found.slow_machines.front();
   step.log(log_level::warning, "the chain cannot be used yet: " + waits_for + advice);
 }

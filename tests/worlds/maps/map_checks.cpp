@@ -13,8 +13,9 @@ std::string map_checks::on_map(const membership::member_map& map, bool may_go_ba
   const membership::member_map before = std::exchange(known.shown, map);
   const membership::member_row* const row = core_.table().find(map.owner);
   if (map.status == map_status::forgotten) {
-    known.was_forgotten = true;
     if (map.content != nullptr) return "a forgotten map has content";
+    if (before.content == nullptr && row != nullptr && row->present()) return {};  // only the mark `incomplete` ends
+    known.was_forgotten = true;
     return row != nullptr && row->is_listed() ? "the map of a listed member was dropped" : "";
   }
   if (map.content == before.content) return {};
@@ -32,7 +33,8 @@ std::string map_checks::check_content(const membership::member_map& map, copy& k
   if (written == nullptr || written->generation != map.generation() || written->entries != map.entries())
     return "a copy is no map that its owner had";
   const bool is_older = head.generation == before.generation && head.stamp.version < before.stamp.version;
-  if (head.stamp < before.stamp || (is_older && !may_go_back)) return "a copy went back";
+  const auto order = [](const membership::map_stamp& of) { return std::pair{of.boot % map_clock_lead, of.version}; };
+  if (order(head.stamp) < order(before.stamp) || (is_older && !may_go_back)) return "a copy went back";
   if (map.content->entries().tombstones().count > settings_.map_tombstones_max) return "a copy has too many tombstones";
   return weight_without({}) > settings_.maps_bytes_max ? "the copies exceed the memory limit" : "";
 }

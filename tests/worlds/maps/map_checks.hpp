@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -9,6 +10,9 @@
 #include "worlds/maps/map_model.hpp"
 
 namespace artillery::sim {
+
+/// What a clock that is ahead adds to a boot. Without it, boots count the processes in the order of their starts.
+inline constexpr std::uint64_t map_clock_lead = 1'000'000;
 
 /// Checks what the application of one process sees. Each check returns the violation, or an empty text.
 class map_checks {

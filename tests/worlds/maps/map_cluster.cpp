@@ -42,7 +42,7 @@ void map_cluster::restart(host which, keeps what) {
 std::unique_ptr<membership_host> map_cluster::make_process(host which, std::vector<endpoint> seeds) {
   constexpr std::uint32_t inputs_per_look = 16;
   machine& it = machines_[which];
-  it.who.boot = models_.size() + 1;
+  it.who.boot = models_.size() + 1 + clock_lead_;
   membership::core fresh{it.settings, it.who, detail::random{random_.next()}};
   map_model::state first{it.who.boot};
   if (!it.files.empty()) {
@@ -139,6 +139,11 @@ void map_cluster::map_changed(host at, const membership::member_map& map, time_p
   ++seen_.copies;
   if (map.status == membership::map_status::incomplete) ++seen_.incomplete;
   if (map.status == membership::map_status::forgotten) ++seen_.forgotten;
+  const membership::member_row* const row = core(at).table().find(map.owner);
+  if (row != nullptr && map.state >= membership::member_state::failed) {
+    time_point& first = first_absent_.try_emplace(map.owner, row->since).first->second;
+    first = std::min(first, row->since);
+  }
   const bool is_own_write = map.owner == machines_[at].who.id && map.version() > map_of(at, at).version();
   if (is_own_write && !is_saved(at, map.version())) report(at, "a version was published before it was saved");
   const std::string violation = machines_[at].checks->on_map(map, was_rolled_back_);
@@ -162,6 +167,13 @@ void map_cluster::heard_datagram(host /*at*/, bytes_view datagram, time_point /*
   if (kind_of(read.value.body) == membership::message_kind::maps) ++seen_.map_datagrams;
 }
 
+/// Whether a member has no copy, and the time for a first one may be over (M7).
+bool map_cluster::is_too_late(host at, const membership::member_row& owner) const {
+  const auto since = first_absent_.find(owner.key);
+  return !owner.present() && machines_[at].checks->map_of(owner.key).content == nullptr &&
+         since != first_absent_.end() && since->second + machines_[at].settings.tombstone <= world_.now();
+}
+
 /// Returns what one member still lacks, or an empty text.
 std::string map_cluster::difference(host at) const {
   const std::vector<host> all = members();
@@ -178,7 +190,10 @@ std::string map_cluster::difference(host at) const {
       if (map != nullptr && map->head().stamp.boot <= row.standing.boot && newest.stamp < map->head().stamp)
         newest = map->head();
     }
-    if (!row.is_listed() || newest.generation == 0) continue;
+    const membership::member_map shown = machines_[at].checks->map_of(row.key);
+    if (row.present() && shown.status == membership::map_status::incomplete && newest.generation == 0)
+      return "a map that does not exist is marked as incomplete: " + row.facts->name;
+    if (!row.is_listed() || newest.generation == 0 || is_too_late(at, row)) continue;
     if (row.present() && newest.stamp.boot != row.standing.boot)
       return "the map of an earlier process stays: " + row.facts->name;
     if (!machines_[at].checks->has_caught_up(row, newest)) return "a copy does not converge: of " + row.facts->name;

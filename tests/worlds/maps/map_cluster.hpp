@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -46,6 +47,8 @@ public:
     save_delay_max_ = delay_max;
     save_errors_ = errors;
   }
+  /// Sets the clock of the processes that start from now on.
+  void set_clock_ahead(bool is_ahead) noexcept { clock_lead_ = is_ahead ? map_clock_lead : 0; }
   /// Streams to this host never open.
   void block_streams_to(host which) { machines_[which].accepts_streams = false; }
 
@@ -89,6 +92,7 @@ private:
   /// Runs `what` after the delay, unless the present process of that host has ended.
   void later(host which, duration delay, std::function<void()> what);
   [[nodiscard]] bool is_saved(host owner, std::uint64_t version) const;
+  [[nodiscard]] bool is_too_late(host at, const membership::member_row& owner) const;
   [[nodiscard]] std::string difference(host at) const;
   void report(host at, const std::string& violation);
 
@@ -98,6 +102,8 @@ private:
   map_models models_;
   duration save_delay_max_{};
   std::uint32_t save_errors_ = 0;
+  std::uint64_t clock_lead_ = 0;
+  std::map<node_id, time_point> first_absent_;  // when any member first regarded that owner as failed or left
   bool was_rolled_back_ = false;
   figures seen_;
   std::vector<std::string> violations_;

@@ -179,6 +179,9 @@ private:
   }
 
   void check_gossip() {
+    // The limits below are for one round of probes. After faults, local health stretches that round.
+    const auto is_healthy = [this](host at) { return cluster_.core(at).health() == 0; };
+    world().run_until([&] { return std::ranges::all_of(cluster_.members(), is_healthy); }, 60s);
     cluster_.converge(60s);
     cluster_.write(0, {{"gossip", "1"}});
     world().run_for(20ms);
