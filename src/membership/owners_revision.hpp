@@ -11,7 +11,7 @@
 
 namespace artillery::membership {
 
-/// Counts the changes of all that `owners_of` depends on: the ids and tags of the present members.
+/// Counts the changes of the present members that matter to a user of `owners_of`: ids, tags, addresses and restarts.
 class owners_revision {
 public:
   /// Returns true if the revision has risen. The first call always does.
@@ -19,13 +19,14 @@ public:
     std::vector<candidate> others;
     others.reserve(table.present());
     for (const member_row& row : table) {
-      if (row.present()) others.emplace_back(row.key, row.facts);
+      if (row.present()) others.push_back({row.key, row.standing.boot, row.facts});
     }
-    std::ranges::sort(others, {}, &candidate::first);
-    std::optional<tag_map> own;
-    if (self.state != member_state::left) own = std::move(self.tags);
+    std::ranges::sort(others, {}, &candidate::id);
+    std::optional<std::pair<tag_map, endpoint>> own;
+    if (self.state != member_state::left) own.emplace(std::move(self.tags), self.at);
     const auto is_same = [](const candidate& a, const candidate& b) {
-      return a.first == b.first && (a.second == b.second || a.second->tags == b.second->tags);
+      return a.id == b.id && a.boot == b.boot && a.said->at == b.said->at &&
+             (a.said == b.said || a.said->tags == b.said->tags);
     };
     const bool differs = value_ == 0 || own != own_ || !std::ranges::equal(others, others_, is_same);
     own_.swap(own);
@@ -38,9 +39,13 @@ public:
   [[nodiscard]] std::uint64_t value() const noexcept { return value_; }
 
 private:
-  using candidate = std::pair<node_id, std::shared_ptr<const facts>>;
+  struct candidate {
+    node_id id;
+    std::uint64_t boot = 0;
+    std::shared_ptr<const facts> said;
+  };
 
-  std::optional<tag_map> own_;  // none: this node has left
+  std::optional<std::pair<tag_map, endpoint>> own_;  // none: this node has left
   std::vector<candidate> others_;
   std::uint64_t value_ = 0;
 };

@@ -303,7 +303,7 @@ TEST_CASE_METHOD(scene, "writes that wait for the start or the disk are limited,
   CHECK(one.shared_state().maps().empty());
 }
 
-TEST_CASE_METHOD(scene, "the revision of owners rises with members and tags, and with nothing else",
+TEST_CASE_METHOD(scene, "the revision of owners rises with members, tags and addresses, and with nothing else",
                  "[cluster][owners]") {
   node a{io, logging("a")};
   node b{io, logging("b")};
@@ -329,8 +329,10 @@ TEST_CASE_METHOD(scene, "the revision of owners rises with members and tags, and
   a.cluster.async_forget(b.cluster.id(), outcome{});
   REQUIRE_FALSE(write(a, {{"k", "v"}}));
   CHECK(after(0) == 5);
-  leave(a);
+  REQUIRE_FALSE(a.cluster.set_advertise(endpoint::v4(127, 0, 0, 2, 0)));
   CHECK(after(5) == 6);
+  leave(a);
+  CHECK(after(6) == 7);
   CHECK(a.cluster.owners("k").empty());
 }
 

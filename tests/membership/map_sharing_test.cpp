@@ -66,6 +66,18 @@ TEST_CASE("a small change of a map reaches all members in milliseconds, without 
   all.converge(25ms);
 }
 
+TEST_CASE("busy owners do not hold up a change that fills a datagram", "[membership][maps]") {
+  sharing_members all{8, 1};
+  for (std::size_t tick = 0; tick < 300; ++tick) {
+    const auto write = [&all, tick] { all.put(static_cast<sim::host>(tick % 4), "busy", 100 + tick % 7); };
+    all.world.schedule(all.world.now() + std::chrono::milliseconds{tick}, write);
+  }
+  all.world.run_for(105ms);
+  all.put(7, "rare", 1'000);
+  all.world.run_for(80ms);
+  for (const sim::host each : all.cluster.members()) CHECK(all.cluster.map_of(7, each).get("rare"));
+}
+
 TEST_CASE("a new member has all maps at once, also that of a member that left", "[membership][maps]") {
   sharing_members all{8, 1};
   for (const sim::host each : all.cluster.members()) all.put(each, "state", 65'536);

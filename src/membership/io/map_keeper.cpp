@@ -62,7 +62,8 @@ std::error_code map_keeper::load(std::optional<versioned_map>& into) {
               ". This node begins with an empty map, which replaces the copies at other members. Check the disk, and "
               "write the keys again");
   } else if (error != std::errc::no_such_file_or_directory) {
-    log_error(" cannot be read: " + explain_map_file_error(error) + ", or remove the file to begin with an empty map");
+    log_error(", or its lock " + path_ + map_lock_suffix + ", cannot be read: " + explain_map_file_error(error) +
+              ", or remove both to begin with an empty map");
     return error;
   }
   return {};

@@ -26,6 +26,11 @@ std::vector<map_delta> answer_map_requests(const std::vector<map_head>& requests
   return deltas;
 }
 
+/// A member that drops connections must not occupy one of the few streams for long.
+duration map_open_timeout(const config& settings) noexcept {
+  return std::min(settings.stream_timeout, 4 * settings.probe_timeout);
+}
+
 // Most streams are left to probes, views and messages.
 std::size_t own_map_streams_max(const config& settings) noexcept {
   return std::clamp<std::size_t>(settings.streams_max / 8, 1, 8);
@@ -174,6 +179,7 @@ bool map_exchange::open(const node_id& peer, bool compares, parts with, const st
   stream* const by = row == nullptr ? nullptr : with.streams.open(stream_purpose::maps, row->at(), step);
   if (by == nullptr) return false;
   by->who = peer;
+  by->deadline = step.now + map_open_timeout(step.settings);
   by->joining = by->introduces = false;
   choose_requests(sessions_[by->number] = {peer, true, compares}, with, step);
   return true;
@@ -197,8 +203,9 @@ const stream* map_exchange::stream_for(std::uint64_t owner, stream_table& stream
   const auto is_meant = [owner](const offer& one) { return one.head.owner == owner; };
   for (const auto& [number, each] : sessions_) {
     const stream* const by = std::ranges::any_of(each.asked, is_meant) ? streams.find(number) : nullptr;
-    if (by != nullptr && step.now < by->deadline - step.settings.stream_timeout + step.settings.probe_timeout)
-      return by;
+    if (by == nullptr) continue;
+    const duration timeout = by->up ? step.settings.stream_timeout : map_open_timeout(step.settings);
+    if (step.now < by->deadline - timeout + step.settings.probe_timeout) return by;
   }
   return nullptr;
 }

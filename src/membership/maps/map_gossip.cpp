@@ -37,9 +37,19 @@ void map_gossip::poll(const map_store& store, datagram_channel& datagrams, const
 
 /// Returns the pause before the next round.
 duration map_gossip::send_round(const map_store& store, datagram_channel& datagrams, const step_context& step) {
+  constexpr std::size_t round_datagrams_max = 4;
   const config& settings = step.settings;
-  if (!datagrams.budget().allows_events(settings.gossip_fanout * datagrams.safe_size()))
-    return settings.gossip_interval;
+  // The newest change goes first. With only one datagram, busy owners would keep a larger change out.
+  for (std::size_t sent = 0; sent == 0 || (sent < round_datagrams_max && queue_.has_fresher(1)); ++sent) {
+    if (!datagrams.budget().allows_events(settings.gossip_fanout * datagrams.safe_size()))
+      return settings.gossip_interval;
+    send_datagram(store, datagrams, step);
+  }
+  return std::max<duration>(settings.push_spacing, std::chrono::milliseconds{1});
+}
+
+void map_gossip::send_datagram(const map_store& store, datagram_channel& datagrams, const step_context& step) {
+  const config& settings = step.settings;
   const std::size_t capacity = datagrams.safe_size() - detail::datagram_header_size - map_message_overhead_max;
   std::size_t room = capacity;
   map_message message{step.self.name().value};
@@ -52,7 +62,6 @@ duration map_gossip::send_round(const map_store& store, datagram_channel& datagr
   store.add_absences(message, step);
   datagram_writer writer = datagrams.begin(std::move(message));
   for (const member_row* peer : draw_map_peers(settings.gossip_fanout, step)) datagrams.send(peer->at(), writer, step);
-  return std::max<duration>(settings.push_spacing, std::chrono::milliseconds{1});
 }
 
 /// Returns false if the change must wait for the next datagram.

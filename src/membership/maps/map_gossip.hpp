@@ -38,6 +38,7 @@ private:
   };
 
   [[nodiscard]] duration send_round(const map_store& store, datagram_channel& datagrams, const step_context& step);
+  void send_datagram(const map_store& store, datagram_channel& datagrams, const step_context& step);
   [[nodiscard]] bool pack(const versioned_map& map, std::size_t capacity, std::size_t& room, map_message& into);
 
   transmit_queue<std::uint64_t> queue_;

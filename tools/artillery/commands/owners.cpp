@@ -7,6 +7,7 @@
 #include "command_line/object_options.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
+#include "command_line/verbatim_words.hpp"
 #include "control/client.hpp"
 #include "control/reply.hpp"
 #include "output/event_text.hpp"
@@ -85,10 +86,12 @@ Examples:
       ->type_name("N")
       ->default_str("1");
   add_tag_values(*owners, options->choice.tags, "Only members with this tag; may be given several times");
-  owners->add_option("--weight-tag", options->choice.weight_tag, "Tag with a member's weight, which sets its share")
+  allow_any_text(owners->add_option("--weight-tag", options->choice.weight_tag,
+                                    "Tag with a member's weight, which sets its share"))
       ->type_name("KEY")
       ->default_str(options->choice.weight_tag);
-  owners->add_option("--zone-tag", options->choice.zone_tag, "Tag with a member's zone; owners are spread over zones")
+  allow_any_text(owners->add_option("--zone-tag", options->choice.zone_tag,
+                                    "Tag with a member's zone; owners are spread over zones"))
       ->type_name("KEY")
       ->default_str(options->choice.zone_tag);
   add_stream_options(*owners, options->stream,
