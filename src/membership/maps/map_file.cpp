@@ -19,6 +19,7 @@ constexpr std::uint32_t map_file_format = 1;
 
 std::vector<std::byte> encode_map_file(const versioned_map& map) {
   std::vector<std::byte> file;
+  file.reserve(4096);  // also avoids a false warning of g++ 12
   detail::writer out{file};
   out.put_raw(as_bytes(map_file_magic)).put(map_file_format);
   put_map_delta(out, map.delta_for({}).value());

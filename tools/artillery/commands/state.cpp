@@ -91,8 +91,15 @@ output::table entry_table(bool with_values) {
   return output::table{{"MEMBER", "STATE", "KEY", "SIZE", with_values ? "VALUE" : ""}};
 }
 
+/// Each start without a directory leaves a former member with the same name. So these also show their ids.
+std::string map_owner_cell(const json& map) {
+  const std::string state = field_text(map, "state");
+  const bool is_former = state == "failed" || state == "left";
+  return field_text(map, "name") + (is_former ? " (" + field_text(map, "id").substr(0, 8) + ")" : "");
+}
+
 std::vector<std::string> entry_cells(const control::message& entry) {
-  return {field_text(entry.head, "name"), map_state_cell(entry.head), field_text(entry.head, "key"), size_cell(entry),
+  return {map_owner_cell(entry.head), map_state_cell(entry.head), field_text(entry.head, "key"), size_cell(entry),
           value_cell(entry)};
 }
 
