@@ -294,7 +294,7 @@ TEST_CASE("a map arrives although its frame takes longer than the timeout of a s
   all.world.set_faults({.stream_bytes_per_ms = 10, .stream_frames_take_time = true});
   all.put(0, "large", 250'000);
   all.converge(30s);
-  CHECK(all.world.counters().frame_bytes_sent < 3 * 250'000);
+  CHECK(all.world.counters().frame_bytes_sent < std::uint64_t{3} * 250'000);
 }
 
 TEST_CASE("a member that leaves hands over a large value, while others fail or leave", "[membership][maps]") {

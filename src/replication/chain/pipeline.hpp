@@ -66,7 +66,7 @@ private:
   std::uint64_t sent_ = 0;
   std::size_t sent_weight_ = 0;     // of the records that are sent and not committed
   std::uint64_t sent_durable_ = 0;  // last value sent to the successor over this stream
-  std::uint64_t answered_ = 0;  // only the driver reads it, so it is not hashed
+  std::uint64_t answered_ = 0;      // only the driver reads it, so it is not hashed
   refusal refusal_;
   bool fenced_ = false;
 
