@@ -148,6 +148,7 @@ def every_feature_works(cluster, artillery):
     for line in ("status --wait --timeout 30s", "can-stop --wait --timeout 30s", "members", "metrics", "tags role=db",
                  f"join {b.event('ready')['membership']}", "advertise auto", "reload", "reachability", "chain status",
                  "chain repair", "put k v", "get k", "cas l v --absent", "add n 1", "append k w", "scan",
+                 "state put k v", "state list", "owners k",
                  "txn --put m 1 --expires 1s", "del l", "put big --file large", "get big --output copy-of-large",
                  "lock nightly -- true", "backup backup", "send b topic hello", "event deploy v1",
                  "bench --duration 100ms --objects 10 --clients 1 --key old.key"):

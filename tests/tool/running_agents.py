@@ -577,7 +577,7 @@ class State(WithAgents):
         self.assertEqual(self.entries(b, "--member", "b"), [])
         a.ask("leave")
         changes.until('"kind":"map".*"state":"left"')
-        self.assertRegex(b.run("state", "get", "load", "--member", "a").stdout, r"a \(\w{8}\) +left +load +1 B +7")
+        self.assertRegex(b.run("state", "get", "load", "--member", "a").stdout, r"a/\w{8} +left +load +1 B +7")
         b.ask("forget", "a")
         changes.until('"job/2","kind":"del".*"forgotten"')
 

@@ -15,7 +15,8 @@ change() { call state write "${@:2}" --name "$1" || wrong "$1 cannot write"; }
 hold() {
   local name
   for name in "${@:2}"; do
-    call state list k/ --name "$name" 2>&1 | awk 'NR > 1 {print $1 ":" $2 ":" $3 "=" $NF}' | LC_ALL=C sort | xargs >"$lab/list.log"
+    call state list k/ --name "$name" 2>&1 | awk 'NR > 1 {sub("/.*", "", $1); print $1 ":" $2 ":" $3 "=" $NF}' |
+      LC_ALL=C sort | xargs >"$lab/list.log"
     [ "$(cat "$lab/list.log")" = "$1" ] || return 1
   done
 }

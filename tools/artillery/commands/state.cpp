@@ -95,7 +95,7 @@ output::table entry_table(bool with_values) {
 std::string map_owner_cell(const json& map) {
   const std::string state = field_text(map, "state");
   const bool is_former = state == "failed" || state == "left";
-  return field_text(map, "name") + (is_former ? " (" + field_text(map, "id").substr(0, 8) + ")" : "");
+  return field_text(map, "name") + (is_former ? "/" + field_text(map, "id").substr(0, 8) : "");
 }
 
 std::vector<std::string> entry_cells(const control::message& entry) {
