@@ -212,7 +212,7 @@ typedef struct artillery_options {
   artillery_callback callback;
   void* user_data;
   /** Time limit of a read, write, scan or transaction (0: 5 s), of `artillery_send` (0: 10 s), or of the wait for
-   * another copy in `artillery_leave` (0: 60 s). Other calls have no limit. */
+   * another copy in `artillery_leave` (0: 60 s). Other calls, including writes to a map, have no limit. */
   int64_t timeout_ms;
   int64_t ttl_ms;            /**< put: the chain erases the object after this time (0: never) */
   uint64_t bound;            /**< get, scan: see `artillery_consistency` */

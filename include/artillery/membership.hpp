@@ -302,7 +302,8 @@ public:
   }
 
   /// Waits until `owners` may have other results. Pass 0 at first, and then the last revision. The revision rises when
-  /// the present members or their tags change, including this node. A suspicion does not change it.
+  /// the present members, their tags or their addresses change, including this node, and when a member restarts.
+  /// A suspicion does not change it.
   /// Completes: with the current revision, as soon as the node runs and the revision differs from `seen`.
   /// Signature: void(std::error_code, std::uint64_t revision).
   /// Errors: the error of `async_run`, after the node has ended; asio::error::operation_aborted; errc::would_overflow

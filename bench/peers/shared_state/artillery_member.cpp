@@ -108,7 +108,7 @@ private:
 int main(int count, char** words) {
   const auto at = count == 3 ? artillery::parse_endpoint(words[2]) : std::nullopt;
   if (!at) {
-    std::fprintf(stderr, "usage: artillery_peer <name> <address:port>\n");
+    std::fprintf(stderr, "usage: %s <name> <address:port>\n", words[0]);
     return 2;
   }
   membership::config settings = membership::config::lan();

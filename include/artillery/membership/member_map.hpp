@@ -33,7 +33,7 @@ struct map_change {
 enum class map_status : std::uint8_t {
   complete,    ///< it has the newest version that has reached this node
   incomplete,  ///< a newer version does not fit into `config::maps_bytes_max`; this one is older, or empty
-  forgotten    ///< the owner is no longer listed, or runs a release without maps; the copy is empty
+  forgotten    ///< this node has dropped the map, usually since its owner is no longer listed; the copy is empty
 };
 
 [[nodiscard]] std::string_view to_string(map_status status) noexcept;

@@ -444,7 +444,7 @@ struct config {
   /// it is on disk. If the path is empty (default), each start begins with an empty map.
   std::string map_file = {};
   /// Memory for the maps of other members, in bytes (default: 256 MiB). Each key counts 144 bytes beside its own size
-  /// and that of its value. A map that does not fit is marked as `incomplete`.
+  /// and that of its value, also an erased one that is remembered. A map that does not fit is marked as `incomplete`.
   std::size_t maps_bytes_max = std::size_t{256} << 20U;
   /// Number of erased keys that this node remembers for each map, at most 4,096. Above it, the older half is dropped. A
   /// member that has missed one of these erasures then receives the whole map.
