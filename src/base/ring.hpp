@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -23,7 +24,9 @@ public:
   /// Invalidates references to elements.
   void push_back(T&& next) {
     if (size_ == slots_.size()) grow();
-    (*this)[size_++] = std::move(next);
+    T* const slot = &(*this)[size_++];
+    std::destroy_at(slot);  // cheaper than an assignment, which keeps the former members until its end
+    std::construct_at(slot, std::move(next));
   }
 
   /// Removes the first element, and returns it.

@@ -5,7 +5,7 @@ artillery_library(replication
     chain/log.cpp chain/persistence.cpp chain/pipeline.cpp chain/placement.cpp chain/sessions.cpp
     chain/held_writes.cpp chain/probe_replies.cpp chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
     chain/slow_notices.cpp chain/sync_meter.cpp chain/disk_space.cpp chain/space_policy.cpp
-    chain/log_attachment.cpp chain/node_calls.cpp
+    chain/log_attachment.cpp chain/node_calls.cpp chain/series_write.cpp chain/tail_answers.cpp
     client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
     machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
@@ -38,7 +38,7 @@ artillery_library(replication
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
     views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
-    wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/record_limits.cpp
+    wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/embedding.cpp io/engine_writer.cpp io/read_front.cpp

@@ -34,13 +34,12 @@ public:
   }
 
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
-
-private:
   static std::string with_unit(std::chrono::nanoseconds value) {
     const auto whole = std::chrono::duration_cast<std::chrono::milliseconds>(value);
     return whole == value ? std::to_string(whole.count()) + " ms" : std::to_string(value.count()) + " ns";
   }
 
+private:
   std::string problem_;
 };
 
@@ -65,6 +64,8 @@ std::string replica_config::validate() const {
   fields.positive("freeze_max", freeze_max);
   fields.positive("backlog_bytes_max", backlog_bytes_max);
   fields.positive("stopped_after", stopped_after);
+  if (ack_delay_max < duration{0} || ack_delay_max > std::chrono::seconds{1})
+    fields.refuse("ack_delay_max", field_checker::with_unit(ack_delay_max), "0 to 1000 ms are allowed");
   fields.positive("watches_max", watches_max);
   fields.positive("command_steps_max", command_steps_max);
   fields.pauses("reconnect", reconnect_min, reconnect_max);

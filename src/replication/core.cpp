@@ -6,6 +6,7 @@
 
 #include "base/assert.hpp"
 #include "base/codec/wire.hpp"
+#include "replication/chain/series_write.hpp"
 #include "replication/deadline.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
@@ -44,6 +45,7 @@ core::core(const replica_config& config, detail::random random, storage where)
       persistence_{where},
       links_{config_, random_.next()},
       settings_{config_, where},
+      pipeline_{config_},
       reads_{config.waiting_reads_max},
       authority_{config_},
       reconfiguration_{config_} {}
@@ -83,6 +85,7 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::read:
     case frame_kind::query: return handle_read(from, header, frame, step);
     case frame_kind::write: return handle_write(from, header, frame, step);
+    case frame_kind::listen: return handle_listen(from, frame, step);
     case frame_kind::view_request:
       encode_view(scratch_, place_.view().epoch, place_.view());
       return step.send_encoded(from.number);
@@ -97,7 +100,7 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     return drop(from, step);
   }
   switch (header.kind) {
-    case frame_kind::append: return handle_append(from, frame, step);
+    case frame_kind::append: return handle_append(from, header, frame, step);
     case frame_kind::ack: return handle_ack(from, frame, step);
     case frame_kind::watermark_query: return handle_watermark_query(from, frame, step);
     case frame_kind::watermark_reply: return handle_watermark_reply(from, frame, step);
@@ -203,24 +206,27 @@ bool core::poll_held_writes(const replica_step& step) {
 void core::take_write(const connection& from, std::uint64_t epoch, write_request& request, const replica_step& step) {
   const asker who{from.number, request.request};
   const write_step writing = for_writes(step);
-  switch (writes_.receive(who, epoch, request, writing)) {
+  const write_verdict verdict = writes_.receive(who, epoch, request, writing);
+  // An only replica has no acknowledgement to delay.
+  const bool needs_record = verdict == write_verdict::fresh || verdict == write_verdict::series;
+  if (needs_record && feeds_.throttled(log().last_seq()) < log().last_seq())
+    return write_path::refuse(who, reply_status::busy, writing);
+  switch (verdict) {
     case write_verdict::handled: return;
     case write_verdict::damaged: return damaged(from, step);
     case write_verdict::fresh: return write(who, request, writing);
+    case write_verdict::series: return write_series(who, request, writing);
     case write_verdict::session:
       if (auto next = write_path::evaluate_session(who, request, writing)) append(std::move(*next), {who}, step);
   }
 }
 
 void core::write(const asker& who, write_request& request, const write_step& step) {
-  if (feeds_.throttled(log().last_seq()) < log().last_seq()) {  // an only replica has no acknowledgement to delay
-    ++counters_.refused_busy;
-    return step.send(who.stream, write_reply{.request = who.request, .status = reply_status::busy, .result = {}});
-  }
   const bytes key = request.key;
   try {
     record next;
-    if (!write_path::evaluate(who, request, next, step)) return;
+    if (const reply_status status = write_path::evaluate(request, next, step); status != reply_status::ok)
+      return write_path::refuse(who, status, step);
     if (request.is_acked_by_head || mutant(mutation::commit_before_tail) ||
         (mutant(mutation::failed_condition_answered_early) && !next.result.applied)) {
       const record answer{.result = next.result, .effects = {}, .outcome = next.outcome};
@@ -231,8 +237,30 @@ void core::write(const asker& who, write_request& request, const write_step& ste
     }
     ++counters_.writes;
   } catch (const store_failure& why) {
-    write_path::store_failed(who, key, why, step);
+    write_path::refuse(who, write_path::store_failed(key, why, step), step);
   }
+}
+
+void core::write_series(const asker& who, const write_request& request, const write_step& step) {
+  series_write series{request};
+  try {
+    for (;;) {
+      record next;
+      if (!series.evaluate_next(next, step)) break;
+      append(std::move(next), {}, step);
+      series.appended();
+      ++counters_.writes;
+    }
+  } catch (const store_failure& why) {
+    series.store_failed(why, step);
+  }
+  series.answer(who, step);
+}
+
+void core::handle_listen(const connection& from, const bytes& frame, const replica_step& step) {
+  const auto request = decode_listen(frame);
+  if (!request || !is_client(from)) return malformed(from, step);
+  answers_.listen(from.number, request->session);
 }
 
 void core::poll_expiry(const replica_step& step) {
@@ -250,7 +278,8 @@ void core::poll_expiry(const replica_step& step) {
   }
 }
 
-void core::handle_append(const connection& from, const bytes& frame, const replica_step& step) {
+void core::handle_append(const connection& from, const frame_header& header, const bytes& frame,
+                         const replica_step& step) {
   const bool feeds_me = place_.is_learner() && from.number == links_.to_tail().number();
   if (from.number != links_.predecessor() && !feeds_me && !mutant(mutation::no_seq_check)) return malformed(from, step);
   if (feeds_me && !space_.takes(frame.size(), persistence_, step)) return drop(from, step);
@@ -259,6 +288,7 @@ void core::handle_append(const connection& from, const bytes& frame, const repli
   if (feeds_me && !ledger_.is_whole())
     return act_on(catch_up_.on_records(*records, ledger_, persistence_, step), from, step);
   if (feeds_me) catch_up_.follow_tail(persistence_, step);
+  pipeline_.note_records(header.flags);
   std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
     if (i == prefetched && step.direct != nullptr) prefetched += step.direct->prefetch(std::span{*records}.subspan(i));
@@ -305,12 +335,15 @@ void core::commit_to(std::uint64_t watermark, const replica_step& step) {
       prefetched = ledger_.prefetch_commits(watermark, *step.direct);
     pipeline_.release(log().front().record);
     const auto [next, arrived, waiting] = ledger_.commit_next(watermark, step);
-    for (const asker& who : waiting) write_path::answer(who, next, step);
+    for (const asker& who : waiting) {
+      if (!write_path::is_settled(who, next, ledger_, links_)) write_path::answer(who, next, step);
+    }
     note_committed(next, step);
   }
 }
 
 void core::note_committed(const record& next, const replica_step& step) {
+  answers_.note_committed(next, place_);
   if (backup_.is_under_way()) backup_.add(next, step);
   watches_.note_committed(next, step);
   if (!attached_.is_attached()) return;
@@ -410,6 +443,7 @@ void core::handle_watermark_query(const connection& from, const bytes& frame, co
   const accepted_link* asking = links_.find(from.number);
   if (!query || asking == nullptr || asking->role != link_role::reader || !place_.is_tail())
     return malformed(from, step);
+  pipeline_.note_query(step.now);
   reads_.send_watermark(from.number, *query, for_reads(step));
 }
 
@@ -468,6 +502,8 @@ void core::flush(const step_context& given, bool keeps_writes) {
   if (backup_.is_under_way()) backup_.flush(ledger_, reads_.unconfirmed(), next_copy_, step);
   if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_))
     expel(*slowest, learner_feeds::cause_of_lag(*slowest, step.now), step);
+  // A tail slows the writers for a learner by holding back its watermark.
+  const bool are_answered = answers_.flush(feeds_.throttled(ledger_.commit()) == ledger_.commit(), step);
   if (!place_.is_replica()) return;
 
   settings_.spread(links_, feeds_, step);
@@ -479,17 +515,22 @@ void core::flush(const step_context& given, bool keeps_writes) {
   if (!feeds_.empty()) feeds_.send_refusals(step);
   if (!feeds_.empty()) feeds_.measure(ledger_, step);
   if (place_.has_successor()) {
-    if (!keeps_writes) pipeline_.send_records(ledger_, links_, step);
+    if (!keeps_writes) pipeline_.send_records(awaits_commits(), ledger_, links_, step);
     if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
     reads_.query_tail(links_.to_tail(), step);
   }
   probes_.poll({step, ledger_, persistence_, links_, feeds_, authority_});
-  pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), links_, step);
+  pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), are_answered, links_, step);
   pipeline_.report_progress(ledger_, links_, step);
+}
+
+bool core::awaits_commits() const noexcept {
+  return !watches_.empty() || attached_.is_attached() || backup_.is_under_way() || reads_.waiting() != 0;
 }
 
 void core::expire(const step_context& given) {
   const replica_step step = make_step(given);
+  pipeline_.expire(step.now);
   if (!untaken_.frames.empty() && untaken_.again_at <= step.now) store_ready(step);
   if (place_.is_managed()) poll_view(step);
   if (place_.has_successor()) poll_link(links_.successor(), step);
@@ -1261,6 +1302,7 @@ void core::forget_accepted(std::uint64_t number, const replica_step& step) {
   replies_.forget(number);
   reads_.forget(number);
   watches_.forget(number);
+  answers_.forget(number);
   writes_.forget(number, ledger_, place_);
 }
 
@@ -1389,6 +1431,7 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   links_.hash(into, now, place_, has_tail_link());
   pipeline_.hash(into, now, ledger_, scope);
   writes_.hash(into);
+  answers_.hash(into);
   reads_.hash(into, now, scope);
   authority_.hash(into, now, scope);
   tail_.hash(into, now, scope);

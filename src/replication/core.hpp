@@ -24,6 +24,7 @@
 #include "replication/chain/probe_replies.hpp"
 #include "replication/chain/settings_exchange.hpp"
 #include "replication/chain/space_policy.hpp"
+#include "replication/chain/tail_answers.hpp"
 #include "replication/chain/write_path.hpp"
 #include "replication/core_effects.hpp"
 #include "replication/reads/backup_stream.hpp"
@@ -235,9 +236,11 @@ private:
   void take_write(const connection& from, std::uint64_t epoch, write_request& request, const replica_step& step);
   bool poll_held_writes(const replica_step& step);
   void write(const asker& who, write_request& request, const write_step& step);
+  void write_series(const asker& who, const write_request& request, const write_step& step);
+  void handle_listen(const connection& from, const bytes& frame, const replica_step& step);
   void poll_expiry(const replica_step& step);
   void poll_space(const replica_step& step);
-  void handle_append(const connection& from, const bytes& frame, const replica_step& step);
+  void handle_append(const connection& from, const frame_header& header, const bytes& frame, const replica_step& step);
   void append(record&& next, detail::short_list<asker> waiting, const replica_step& step);
   void commit_to(std::uint64_t watermark, const replica_step& step);
   void note_committed(const record& next, const replica_step& step);
@@ -254,6 +257,7 @@ private:
   void handle_watermark_reply(const connection& from, const bytes& frame, const replica_step& step);
 
   // batches and time
+  [[nodiscard]] bool awaits_commits() const noexcept;
   void poll_view(const replica_step& step);
   void poll_lease_wait(const replica_step& step);
 
@@ -327,6 +331,7 @@ private:
   settings_exchange settings_;
   pipeline pipeline_;
   write_path writes_;
+  tail_answers answers_;
   held_writes held_;
   probe_replies replies_;
   log_attachment attached_;

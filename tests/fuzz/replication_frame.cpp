@@ -97,6 +97,7 @@ void run_replication_frame(bytes_view data) {
                               [](const replication::view& what) { return encoded_view(frame_epoch, what); });
     case frame_kind::checkpoint:
       return run_kind(data, [](const bytes& frame) { return replication::decode_checkpoint(frame, value_size_max); });
+    case frame_kind::listen: return run_kind(data, replication::decode_listen);
     case frame_kind::call: return run_kind(data, replication::decode_call);
     case frame_kind::probe_reply: return run_kind(data, replication::decode_probe_reply);
     case frame_kind::position: return run_kind(data, replication::decode_position);

@@ -215,6 +215,7 @@ described replication_words::describe_of_chain(frame_kind kind, const utterance&
     case frame_kind::ping: return {"ping", "ping"};
     case frame_kind::probe: return {"ping", "probe"};
     case frame_kind::call: return {"call", "call"};
+    case frame_kind::listen: return {"hello", "listens for answers"};
     case frame_kind::probe_reply: return {"ping", "probe answered"};
     case frame_kind::pong: return {"ping", "pong"};
     default: return unreadable;

@@ -38,6 +38,7 @@ public:
   bool answers_at_once = true;
   bool reads_locally = true;
   bool is_older_release = false;
+  std::size_t puts_at_once = 1024;
   std::error_code fault;
   handler<change_batch> watcher;
 
@@ -59,6 +60,16 @@ public:
   }
   void write(artillery::replication::write what, write_done done) override {
     begin([this, what = std::move(what), done = std::move(done)] { done(fault, apply(what)); });
+  }
+  void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) override {
+    std::vector<artillery::replication::write> writes;
+    for (const auto& each : puts.first(std::min(puts.size(), puts_at_once)))
+      writes.push_back(artillery::replication::write::put(each.key, each.value));
+    begin([this, writes = std::move(writes), done = std::move(done)] {
+      if (newer_fault()) return done(newer_fault(), 0);
+      for (const auto& each : writes) apply(each);
+      done({}, writes.size());
+    });
   }
   void read_together(std::vector<bytes> keys, objects_done done) override {
     begin([this, keys = std::move(keys), done = std::move(done)] {

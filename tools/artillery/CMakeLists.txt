@@ -95,6 +95,7 @@ add_library(artillery_command STATIC
   redis/object_calls.cpp
   redis/object_commands.cpp
   redis/object_steps.cpp
+  redis/put_run.cpp
   redis/reply_writer.cpp
   redis/request_reader.cpp
   redis/subscription_commands.cpp

@@ -2,9 +2,11 @@
 
 #include <asio/any_io_executor.hpp>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <system_error>
 #include <type_traits>
@@ -36,6 +38,14 @@ using completion_with = detail::completion<void(std::error_code, Result)>;
 
 void start_transact(access chain, const transaction& what, const write_options& options,
                     completion_with<transaction_result> when_over);
+/// The first puts as one request, or why the first one is refused.
+struct encoded_puts {
+  bytes plan;
+  std::error_code error;
+};
+[[nodiscard]] encoded_puts encode_puts(access chain, std::span<const key_value> puts);
+void start_put_some(access chain, encoded_puts puts, const write_options& options,
+                    completion_with<std::size_t> when_over);
 void start_erase_range(access chain, key_range range, const write_options& options,
                        completion_with<erase_result> when_over);
 void start_execute(access chain, std::string name, bytes argument, const write_options& options,
@@ -124,6 +134,25 @@ public:
   template <class Token>
   auto async_append(bytes key, bytes value, Token&& token) {
     return async_append(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
+  }
+
+  /// Writes the first of these puts, one after another, with one request. That is faster than a call for each, and
+  /// keeps their order, also if a key repeats. Each put is a write with a version of its own. The bytes are copied
+  /// before the call returns. Signature: void(std::error_code, std::size_t).
+  ///
+  /// Without an error, the result is the number of puts that were written: at least one. The others were not, so call
+  /// again for them. A call ends after 1,024 puts or 256 KiB, before a key of another chain, and before a put that the
+  /// chain refuses. An error concerns the first put. After `errc::outcome_unknown`, any number of the first puts may
+  /// have happened. `errc::invalid_argument` also means that there is no put.
+  template <class Token>
+  auto async_put_some(std::span<const key_value> puts, const write_options& options, Token&& token) {
+    return begin<void(std::error_code, std::size_t)>(std::forward<Token>(token), object_call_detail::start_put_some,
+                                                     object_call_detail::encode_puts(access_, puts), options);
+  }
+  /// Likewise, with the default options.
+  template <class Token>
+  auto async_put_some(std::span<const key_value> puts, Token&& token) {
+    return async_put_some(puts, write_options{}, std::forward<Token>(token));
   }
 
   /// Erases all objects of a range, in ascending order. Each batch of up to 256 objects is

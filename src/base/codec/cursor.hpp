@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -75,15 +76,13 @@ public:
     *at_++ = static_cast<std::byte>(value);
     return *this;
   }
-  direct_writer& put_u32(std::uint32_t value) noexcept {
-    for (unsigned i = 0; i < 4; ++i) put(static_cast<std::uint8_t>(value >> (8 * i)));
-    return *this;
-  }
-  direct_writer& put_u64(std::uint64_t value) noexcept {
-    for (unsigned i = 0; i < 8; ++i) put(static_cast<std::uint8_t>(value >> (8 * i)));
-    return *this;
-  }
-  direct_writer& put_varint(std::uint64_t value) noexcept {
+  direct_writer& put_u32(std::uint32_t value) noexcept { return put_little_endian(value); }
+  direct_writer& put_u64(std::uint64_t value) noexcept { return put_little_endian(value); }
+  [[gnu::always_inline]] direct_writer& put_varint(std::uint64_t value) noexcept {
+    if (value >> 56U != 0) {  // a random id
+      put_u64(split_into_sevens(value) | 0x8080808080808080U);
+      value >>= 56U;
+    }
     for (; value >= 0x80; value >>= 7U) put(static_cast<std::uint8_t>(value | 0x80U));
     return put(static_cast<std::uint8_t>(value));
   }
@@ -96,6 +95,23 @@ public:
   void finish() { out_.resize(static_cast<std::size_t>(at_ - out_.data())); }
 
 private:
+  template <class Unsigned>
+  direct_writer& put_little_endian(Unsigned value) noexcept {
+    if constexpr (std::endian::native == std::endian::little) {
+      std::memcpy(at_, &value, sizeof value);
+      at_ += sizeof value;
+    } else {
+      for (unsigned i = 0; i < sizeof value; ++i) put(static_cast<std::uint8_t>(value >> (8 * i)));
+    }
+    return *this;
+  }
+  /// Spreads the lowest 56 bits over eight bytes.
+  [[nodiscard]] static std::uint64_t split_into_sevens(std::uint64_t bits) noexcept {
+    bits = (bits & 0x00fffffff0000000U) << 4U | (bits & 0x000000000fffffffU);
+    bits = (bits & 0x0fffc0000fffc000U) << 2U | (bits & 0x00003fff00003fffU);
+    return (bits & 0x3f803f803f803f80U) << 1U | (bits & 0x007f007f007f007fU);
+  }
+
   std::vector<std::byte>& out_;
   std::byte* at_;
 };
@@ -113,8 +129,12 @@ public:
     using bits = std::make_unsigned_t<std::conditional_t<std::is_same_v<Integer, bool>, unsigned char, Integer>>;
     const bytes_view raw = take_raw(sizeof(bits));
     bits value = 0;
-    for (std::size_t i = 0; i < raw.size(); ++i)
-      value = static_cast<bits>(value | static_cast<bits>(static_cast<bits>(raw[i]) << (8 * i)));
+    if constexpr (std::endian::native == std::endian::little) {
+      if (!raw.empty()) std::memcpy(&value, raw.data(), sizeof value);
+    } else {
+      for (std::size_t i = 0; i < raw.size(); ++i)
+        value = static_cast<bits>(value | static_cast<bits>(static_cast<bits>(raw[i]) << (8 * i)));
+    }
     if constexpr (std::is_same_v<Integer, bool>) {
       if (value > 1) fail();
       return value == 1;
@@ -122,7 +142,7 @@ public:
       return static_cast<Integer>(value);
     }
   }
-  [[nodiscard]] std::uint64_t take_varint() noexcept {
+  [[nodiscard, gnu::always_inline]] std::uint64_t take_varint() noexcept {
     if (in_.empty() || in_.front() >= std::byte{0x80}) return take_long_varint();
     const auto value = std::to_integer<std::uint64_t>(in_.front());
     in_ = in_.subspan(1);

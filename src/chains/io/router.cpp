@@ -7,6 +7,7 @@
 #include "chains/io/gathering.hpp"
 #include "chains/routing/merged_calls.hpp"
 #include "chains/routing/slot_rules.hpp"
+#include "replication/wire/put_series.hpp"
 
 namespace artillery::chains {
 
@@ -82,6 +83,10 @@ void router::count_next(const query& asked, replication::consistency level, cons
 void router::run_plan(bytes plan, const replication::write_options& options,
                       detail::completion<replication::plan_signature> done) {
   if (routes_.size() == 1) return routes_.front()->run_plan(std::move(plan), options, std::move(done));
+  if (auto series = replication::series_reader::open(plan)) {  // its head stops before a key of another chain
+    chain_route& route = *route_of(series->take().key);
+    return route.run_plan(std::move(plan), options, std::move(done));
+  }
   const auto decoded = replication::decode_plan(plan);
   if (!decoded) return done(errc::invalid_argument, {});
   if (const auto* changes = std::get_if<replication::transaction>(&*decoded))

@@ -100,7 +100,10 @@ void log::hash(detail::state_hash& into, time_point now) const {
       into.add(effect.what).add(effect.key.view()).add(effect.value.view()).add(effect.checksum);
     }
     into.add(entry.waiting.size());
-    for (const asker& who : entry.waiting) into.add(who.stream).add(who.request);
+    for (const asker& who : entry.waiting) {
+      into.add(who.stream).add(who.request);
+      if (who.puts != 0) into.add(who.puts);
+    }
     into.add(entry.arrived, now);
   }
 }

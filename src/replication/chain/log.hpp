@@ -18,6 +18,7 @@ namespace artillery::replication {
 struct asker {
   std::uint64_t stream = 0;
   std::uint64_t request = 0;
+  std::size_t puts = 0;  ///< of a series: the number of its puts up to the record that is awaited
 
   friend bool operator==(const asker&, const asker&) noexcept = default;
 };
@@ -39,7 +40,7 @@ public:
   [[nodiscard]] version last() const noexcept {
     return entries_.empty() ? committed() : entries_.back().record.version();
   }
-  [[nodiscard]] std::uint64_t last_seq() const noexcept { return last().seq; }
+  [[nodiscard]] std::uint64_t last_seq() const noexcept { return committed().seq + entries_.size(); }
   /// Version of the newest committed record.
   [[nodiscard]] version committed() const noexcept { return recent_.last(); }
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }

@@ -1,6 +1,7 @@
 #include "replication/chain/pipeline.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "replication/deadline.hpp"
 #include "replication/model/appends.hpp"
@@ -16,6 +17,12 @@ std::size_t largest_value(const record& of) noexcept {
   return most;
 }
 
+/// Whether the uncommitted records are so few that they hold back no further ones.
+bool has_ample_room(const ledger& data, const replica_config& config) noexcept {
+  constexpr std::size_t weight_max = std::size_t{64} << 10U;
+  return data.log().weight() <= std::min({weight_max, config.link_bytes_max / 4, config.window_bytes_max / 4});
+}
+
 }  // namespace
 
 void pipeline::begin_epoch(const ledger& data, time_point now) noexcept {
@@ -23,6 +30,8 @@ void pipeline::begin_epoch(const ledger& data, time_point now) noexcept {
   sent_weight_ = 0;
   sent_durable_ = 0;
   answered_ = 0;
+  answerable_ = 0;
+  last_commit_ = 0;
   fenced_ = false;
   progress_at_ = now;
 }
@@ -51,7 +60,11 @@ void pipeline::resume(const welcome& peer, const ledger& data, const replica_ste
     sent_weight_ += data.log().at(seq).record.weight();
 }
 
-void pipeline::send_records(const ledger& data, const link_table& links, const replica_step& step) {
+void pipeline::send_records(bool awaits_commits, const ledger& data, const link_table& links,
+                            const replica_step& step) {
+  if (sent_ >= data.log().last_seq()) return;
+  const bool may_wait = !awaits_commits && !is_awaited_above_ && !step.place.waits_for_disks() &&
+                        step.config.ack_delay_max > duration{0} && has_ample_room(data, step.config);
   while (links.successor().can_send() && sent_ < data.log().last_seq() && sent_weight_ < step.config.link_bytes_max) {
     append_encoder records{step.scratch, step.place.epoch(), sent_ + 1, links.successor_speaks()};
     while (sent_ < data.log().last_seq() && records.count() < records_at_once()) {
@@ -62,10 +75,11 @@ void pipeline::send_records(const ledger& data, const link_table& links, const r
       sent_weight_ += next.weight();
       ++sent_;
     }
-    records.finish();
+    records.finish(may_wait ? flag_ack_may_wait : 0);
     ++step.counters.append_frames;
     step.send_encoded(links.successor().number());
   }
+  if (sent_ == data.log().last_seq()) is_awaited_above_ = false;
 }
 
 void pipeline::send_durable(std::uint64_t durable, const link_table& links, const replica_step& step) {
@@ -83,10 +97,14 @@ void pipeline::accepted(std::uint64_t stream, const hello& peer, std::uint64_t c
   sent_opened_ = false;
 }
 
-void pipeline::acknowledge(std::uint64_t commit, link_table& links, const replica_step& step) {
-  if (step.place.is_tail()) send_commit_to_head(commit, links, step);
-  const bool has_news = acked_ < commit || (step.place.is_managed() && sent_opened_ != step.place.tail_opened());
-  if (links.predecessor() == 0 || !has_news) return;
+void pipeline::acknowledge(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step) {
+  if (step.place.is_tail()) tell_writers(commit, are_answered, links, step);
+  const bool has_opened = step.place.is_managed() && sent_opened_ != step.place.tail_opened();
+  if (links.predecessor() == 0 || (acked_ >= commit && !has_opened)) return;
+  if (step.place.is_tail()) {
+    const bool is_awaited = std::exchange(is_awaited_above_, false) || has_opened || answerable_ < commit;
+    if (pacing_.waits(is_awaited, step.now)) return;
+  }
   ++step.counters.acks;
   acked_ = commit;
   sent_opened_ = step.place.tail_opened();
@@ -112,6 +130,7 @@ void pipeline::hash(detail::state_hash& into, time_point now, const ledger& data
   into.add(sent_).add(acked_).add(sent_opened_).add(stopped_).add(fenced_);
   if (!data.log().empty()) into.add(progress_at_, now);
   if (scope.disks) into.add(sent_durable_);
+  pacing_.hash(into, now);
 }
 
 /// A peer of an older release ends the stream when it receives a value above its own limit. The first record that it
@@ -132,16 +151,26 @@ std::size_t pipeline::records_at_once() const noexcept {
   return refusal_.times > 0 ? 1 : append_records_max;
 }
 
+void pipeline::tell_writers(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step) {
+  if (last_commit_ < commit) pacing_.note_commits(step.now);
+  // With disks, the head gathers writes by the number of those that wait. So it is always told.
+  const bool are_all_answered = are_answered && std::max(answerable_, acked_) >= last_commit_;
+  if (are_all_answered && !step.place.waits_for_disks()) answerable_ = commit;
+  if (answerable_ < commit && send_commit_to_head(commit, links, step)) answerable_ = commit;
+  last_commit_ = commit;
+}
+
 /// The tail tells the head directly what it has committed, since clients wait for the answers of the head. An
-/// acknowledgement takes a step for each replica between them.
-void pipeline::send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const {
-  if (step.place.position() < 2) return;
+/// acknowledgement takes a step for each replica between them. Returns whether the head has been told.
+bool pipeline::send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const {
+  if (step.place.position() < 2) return false;
   accepted_link* const head = links.find(head_);
-  if (head == nullptr || head->told >= commit || head->version < stream_version_with_told_head) return;
-  if (!same_replica(head->from, step.place.head().id)) return;
+  if (head == nullptr || head->told >= commit || head->version < stream_version_with_told_head) return false;
+  if (!same_replica(head->from, step.place.head().id)) return false;
   head->told = commit;
   encode_committed(step.scratch, step.place.epoch(), commit);
   step.send_encoded(head_);
+  return true;
 }
 
 std::optional<time_point> pipeline::stops_at(const ledger& data, const link_table& links, const placement& place,

@@ -5,9 +5,11 @@
 #include <optional>
 
 #include "base/state_hash.hpp"
+#include "replication/chain/ack_pacing.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
 #include "replication/chain/placement.hpp"
+#include "replication/deadline.hpp"
 #include "replication/replica_step.hpp"
 #include "replication/wire/peer_settings.hpp"
 
@@ -16,6 +18,8 @@ namespace artillery::replication {
 /// Sends records down the chain and watermarks up (R4, R5), and notices when that flow stops.
 class pipeline {
 public:
+  explicit pipeline(const replica_config& config) noexcept : pacing_{config.ack_delay_max} {}
+
   void begin_epoch(const ledger& data, time_point now) noexcept;
 
   // --- down the chain ---
@@ -26,7 +30,10 @@ public:
   void resume(const welcome& peer, const ledger& data, const replica_step& step);
   /// Whether the successor will never take the next record.
   [[nodiscard]] bool is_refused() const noexcept { return refusal_.times >= refusal::times_max; }
-  void send_records(const ledger& data, const link_table& links, const replica_step& step);
+  /// Records have arrived from the predecessor, with these flags of their frame.
+  void note_records(std::uint8_t flags) noexcept { is_awaited_above_ |= (flags & flag_ack_may_wait) == 0; }
+  /// `awaits_commits`: somebody at this replica waits for commits, besides the writers.
+  void send_records(bool awaits_commits, const ledger& data, const link_table& links, const replica_step& step);
   void send_durable(std::uint64_t durable, const link_table& links, const replica_step& step);
   /// Newest record sent to the successor.
   [[nodiscard]] std::uint64_t sent() const noexcept { return sent_; }
@@ -42,7 +49,11 @@ public:
 
   /// A peer's stream was accepted, with a welcome that tells it `commit`.
   void accepted(std::uint64_t stream, const hello& peer, std::uint64_t commit, const placement& place) noexcept;
-  void acknowledge(std::uint64_t commit, link_table& links, const replica_step& step);
+  /// `are_answered`: this tail has itself answered the writes of all commits since the last call.
+  void acknowledge(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step);
+  /// Another replica has asked this tail for its watermark.
+  void note_query(time_point now) noexcept { pacing_.note_query(now); }
+  void expire(time_point now) noexcept { pacing_.expire(now); }
 
   // --- progress ---
 
@@ -52,14 +63,16 @@ public:
   [[nodiscard]] bool is_stopped() const noexcept { return stopped_; }
   [[nodiscard]] std::optional<time_point> next_deadline(const ledger& data, const link_table& links,
                                                         const placement& place, const replica_config& config) const {
-    return place.is_replica() && !stopped_ ? stops_at(data, links, place, config) : std::nullopt;
+    return earlier_of(place.is_replica() && !stopped_ ? stops_at(data, links, place, config) : std::nullopt,
+                      pacing_.next_deadline());
   }
   void hash(detail::state_hash& into, time_point now, const ledger& data, hash_scope scope) const;
 
 private:
   void note_refusal(const welcome& peer, const ledger& data, const replica_step& step);
   [[nodiscard]] std::size_t records_at_once() const noexcept;
-  void send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const;
+  void tell_writers(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step);
+  [[nodiscard]] bool send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const;
   [[nodiscard]] std::optional<time_point> stops_at(const ledger& data, const link_table& links, const placement& place,
                                                    const replica_config& config) const;
 
@@ -73,6 +86,12 @@ private:
   std::uint64_t acked_ = 0;   // watermark last sent to the predecessor
   bool sent_opened_ = false;  // `tail_opened` of the last acknowledgement
   std::uint64_t head_ = 0;    // at the tail: the stream on which the head asks for watermarks
+
+  // These only choose the moment of an acknowledgement, and whether the head is told before it.
+  bool is_awaited_above_ = false;  // the commit of a record that is not passed on or acknowledged yet
+  std::uint64_t answerable_ = 0;   // at the tail: the writers up to here need no acknowledgement for their answers
+  std::uint64_t last_commit_ = 0;  // likewise: at the last flush
+  ack_pacing pacing_;
 
   time_point progress_at_{};  // when the watermark last rose
   bool stopped_ = false;

@@ -43,10 +43,17 @@ public:
   struct lookup {
     finding what = finding::fresh;
     answered found;
+
+    [[nodiscard]] bool is_repetition() const noexcept { return what == finding::known || what == finding::settled; }
   };
   /// `lowest` is the lowest number that the client still waits for, as the request reports it. Results below it are
   /// dropped with the request's record, so they need no room.
   [[nodiscard]] lookup find(std::uint64_t session, std::uint64_t number, std::uint64_t lowest) const;
+  /// Whether a later request has reported that the client no longer waits for this one.
+  [[nodiscard]] bool is_settled(std::uint64_t session, std::uint64_t number) const noexcept {
+    const session_row* const found = table_.find(session);
+    return found != nullptr && number < found->lowest;
+  }
 
   /// Updates the table. Every replica calls this with every record, in order.
   void apply(const record& next);

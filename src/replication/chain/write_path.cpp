@@ -14,6 +14,7 @@
 #include "replication/model/evaluation.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
+#include "replication/wire/put_series.hpp"
 #include "replication/wire/record_limits.hpp"
 
 namespace artillery::replication {
@@ -47,16 +48,15 @@ void refuse_write(const asker& who, reply_status status, const write_step& step)
   step.send(who.stream, write_reply{.request = who.request, .status = status, .result = {}, .session = 0});
 }
 
-void refuse_busy(const asker& who, const write_step& step) {
-  ++step.counters.refused_busy;
-  refuse_write(who, reply_status::busy, step);
-}
-
 /// Returns true if a peer that sends writes understands the status `unsettled`. Older releases do not, and write only
 /// to the head.
 bool knows_forwarding(std::uint64_t stream, const write_step& step) noexcept {
   if (step.links.is_successor(stream, step.place)) return true;
   return step.links.is_client(stream) && step.links.find(stream)->version >= stream_version_with_forwarding;
+}
+
+bytes outcome_of_series(std::size_t puts) {
+  return encode_outcome({.numbers = {static_cast<std::int64_t>(puts)}});
 }
 
 bool has_damaged_value(const write_request& request) {
@@ -97,33 +97,14 @@ std::uint64_t draw_session(const write_step& step) {
 /// R10: returns whether the request is new. Otherwise it gets the result of its first attempt, now or at the commit.
 bool is_first_attempt(const asker& who, const write_request& request, const write_step& step) {
   const sessions::lookup earlier = step.data.sessions().find(request.session, request.number, request.lowest);
-  // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.
-  const auto release = [&](const asker& each) {
-    if (step.links.is_successor(each.stream, step.place)) refuse_write(each, reply_status::unsettled, step);
-  };
-  switch (earlier.what) {
-    case sessions::finding::unknown_session: refuse_write(who, reply_status::unknown_session, step); break;
-    case sessions::finding::settled:
-      ++step.counters.duplicate_writes;
-      release(who);
-      break;
-    case sessions::finding::no_room: refuse_write(who, reply_status::busy, step); break;
-    case sessions::finding::known:
-      if (mutant(mutation::dedup_off)) return true;
-      if (mutant(mutation::dedup_committed_only) && earlier.found.seq > step.data.commit()) return true;
-      if (mutant(mutation::plan_applied_again) && request.what == write_request::kind::plan) return true;
-      ++step.counters.duplicate_writes;
-      if (earlier.found.seq <= step.data.commit() || request.is_acked_by_head) {
-        write_path::answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome},
-                           step);
-        break;
-      }
-      if (const auto& waiting = step.data.log().at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
-        release(waiting.front());  // it is replaced
-      step.data.attach(earlier.found.seq, who);
-      break;
-    case sessions::finding::fresh: return true;
+  if (earlier.what == sessions::finding::fresh) return true;
+  if (earlier.what == sessions::finding::known) {
+    if (mutant(mutation::dedup_off)) return true;
+    if (mutant(mutation::dedup_committed_only) && earlier.found.seq > step.data.commit()) return true;
+    if (mutant(mutation::plan_applied_again) && request.what == write_request::kind::plan) return true;
   }
+  if (earlier.is_repetition()) ++step.counters.duplicate_writes;
+  write_path::answer_from_session(who, earlier, request.is_acked_by_head, step);
   return false;
 }
 
@@ -220,10 +201,11 @@ write_verdict write_path::receive(const asker& who, std::uint64_t epoch, write_r
   if (request.what == write_request::kind::open_session || request.what == write_request::kind::close_session)
     return write_verdict::session;
   if (has_damaged_value(request)) return write_verdict::damaged;
+  if (request.what == write_request::kind::plan && puts_of_series(request.value) != 0) return write_verdict::series;
   return is_first_attempt(who, request, step) ? write_verdict::fresh : write_verdict::handled;
 }
 
-bool write_path::evaluate(const asker& who, write_request& request, record& next, const write_step& step) {
+reply_status write_path::evaluate(write_request& request, record& next, const write_step& step) {
   next.seq = step.data.log().last_seq() + 1;
   next.epoch = step.place.epoch();
   next.session = request.session;
@@ -235,11 +217,7 @@ bool write_path::evaluate(const asker& who, write_request& request, record& next
     status = is_plan ? record_plan(request, next, step) : record_object(request, next, step);
   if (status == reply_status::ok && step.limits.space.room < space_report::plenty)
     status = space_policy::admit(next, step.data.log().weight(), step.limits, step.durable, step);
-  if (status != reply_status::ok) {
-    status == reply_status::busy ? refuse_busy(who, step) : refuse_write(who, status, step);
-    return false;
-  }
-  return true;
+  return status;
 }
 
 std::optional<record> write_path::evaluate_session(const asker& who, const write_request& request,
@@ -286,7 +264,34 @@ void write_path::answer(const asker& who, const record& done, const replica_step
                                     .status = reply_status::ok,
                                     .result = done.result,
                                     .session = done.what == record::kind::open_session ? done.session : 0,
-                                    .outcome = done.outcome});
+                                    .outcome = who.puts == 0 ? done.outcome : outcome_of_series(who.puts)});
+}
+
+void write_path::refuse(const asker& who, reply_status status, const write_step& step) {
+  if (status == reply_status::busy) ++step.counters.refused_busy;
+  refuse_write(who, status, step);
+}
+
+void write_path::answer_from_session(const asker& who, const sessions::lookup& earlier, bool is_acked_by_head,
+                                     const write_step& step) {
+  // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.
+  const auto release = [&](const asker& each) {
+    if (step.links.is_successor(each.stream, step.place)) refuse_write(each, reply_status::unsettled, step);
+  };
+  if (earlier.what == sessions::finding::unknown_session) return refuse_write(who, reply_status::unknown_session, step);
+  if (earlier.what == sessions::finding::no_room) return refuse_write(who, reply_status::busy, step);
+  if (earlier.what == sessions::finding::settled) return release(who);
+  if (earlier.found.seq <= step.data.commit() || is_acked_by_head)
+    return answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome}, step);
+  if (const auto& waiting = step.data.log().at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
+    release(waiting.front());  // it is replaced
+  step.data.attach(earlier.found.seq, who);
+}
+
+bool write_path::is_settled(const asker& who, const record& done, const ledger& data,
+                            const link_table& links) noexcept {
+  return done.is_only_open_write() && data.sessions().is_settled(done.session, done.number) &&
+         links.is_client(who.stream);
 }
 
 void write_path::answer_early(std::uint64_t watermark, ledger& data, const replica_step& step) {
@@ -298,10 +303,10 @@ void write_path::answer_early(std::uint64_t watermark, ledger& data, const repli
   }
 }
 
-void write_path::store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& step) {
-  if (why.why() == store_failure::kind::full) return refuse_write(who, reply_status::full, step);
+reply_status write_path::store_failed(const bytes& key, const store_failure& why, const write_step& step) {
+  if (why.why() == store_failure::kind::full) return reply_status::full;
   if (why.why() != store_failure::kind::copying) step.data.trouble().refused(key, step.now);
-  refuse_busy(who, step);
+  return reply_status::busy;
 }
 
 void write_path::give_up_waiting(const write_step& step) {
@@ -345,7 +350,7 @@ write_verdict write_path::forward(const asker& who, write_request& request, cons
   if (has_damaged_value(request)) return write_verdict::damaged;
   const std::size_t weight = forwarding_overhead + request.key.size() + request.value.size();
   if (!forwarded_.has_room(weight, step.config.link_bytes_max)) {
-    refuse_busy(who, step);
+    refuse(who, reply_status::busy, step);
     return write_verdict::handled;
   }
   if (above->version < stream_version_with_plans) request.is_acked_by_head = false;

@@ -28,6 +28,7 @@ enum class write_verdict : std::uint8_t {
   handled,  ///< it was answered or forwarded, or waits for an earlier attempt
   damaged,  ///< its checksum is wrong, so its stream must end
   session,  ///< it opens or closes a session: see `evaluate_session`
+  series,   ///< it has several puts: see `series_write`
   fresh     ///< it needs a record: see `evaluate`
 };
 
@@ -45,9 +46,9 @@ public:
 
   // --- records ---
 
-  /// Fills the empty record `next`, and may move key and value into it. Returns false if the write was refused instead.
+  /// Fills the empty record `next`, and may move key and value into it. Returns `ok`, or why the write must be refused.
   /// Throws `store_failure`.
-  [[nodiscard]] static bool evaluate(const asker& who, write_request& request, record& next, const write_step& step);
+  [[nodiscard]] static reply_status evaluate(write_request& request, record& next, const write_step& step);
   /// Returns the record that opens or closes a session, unless the request was refused.
   [[nodiscard]] static std::optional<record> evaluate_session(const asker& who, const write_request& request,
                                                               const write_step& step);
@@ -60,12 +61,20 @@ public:
   // --- answers ---
 
   static void answer(const asker& who, const record& done, const replica_step& step);
+  static void refuse(const asker& who, reply_status status, const write_step& step);
+  /// R10: answers a request that is not fresh, now or at the commit of its record.
+  static void answer_from_session(const asker& who, const sessions::lookup& earlier, bool is_acked_by_head,
+                                  const write_step& step);
+  /// Whether the client has shown that it no longer waits for this record, since the tail has answered it.
+  [[nodiscard]] static bool is_settled(const asker& who, const record& done, const ledger& data,
+                                       const link_table& links) noexcept;
   /// The tail has told the head its watermark. The records stay until the acknowledgement arrives from the successor:
   /// the log limits what the other replicas hold. Callers in this process wait for that, too. They would read at once,
   /// and the object is still dirty.
   static void answer_early(std::uint64_t watermark, ledger& data, const replica_step& step);
-  /// The answer `busy` does not end the write, since an earlier attempt may still be in flight and may succeed.
-  static void store_failed(const asker& who, const bytes& key, const store_failure& why, const write_step& step);
+  /// Returns the answer to a write that the store has not taken. `busy` does not end the write, since an earlier
+  /// attempt may still be in flight and may succeed.
+  [[nodiscard]] static reply_status store_failed(const bytes& key, const store_failure& why, const write_step& step);
   /// This node is no replica any more. Clients that wait for a record here ask elsewhere. It may still be committed.
   static void give_up_waiting(const write_step& step);
   /// Passes the predecessor's reply to a forwarded write on.

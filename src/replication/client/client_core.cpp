@@ -9,6 +9,7 @@
 #include "base/state_hash.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
+#include "replication/wire/put_series.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -26,6 +27,11 @@ std::optional<time_point> answer_due_at(const client_request& read, const peer_t
   const bool has_turn = from != peers.end() && from->stream.reads_answered < read.place;
   if (!has_turn || from->stream.part_came_at == time_point::min()) return std::nullopt;
   return from->stream.part_came_at + timeout;
+}
+
+bool is_whole_series(const client_request& op, const write_reply& reply) {
+  const auto outcome = decode_outcome(reply.outcome);
+  return outcome && outcome->numbers == std::vector{static_cast<std::int64_t>(op.puts)};
 }
 
 }  // namespace
@@ -127,6 +133,7 @@ void client_core::execute(request_id request, bytes plan, acknowledgement ack, s
   op.is_encoded = true;
   op.ack = ack;
   op.is_of_log = is_log_append(plan);
+  op.puts = puts_of_series(plan);
   op.checksum = detail::crc32c(plan);
   op.what.value = std::move(plan);
   op.deadline = deadline;
@@ -372,9 +379,10 @@ void client_core::pump_writes(time_point now, client_effects& out) {
   const std::size_t bytes_max = config_.write_bytes_in_flight_max;
   while (client_request* const op = requests_.take_unsent(bytes_max)) send_write(*op, now, out);
   if (requests_.has_unsent() || !session_.is_open()) return;
-  while (requests_.has_queued_writes() && can_write() && session_.window() < writes_at_once()) {
+  while (requests_.has_queued_writes() && can_write()) {
     client_request* const op = requests_.first_write();
     if (op == nullptr) continue;
+    if (!session_.has_room(*op, writes_at_once())) return;
     if (!op->suits(writer()->stream.version)) {
       refuse_unsupported(*op, writer()->node, out);
       continue;
@@ -455,7 +463,19 @@ void client_core::send_write(client_request& op, time_point now, client_effects&
                         .value = op.what.value,
                         .checksum = op.checksum,
                         .is_acked_by_head = knows_plans && op.ack == acknowledgement::head};
+  if (request.number == request.lowest && op.puts == 0 && !request.is_acked_by_head) listen_at_tail(out);
   peers_.send(*to, request, out);
+}
+
+/// The tail can answer a single write sooner than the head.
+void client_core::listen_at_tail(client_effects& out) {
+  if (peers_.replicas().size() < 2) return;
+  client_peer& tail = peers_.replicas().back();
+  if (tail.stream.listens_for == session_.id() || !tail.link.can_send() ||
+      tail.stream.version < stream_version_with_tail_answers)
+    return;
+  tail.stream.listens_for = session_.id();
+  peers_.send(tail, listen_request{session_.id()}, out);
 }
 
 void client_core::sent(client_request& op, const client_peer& to, time_point now) {
@@ -524,6 +544,7 @@ void client_core::end_poll(const client_request& poll, client_effects& out) {
 void client_core::write_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out) {
   const auto reply = decode_write_reply(frame);
   if (!reply) return malformed(from, now, out);
+  if (reply->number != 0) return tail_answered(*reply, now, out);
   if (reply->request == session_request) {
     if (from.link.number() != session_.stream()) return;
     if (reply->status == reply_status::stale_epoch || reply->status == reply_status::not_head)
@@ -538,17 +559,33 @@ void client_core::write_answered(client_peer& from, const bytes& frame, time_poi
   client_request* op = requests_.find(reply->request);
   if (op == nullptr || op->is_read) return;
   if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
+  if (op->puts == 0 || !op->has_stray || is_whole_series(*op, *reply)) return written(*op, *reply, now, out);
+  // Another attempt may still add puts. Only a repetition under the same numbers can tell.
+  if (op->state == request_phase::sent) requests_.retry_later(*op, now, random_);
+}
+
+void client_core::tail_answered(const write_reply& reply, time_point now, client_effects& out) {
+  const auto request = session_.first_request(reply.session, reply.number);
+  client_request* const op = request ? requests_.find(*request) : nullptr;
+  if (op == nullptr || op->puts != 0 || reply.status != reply_status::ok) return;
+  if (op->is_encoded && reply.outcome.empty()) return;  // an older release has dropped it, but the head has it
+  session_.on_write_answered();
+  written(*op, reply, now, out);
+}
+
+void client_core::written(client_request& op, const write_reply& reply, time_point now, client_effects& out) {
   ++counters_.writes;
   peers_.trust_view();
   session_.reset_pause();
-  const bool is_plan = op->is_encoded;
-  finish(reply->request);
+  const request_id request = op.key;
+  const bool is_plan = op.is_encoded;
+  finish(request);
   if (!is_plan) {
-    out.answer(reply->request, {}, reply->result);
-  } else if (reply->outcome.empty()) {  // a replica of an older release has dropped it
-    out.answer(reply->request, errc::outcome_unknown, write_result{});
+    out.answer(request, {}, reply.result);
+  } else if (reply.outcome.empty()) {  // a replica of an older release has dropped it
+    out.answer(request, errc::outcome_unknown, write_result{});
   } else {
-    out.answer_plan(reply->request, reply->result, reply->outcome);
+    out.answer_plan(request, reply.result, reply.outcome);
   }
   pump(now, out);
 }
@@ -557,9 +594,10 @@ void client_core::refused(client_request& op, reply_status status, const client_
                           client_effects& out) {
   switch (status) {
     case reply_status::invalid:
-      // Release 054ca21f cannot decode a transaction of more than 256 operations, nor an append to the log.
+      // Release 054ca21f cannot decode a transaction of more than 256 operations, an append to the log, or a series.
       if (!op.is_read && op.is_encoded && !op.has_stray &&
-          (op.is_of_log || from.stream.version < stream_version_with_large_records)) {
+          (op.is_of_log || (op.puts != 0 && &from != peers_.head()) ||
+           from.stream.version < stream_version_with_large_records)) {
         refuse_unsupported(op, peers_.has_view() ? view().replicas.front().id.node : from.node, out);
         return pump(now, out);
       }

@@ -71,8 +71,9 @@ public:
             const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
   void write(request_id request, const replication::write& what, std::optional<time_point> deadline, time_point now,
              client_effects& out, acknowledgement ack = acknowledgement::all);
-  /// Like `read` and `write`, for a query and for a plan from `encode_plan`. Both end with `unsupported_version` if
-  /// only replicas of an older release could answer. A `log_append` gets that as its outcome, which names the replica.
+  /// Like `read` and `write`, for a query and for a plan from `encode_plan` or `encode_series`. Both end with
+  /// `unsupported_version` if only replicas of an older release could answer. A `log_append` gets that as its outcome,
+  /// which names the replica.
   void query(request_id request, const replication::query& asked, const consistency& level, const routing& where,
              const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
   void execute(request_id request, bytes plan, acknowledgement ack, std::optional<time_point> deadline, time_point now,
@@ -134,6 +135,7 @@ private:
   void open_session(client_effects& out);
   void send_read(client_request& op, time_point now, client_effects& out);
   void send_write(client_request& op, time_point now, client_effects& out);
+  void listen_at_tail(client_effects& out);
   void sent(client_request& op, const client_peer& to, time_point now);
 
   void read_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out);
@@ -141,6 +143,8 @@ private:
   void poll_answered(client_request& poll, query_result&& result, client_effects& out);
   void end_poll(const client_request& poll, client_effects& out);
   void write_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out);
+  void tail_answered(const write_reply& reply, time_point now, client_effects& out);
+  void written(client_request& op, const write_reply& reply, time_point now, client_effects& out);
   void refused(client_request& op, reply_status status, const client_peer& from, time_point now, client_effects& out);
   void only_head_knows(client_request& op, time_point now, client_effects& out);
   void session_gone(client_request& op, time_point now, client_effects& out);

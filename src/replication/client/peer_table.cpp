@@ -146,6 +146,7 @@ void peer_table::hash(detail::state_hash& into, time_point now) const {
   for (const client_peer& each : peers_) {
     into.add(each.node).add(each.greeted.node).add(each.greeted.incarnation);
     each.link.hash(into, now);
+    if (each.stream.listens_for != 0) into.add(each.stream.listens_for);
   }
 }
 

@@ -24,6 +24,7 @@ struct client_peer {
     peer_settings settings;
     std::uint64_t reads_asked = 0;
     std::uint64_t reads_answered = 0;
+    std::uint64_t listens_for = 0;  // the session whose writes this replica may answer as the tail
     bool has_polled = false;
     bool is_of_other_cluster = false;
     time_point part_came_at = time_point::min();  // when part of a long frame last arrived

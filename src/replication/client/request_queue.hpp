@@ -49,6 +49,7 @@ struct client_request {
   std::uint32_t checksum = 0;    // of its value
   std::uint64_t session = 0;     // for writes that were sent
   std::uint64_t number = 0;      // likewise; 0: never sent
+  std::size_t puts = 0;          // of a series: it takes this many numbers, from `number` on
   std::uint32_t attempts = 0;
   std::uint64_t stream = 0;  // of the last attempt
   std::uint64_t place = 0;   // for reads: its number among the reads sent over that stream
@@ -59,8 +60,10 @@ struct client_request {
   time_point act_at = time_point::max();
   detail::backoff rest;
 
+  [[nodiscard]] std::size_t numbers() const noexcept { return std::max<std::size_t>(puts, 1); }
   /// Whether a replica that speaks this version can decode the request.
   [[nodiscard]] bool suits(std::uint8_t speaks) const noexcept {
+    if (puts != 0) return speaks >= stream_version_with_series;
     return !is_encoded || speaks >= (is_of_log ? stream_version_with_log : stream_version_with_plans);
   }
 };

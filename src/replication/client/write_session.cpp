@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <utility>
 
 namespace artillery::replication {
 namespace {
@@ -37,7 +38,7 @@ bool write_session::on_reply(const write_reply& reply, time_point now, detail::r
   id_ = reply.session;
   next_number_ = 1;
   lowest_ = 1;
-  settled_.clear();
+  open_.clear();
   return true;
 }
 
@@ -54,17 +55,21 @@ void write_session::end(time_point reopen_at) noexcept {
 
 void write_session::assign(client_request& op) {
   op.session = id_;
-  op.number = next_number_++;
-  settled_.push_back(false);
+  op.number = std::exchange(next_number_, next_number_ + op.numbers());
+  open_.push_back({op.number, op.key});
 }
 
 void write_session::settle(const client_request& op) {
   if (op.session != id_ || op.number < lowest_) return;
-  settled_[static_cast<std::size_t>(op.number - lowest_)] = true;
-  while (!settled_.empty() && settled_.front()) {
-    settled_.pop_front();
-    ++lowest_;
-  }
+  const auto found =
+      op.number == lowest_ ? open_.begin() : std::ranges::lower_bound(open_, op.number, {}, &numbered::number);
+  found->request.reset();
+  while (!open_.empty() && !open_.front().request) open_.pop_front();
+  lowest_ = open_.empty() ? next_number_ : open_.front().number;
+}
+
+std::optional<request_id> write_session::first_request(std::uint64_t session, std::uint64_t number) const noexcept {
+  return session == id_ && number == lowest_ && !open_.empty() ? open_.front().request : std::nullopt;
 }
 
 void write_session::postpone_check(time_point now) noexcept {
@@ -84,9 +89,9 @@ std::optional<time_point> write_session::next_deadline(const request_queue& requ
 
 void write_session::hash(detail::state_hash& into, time_point now) const {
   into.add(state_).add(id_).add(opens_at_, now).add(pause_.failures());
-  into.add(next_number_).add(lowest_).add(settled_.size());
+  into.add(next_number_).add(lowest_).add(open_.size());
   if (unanswered_since_) into.add(checks_at_, now);
-  for (const bool settled : settled_) into.add(settled);
+  for (const numbered& each : open_) into.add(!each.request);
 }
 
 }  // namespace artillery::replication

@@ -42,7 +42,7 @@ public:
   void end(time_point reopen_at) noexcept;
   void close() noexcept { state_ = state::none; }
 
-  /// Gives a write the next number.
+  /// Gives a write the next number, or a series the next numbers.
   void assign(client_request& op);
   /// Notes that the write will not be sent again, so the head may drop its result.
   void settle(const client_request& op);
@@ -50,8 +50,12 @@ public:
   [[nodiscard]] std::uint64_t lowest(const client_request& op) const noexcept {
     return op.session == id_ ? lowest_ : op.number;
   }
-  /// Number of results that the head must keep.
-  [[nodiscard]] std::uint64_t window() const noexcept { return next_number_ - lowest_; }
+  /// Returns the oldest write that is not settled, if it has this session and number.
+  [[nodiscard]] std::optional<request_id> first_request(std::uint64_t session, std::uint64_t number) const noexcept;
+  /// Whether this write may begin, if the head keeps so many results. It takes only a part of a longer series.
+  [[nodiscard]] bool has_room(const client_request& op, std::uint64_t results_max) const noexcept {
+    return open_.empty() || next_number_ - lowest_ + op.numbers() <= results_max;
+  }
 
   /// Start of the first write that was given up since the last answer.
   [[nodiscard]] std::optional<time_point> unanswered_since() const noexcept { return unanswered_since_; }
@@ -71,6 +75,10 @@ public:
 
 private:
   enum class state : std::uint8_t { none, opening, open };
+  struct numbered {
+    std::uint64_t number = 0;
+    std::optional<request_id> request;  // nothing: it is settled
+  };
 
   state state_ = state::none;
   std::uint64_t id_ = 0;
@@ -78,8 +86,8 @@ private:
   time_point opens_at_ = time_point::min();  // the earliest time to open one
   detail::backoff pause_;
   std::uint64_t next_number_ = 1;
-  std::uint64_t lowest_ = 1;  // lowest number that is not settled
-  std::deque<bool> settled_;  // for the numbers from `lowest_` on
+  std::uint64_t lowest_ = 1;   // lowest number that is not settled
+  std::deque<numbered> open_;  // the writes from `lowest_` on
   std::optional<time_point> unanswered_since_;
   time_point checks_at_{};
 };

@@ -14,12 +14,15 @@ constexpr std::uint8_t after_seen = 8;
 constexpr std::uint8_t flag_applied = 1;
 constexpr std::uint8_t flag_session = 2;
 constexpr std::uint8_t flag_outcome = 4;
+constexpr std::uint8_t flag_number = 8;
 constexpr std::uint8_t acked_by_head = 0x80;
 
 }  // namespace
 
 void encode(frame& out, std::uint64_t epoch, const read_request& message) {
-  writer header = begin(out, message.is_query ? frame_kind::query : frame_kind::read, epoch);
+  constexpr std::size_t size_max = 1 + 6 * varint_size_max;
+  detail::direct_writer header = begin_directly(out, message.is_query ? frame_kind::query : frame_kind::read, epoch,
+                                                size_max + message.key.size());
   const version& committed = message.after.committed();
   const version& seen = message.after.seen();
   const unsigned after = (committed.is_none() ? 0U : after_committed) | (seen.is_none() ? 0U : after_seen);
@@ -32,7 +35,7 @@ void encode(frame& out, std::uint64_t epoch, const read_request& message) {
   } else if (message.level.what() == consistency::kind::bounded_records) {
     header.put_varint(message.level.records());
   }
-  header.put_raw(message.key);
+  header.put_raw(message.key).finish();
 }
 
 std::optional<read_request> decode_read_request(bytes_view in) noexcept {
@@ -171,14 +174,15 @@ std::optional<write_request> decode_write_request(const bytes& in) {
 }
 
 void encode(frame& out, std::uint64_t epoch, const write_reply& message) {
-  constexpr std::size_t size_max = 2 + 3 * varint_size_max + sizeof(std::uint64_t);
+  constexpr std::size_t size_max = 2 + 4 * varint_size_max + sizeof(std::uint64_t);
   detail::direct_writer header = begin_directly(out, frame_kind::write_reply, epoch, size_max + message.outcome.size());
   header.put_varint(message.request).put(static_cast<std::uint8_t>(message.status));
   const unsigned flags = (message.result.applied ? flag_applied : 0U) | (message.session != 0 ? flag_session : 0U) |
-                         (message.outcome.empty() ? 0U : flag_outcome);
+                         (message.outcome.empty() ? 0U : flag_outcome) | (message.number != 0 ? flag_number : 0U);
   header.put(static_cast<std::uint8_t>(flags));
   put_version(header, message.result.version);
   if (message.session != 0) header.put_u64(message.session);
+  if (message.number != 0) header.put_varint(message.number);
   header.put_raw(message.outcome).finish();
 }
 
@@ -188,18 +192,33 @@ std::optional<write_reply> decode_write_reply(bytes_view in) {
   result.request = body.take_varint();
   result.status = take_status(body);
   const auto flags = body.take<std::uint8_t>();
-  if (flags > (flag_applied | flag_session | flag_outcome)) body.fail();
+  if (flags > (flag_applied | flag_session | flag_outcome | flag_number)) body.fail();
   result.result.applied = (flags & flag_applied) != 0;
   result.result.version = take_version(body);
   if ((flags & flag_session) != 0) {
     result.session = body.take<std::uint64_t>();
     if (result.session == 0) body.fail();
   }
+  if ((flags & flag_number) != 0) {
+    result.number = body.take_varint();
+    if (result.number == 0) body.fail();
+  }
   if ((flags & flag_outcome) != 0) {
     if (body.left() == 0 || body.left() > outcome_size_limit) return std::nullopt;
     result.outcome = bytes::copy(body.take_raw(body.left()));
   }
   if (!body.complete()) return std::nullopt;
+  return result;
+}
+
+void encode(frame& out, std::uint64_t epoch, const listen_request& message) {
+  begin(out, frame_kind::listen, epoch).put(message.session);
+}
+
+std::optional<listen_request> decode_listen(bytes_view in) noexcept {
+  reader body = body_of(in);
+  const listen_request result{body.take<std::uint64_t>()};
+  if (!body.complete() || result.session == 0) return std::nullopt;
   return result;
 }
 

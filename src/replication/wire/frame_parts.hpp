@@ -13,19 +13,17 @@ namespace artillery::replication {
 using detail::reader;
 using detail::writer;
 
-inline writer begin(frame& out, frame_kind kind, std::uint64_t epoch) {
-  out.clear();
-  writer header{out.header};
-  header.put(static_cast<std::uint8_t>(kind)).put(std::uint8_t{0}).put(std::uint16_t{0}).put(epoch);
-  return header;
-}
-
-/// Likewise, for frames that are sent often. `size_max`: of the header after what this function writes.
+/// Begins a frame that is sent often. `size_max`: of the header after what this function writes.
 inline detail::direct_writer begin_directly(frame& out, frame_kind kind, std::uint64_t epoch, std::size_t size_max) {
   out.clear();
   detail::direct_writer header{out.header, frame_header_size + size_max};
   header.put(static_cast<std::uint8_t>(kind)).put(0).put(0).put(0).put_u64(epoch);
   return header;
+}
+
+inline writer begin(frame& out, frame_kind kind, std::uint64_t epoch) {
+  begin_directly(out, kind, epoch, 0);
+  return writer{out.header};
 }
 
 inline reader body_of(bytes_view in) noexcept {

@@ -307,8 +307,8 @@ void encode_record(frame& out, std::uint64_t epoch, const record& next, std::uin
 
 append_encoder::append_encoder(frame& out, std::uint64_t epoch, std::uint64_t first_seq, std::uint8_t speaks)
     : out_{out}, epoch_{epoch}, speaks_{speaks} {
-  writer header = begin(out, frame_kind::append, epoch);
-  header.put(first_seq).put(std::uint32_t{0});
+  constexpr std::size_t size = sizeof(std::uint64_t) + sizeof(std::uint32_t);
+  begin_directly(out, frame_kind::append, epoch, size).put_u64(first_seq).put_u32(0).finish();
 }
 
 void append_encoder::add(const record& next) {
@@ -317,7 +317,8 @@ void append_encoder::add(const record& next) {
   ++count_;
 }
 
-void append_encoder::finish() {
+void append_encoder::finish(std::uint8_t flags) {
+  out_.header[1] = std::byte{flags};
   writer{out_.header}.patch_u32(frame_header_size + sizeof(std::uint64_t), count_);
 }
 

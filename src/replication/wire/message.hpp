@@ -48,9 +48,12 @@ enum class frame_kind : std::uint8_t {
   query_reply = 22,
   probe = 23,  // between members that speak version 6: like a ping, but the answer waits for the disk
   probe_reply = 24,
-  call = 25,  // between nodes that speak version 6: a request, or its answer
+  call = 25,    // between nodes that speak version 6: a request, or its answer
+  listen = 26,  // from a client to a tail that speaks version 6: the session whose writes the tail may answer
 };
-inline constexpr std::uint8_t frame_kind_max = 25;
+inline constexpr std::uint8_t frame_kind_max = 26;
+/// A flag of an append: no replica above waits for the commit of these records. Older releases ignore it.
+inline constexpr std::uint8_t flag_ack_may_wait = 1;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
@@ -79,6 +82,10 @@ inline constexpr std::uint8_t stream_version_with_large_records = 6;
 inline constexpr std::uint8_t stream_version_with_log = 6;
 /// The oldest version with frames of kind `call`.
 inline constexpr std::uint8_t stream_version_with_calls = 6;
+/// The oldest version with frames of kind `listen`, and with the tail's replies to writes.
+inline constexpr std::uint8_t stream_version_with_tail_answers = 6;
+/// The oldest version with series of puts.
+inline constexpr std::uint8_t stream_version_with_series = 6;
 
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
 enum class reply_status : std::uint8_t {
@@ -237,6 +244,12 @@ struct write_reply {
   write_result result;
   std::uint64_t session = 0;  // the session that was opened; 0: this is another reply
   bytes outcome{};            // of a plan
+  /// Set only by the tail, which does not know `request`. It names the write by `session` and this number.
+  std::uint64_t number = 0;
+};
+
+struct listen_request {
+  std::uint64_t session = 0;
 };
 
 // --- encoding: each clears `out` first ---
@@ -258,7 +271,7 @@ public:
   /// Weight of the records so far.
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::size_t count() const noexcept { return count_; }
-  void finish();
+  void finish(std::uint8_t flags = 0);
 
 private:
   frame& out_;
@@ -275,6 +288,7 @@ void encode(frame& out, std::uint64_t epoch, const read_request& message);
 void encode(frame& out, std::uint64_t epoch, const read_reply& message);
 void encode(frame& out, std::uint64_t epoch, const write_request& message);
 void encode(frame& out, std::uint64_t epoch, const write_reply& message);
+void encode(frame& out, std::uint64_t epoch, const listen_request& message);
 void encode(frame& out, std::uint64_t epoch, const call_message& message);
 void encode_durable(frame& out, std::uint64_t epoch, std::uint64_t seq);
 void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch);  // view_request, ping, pong, lapsed, probe
@@ -308,6 +322,7 @@ void encode_view_body(std::vector<std::byte>& out, const view& message);
 [[nodiscard]] std::optional<read_reply> decode_read_reply(const bytes& in);
 [[nodiscard]] std::optional<write_request> decode_write_request(const bytes& in);
 [[nodiscard]] std::optional<write_reply> decode_write_reply(bytes_view in);
+[[nodiscard]] std::optional<listen_request> decode_listen(bytes_view in) noexcept;
 [[nodiscard]] std::optional<view> decode_view(bytes_view in);
 [[nodiscard]] std::optional<view> decode_view_body(bytes_view in);
 

@@ -80,6 +80,10 @@ struct record {
   bytes outcome{};  // of a plan: see model/request.hpp. Empty for all others, and if an older release has passed it on
 
   [[nodiscard]] replication::version version() const noexcept { return {epoch, seq}; }
+  /// Whether it is a client's write, and the client waited for no earlier one when it sent it.
+  [[nodiscard]] bool is_only_open_write() const noexcept {
+    return what == kind::write && session != 0 && number == lowest;
+  }
 
   /// What the record counts in the window: its bytes, and the overhead of keeping them.
   [[nodiscard]] std::size_t weight() const noexcept {

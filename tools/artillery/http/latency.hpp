@@ -53,11 +53,14 @@ private:
 class stopwatch {
 public:
   stopwatch() noexcept = default;
-  explicit stopwatch(operation_kind kind) noexcept : kind_{kind} {
+  /// `count`: the operations that are carried out together.
+  explicit stopwatch(operation_kind kind, std::uint64_t count = 1) noexcept : kind_{kind} {
     thread_local std::array<std::uint64_t, 2> skipped{};
     const std::uint64_t stride = latency_of(kind).stride();
     std::uint64_t& since_sample = skipped[static_cast<std::size_t>(kind)];
-    if (stride == 0 || ++since_sample < stride) return;
+    if (stride == 0) return;
+    since_sample += count;
+    if (since_sample < stride) return;
     weight_ = std::exchange(since_sample, 0);
     begun_ = artillery::clock::now();
   }

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "artillery/replication/types.hpp"
 #include "redis/evaluation.hpp"
 #include "redis/request_reader.hpp"
 #include "redis/slot_set.hpp"
@@ -54,6 +55,8 @@ struct command {
 // object_commands.cpp
 void get(conversation& in, const arguments& request);
 void set(conversation& in, const arguments& request);
+/// Carries out a SET without options.
+void set_object(conversation& in, const artillery::replication::key_value& object);
 void set_if_absent(conversation& in, const arguments& request);
 void erase(conversation& in, const arguments& request);
 void exists(conversation& in, const arguments& request);

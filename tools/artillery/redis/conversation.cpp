@@ -5,12 +5,18 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "artillery/replication/slots.hpp"
 #include "redis/commands.hpp"
 #include "redis/object_calls.hpp"
 
 namespace tool::redis {
 
-void conversation::handle(const arguments& request) {
+void conversation::handle(const arguments& request, bool has_more) {
+  if ((has_more || !run_.empty()) && joins_run(request)) {
+    if (!has_more || run_.is_full()) end_input();
+    return;
+  }
+  end_input();
   size_ = std::accumulate(request.begin(), request.end(), std::size_t{0},
                           [](std::size_t sum, std::string_view each) { return sum + each.size(); });
   // A browser sends these words first. What follows could be commands that a web page has put there.
@@ -23,6 +29,42 @@ void conversation::handle(const arguments& request) {
   } catch (const command_error& why) {
     reply([&](reply_writer to) { to.error(why.what()); });
   }
+}
+
+/// Adds the request to the run, if it is a plain SET that `dispatch` would carry out.
+bool conversation::joins_run(const arguments& request) {
+  static constexpr std::string_view name = "set";
+  if (request.size() != 3 || !is_word(request[0], name) || request[2].size() > put_run::value_size_max) return false;
+  if (!forms_runs_ || has_failed_select_ || transaction_.queued || only_listens()) return false;
+  // Writes to different chains must not wait for each other.
+  using artillery::replication::slot_of_key;
+  if (service_.has_many_chains() && !run_.empty() && slot_of_key(run_.front().key) != slot_of_key(request[1]))
+    end_input();
+  record_->note_command(name);
+  run_.add(request[1], request[2]);
+  return true;
+}
+
+void conversation::end_input() {
+  if (run_.empty()) return;
+  size_ = run_.bytes();
+  if (run_.size() == 1) {
+    set_object(*this, run_.front());
+    return run_.clear();
+  }
+  const std::uint64_t number = add_task(effect::writes, {});
+  std::vector<std::size_t>& hashes = place_of(number).hashes_of_run;
+  hashes.reserve(run_.size());
+  for (const auto& each : run_.puts()) hashes.push_back(std::hash<std::string_view>{}(each.key));
+  further_puts_ += hashes.size();
+  put_run whole = run_;  // a copy, since `run_` keeps its memory
+  run_.clear();
+  start(number, [&to = service_, whole = std::move(whole)](const finish& then) mutable {
+    write_run(to, std::move(whole), [then](const std::string& replies, bool was_together) {
+      if (const auto in = then.owner()) in->forms_runs_ = was_together;
+      then([&](reply_writer out) { out.encoded(replies); });
+    });
+  });
 }
 
 void conversation::dispatch(const arguments& request) {
@@ -79,6 +121,7 @@ void conversation::refuse_request(std::string_view text) {
 }
 
 void conversation::refuse_large() {
+  end_input();
   refuse_request(
       "ERR the request is too large: a value may have as many bytes as the agent's option --value-size-max says, and a "
       "request 16 MiB more");
@@ -106,6 +149,7 @@ void conversation::lose_notifications(const std::string& cause) {
 }
 
 void conversation::refuse(const protocol_error& why) {
+  end_input();
   reply([&](reply_writer to) { to.error("ERR Protocol error: " + std::string{why.what()}); });
   end();
 }
@@ -121,30 +165,30 @@ std::uint64_t conversation::add_task(effect what, std::string_view key) {
   return first_place_ + places_.size() - 1;
 }
 
-bool conversation::may_begin(const place& next) const {
+bool conversation::may_begin(place& next) const {
   const bool holds_up_replies = ready_.empty() && &next == &places_.front();
   if (is_alone_ || (has_many_replies() && !holds_up_replies)) return false;
   switch (next.what) {
     case effect::reads: return writing_.empty() && reading_ < reading_max;
-    case effect::writes:
-      return reading_ == 0 && std::find(writing_.begin(), writing_.end(), next.key_hash) == writing_.end();
+    case effect::writes: return reading_ == 0 && !writing_.has_any(next.hashes());
     case effect::both: return reading_ == 0 && writing_.empty();
   }
   return false;
 }
 
 /// Counts the task as running, if it may begin.
-bool conversation::try_begin(const place& next) {
+bool conversation::try_begin(std::uint64_t number) {
+  place& next = place_of(number);
   if (!may_begin(next)) return false;
   if (next.what == effect::reads) ++reading_;
-  if (next.what == effect::writes) writing_.push_back(next.key_hash);
+  if (next.what == effect::writes) writing_.add(number, next.hashes());
   if (next.what == effect::both) is_alone_ = true;
   return true;
 }
 
 void conversation::begin_tasks() {
   if (std::exchange(is_beginning_, true)) return;  // a task has ended at once: the loop below goes on
-  while (!waiting_.empty() && try_begin(place_of(waiting_.front().number))) {
+  while (!waiting_.empty() && try_begin(waiting_.front().number)) {
     const task next = std::move(waiting_.front());
     waiting_.pop_front();
     next.work(finish{*this, next.number});
@@ -156,7 +200,8 @@ void conversation::ended(std::uint64_t number) {
   const place& done = place_of(number);
   held_ -= done.held;
   if (done.what == effect::reads) --reading_;
-  if (done.what == effect::writes) writing_.erase(std::find(writing_.begin(), writing_.end(), done.key_hash));
+  if (done.what == effect::writes) writing_.remove(number);
+  further_puts_ -= done.hashes_of_run.size();
   if (done.what == effect::both) is_alone_ = false;
   const bool was_first = number == first_place_;
   for (; !places_.empty() && !places_.front().text.empty(); places_.pop_front(), ++first_place_) {

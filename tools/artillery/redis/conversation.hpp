@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -13,9 +14,11 @@
 
 #include "artillery/endpoint.hpp"
 #include "redis/evaluation.hpp"
+#include "redis/put_run.hpp"
 #include "redis/reply_writer.hpp"
 #include "redis/request_reader.hpp"
 #include "redis/service.hpp"
+#include "redis/written_keys.hpp"
 
 namespace tool::redis {
 
@@ -24,8 +27,9 @@ struct command;
 /// One client's requests and their replies. It does no input or output of its own.
 ///
 /// The replies come in the order of the requests. A read sees the writes that the client sent before it, and no later
-/// ones. Consecutive reads run at the same time, and so do consecutive writes of different objects. None of
-/// this depends on the order of calls in a chain, so it also holds with many chains.
+/// ones. Consecutive reads run at the same time, and so do consecutive writes of different objects. Consecutive
+/// plain SETs that arrive together go to the chain as one request. None of this depends on the order of calls in a
+/// chain, so it also holds with many chains.
 class conversation : public std::enable_shared_from_this<conversation> {
 public:
   /// `on_reply` is called when `take_replies` has something new that no call of `handle` caused. `addresses`: see
@@ -37,7 +41,10 @@ public:
         on_reply_{std::move(on_reply)},
         local_{local} {}
 
-  void handle(const arguments& request);
+  /// `has_more`: further requests may have arrived. `end_input` must then follow the last one.
+  void handle(const arguments& request, bool has_more = false);
+  /// Starts the writes that have waited for further requests.
+  void end_input();
   /// A request above a limit came.
   void refuse_large();
   /// What the client sends does not follow the protocol. After the reply, the connection must end.
@@ -48,7 +55,7 @@ public:
 
   /// Whether the client has to read replies, or wait, before more of its requests are handled.
   [[nodiscard]] bool is_full() const noexcept {
-    return places_.size() >= unfinished_max || held_ >= held_max || has_many_replies() || is_paused_;
+    return places_.size() + further_puts_ >= unfinished_max || held_ >= held_max || has_many_replies() || is_paused_;
   }
   /// The connection must end when all replies are sent.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
@@ -127,7 +134,7 @@ public:
 
   enum class effect : std::uint8_t {
     reads,
-    writes,  ///< one object, without a read
+    writes,  ///< without a read
     both
   };
 
@@ -155,9 +162,7 @@ public:
   /// object that is written.
   template <class Work>
   void run(effect what, std::string_view key, Work work) {
-    const std::uint64_t number = add_task(what, key);
-    if (waiting_.empty() && try_begin(place_of(number))) return work(finish{*this, number});
-    waiting_.push_back({number, std::move(work)});
+    start(add_task(what, key), std::move(work));
   }
   /// Runs `work` alone, and handles no further request meanwhile. So `work` may change how requests are handled.
   template <class Work>
@@ -179,15 +184,25 @@ private:
   struct place {
     protocol spoken;
     effect what = effect::reads;
-    std::size_t key_hash = 0;  ///< if two keys have the same, their writes only wait for each other
-    std::size_t held = 0;      ///< size of the request
-    std::string text = {};     ///< empty until the reply is ready
+    std::size_t key_hash = 0;
+    std::vector<std::size_t> hashes_of_run = {};  ///< in place of `key_hash`
+    std::size_t held = 0;                         ///< size of the request
+    std::string text = {};                        ///< empty until the reply is ready
+
+    [[nodiscard]] std::span<std::size_t> hashes() noexcept {
+      return hashes_of_run.empty() ? std::span{&key_hash, 1} : std::span{hashes_of_run};
+    }
   };
   struct task {
     std::uint64_t number;  ///< of its place
     std::function<void(const finish&)> work;
   };
 
+  template <class Work>
+  void start(std::uint64_t number, Work work) {
+    if (waiting_.empty() && try_begin(number)) return work(finish{*this, number});
+    waiting_.push_back({number, std::move(work)});
+  }
   template <class Write>
   void fill(place& at, const Write& write) {
     write(reply_writer{at.text, at.spoken});
@@ -197,12 +212,13 @@ private:
     return places_[static_cast<std::size_t>(number - first_place_)];
   }
   [[nodiscard]] bool has_many_replies() const noexcept { return ready_.size() + early_ >= replies_max; }
+  [[nodiscard]] bool joins_run(const arguments& request);
   void dispatch(const arguments& request);
   [[nodiscard]] bool crosses_slots(const command& what, const arguments& request) const noexcept;
   void overrun();
   std::uint64_t add_task(effect what, std::string_view key);
-  [[nodiscard]] bool may_begin(const place& next) const;
-  [[nodiscard]] bool try_begin(const place& next);
+  [[nodiscard]] bool may_begin(place& next) const;
+  [[nodiscard]] bool try_begin(std::uint64_t number);
   void begin_tasks();
   void ended(std::uint64_t number);
 
@@ -217,7 +233,10 @@ private:
   std::uint64_t first_place_ = 0;  ///< its number
   std::size_t early_ = 0;          ///< size of the replies in `places_`
   std::deque<task> waiting_;
-  std::vector<std::size_t> writing_;  ///< hashes of keys, oldest first
+  written_keys writing_;
+  put_run run_;                   ///< has no place yet
+  std::size_t further_puts_ = 0;  ///< of the runs that wait or run
+  bool forms_runs_ = true;
   std::size_t reading_ = 0;
   std::size_t size_ = 0;   ///< of the request that is being handled
   std::size_t held_ = 0;   ///< size of the requests that wait or run

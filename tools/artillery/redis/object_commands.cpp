@@ -12,6 +12,7 @@ namespace tool::redis {
 namespace {
 
 using artillery::bytes;
+using artillery::replication::key_value;
 using artillery::replication::read_result;
 
 std::vector<bytes> keys_of(const arguments& request) {
@@ -43,10 +44,9 @@ void write_count(reply_writer to, std::uint64_t count) {
   to.number(static_cast<std::int64_t>(count));
 }
 
-/// Returns the write of a request with a key and a value. Both share one block of memory.
-artillery::replication::write put_of(const arguments& request) {
-  const std::string_view key = request[1];
-  const std::string_view value = request[2];
+/// Returns a write whose key and value share one block of memory.
+artillery::replication::write put_of(const key_value& object) {
+  const auto [key, value] = object;
   artillery::bytes_buffer both{key.size() + value.size()};
   std::memcpy(both.data(), key.data(), key.size());
   std::memcpy(both.data() + key.size(), value.data(), value.size());
@@ -55,11 +55,11 @@ artillery::replication::write put_of(const arguments& request) {
 }
 
 /// Writes with a plain write of the library, which is faster than a transaction.
-void write_object(conversation& in, const arguments& request, artillery::replication::condition when,
+void write_object(conversation& in, const key_value& object, artillery::replication::condition when,
                   void (*reply)(reply_writer, bool is_applied)) {
-  auto put = put_of(request);
+  auto put = put_of(object);
   put.when = when;
-  in.run(conversation::effect::writes, request[1],
+  in.run(conversation::effect::writes, object.key,
          [&of = in.chain(), put = std::move(put), reply](conversation::finish finish) mutable {
            of.write(std::move(put), [finish = std::move(finish), reply](std::error_code error, const auto& done) {
              finish([&](reply_writer to) { error ? explain(error, to) : reply(to, done.applied); });
@@ -108,16 +108,19 @@ void exists(conversation& in, const arguments& request) {
   });
 }
 
+void set_object(conversation& in, const key_value& object) {
+  write_object(in, object, {}, [](reply_writer to, bool /*is_applied*/) { to.simple("OK"); });
+}
+
 void set(conversation& in, const arguments& request) {
-  using artillery::replication::condition;
-  const bool is_if_absent = request.size() == 4 && is_word(request[3], "nx");
-  if (request.size() > 3 && !is_if_absent) return perform(in, set_step(request));
-  write_object(in, request, is_if_absent ? condition::absent() : condition{},
+  if (request.size() == 3) return set_object(in, {request[1], request[2]});
+  if (request.size() > 4 || !is_word(request[3], "nx")) return perform(in, set_step(request));
+  write_object(in, {request[1], request[2]}, artillery::replication::condition::absent(),
                [](reply_writer to, bool is_applied) { is_applied ? to.simple("OK") : to.none(); });
 }
 
 void set_if_absent(conversation& in, const arguments& request) {
-  write_object(in, request, artillery::replication::condition::absent(),
+  write_object(in, {request[1], request[2]}, artillery::replication::condition::absent(),
                [](reply_writer to, bool is_applied) { to.number(is_applied ? 1 : 0); });
 }
 

@@ -71,11 +71,20 @@ bool request_reader::begin_request() {
 std::optional<std::int64_t> request_reader::take_number(const char* name) {
   constexpr std::size_t size_max = 32;
   const std::string_view rest{buffer_.data() + at_, std::min(end_ - at_, size_max + line_end.size())};
-  const std::size_t size = rest.find(line_end);
+  // Almost all numbers are a few digits.
+  constexpr std::size_t short_size_max = 8;
+  std::int64_t value = 0;
+  std::size_t size = 1;
+  for (; size < std::min(rest.size(), short_size_max) && rest[size] >= '0' && rest[size] <= '9'; ++size)
+    value = 10 * value + (rest[size] - '0');
+  if (size > 1 && size + 1 < rest.size() && rest[size] == '\r' && rest[size + 1] == '\n') {
+    at_ += size + line_end.size();
+    return value;
+  }
+  size = rest.find(line_end);
   if (size == std::string_view::npos && rest.size() == size_max + line_end.size())
     throw protocol_error{"invalid " + std::string{name} + " length"};
   if (size == std::string_view::npos) return std::nullopt;
-  std::int64_t value = 0;
   const auto [end, fault] = std::from_chars(rest.data() + 1, rest.data() + size, value);
   if (fault != std::errc{} || end != rest.data() + size)
     throw protocol_error{"invalid " + std::string{name} + " length"};

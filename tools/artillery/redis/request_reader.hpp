@@ -50,6 +50,8 @@ public:
   outcome next();
   /// The words of the request. At least one. Valid until the next call of `room` or `next`.
   [[nodiscard]] const arguments& request() const noexcept { return request_; }
+  /// Whether bytes after that request have arrived.
+  [[nodiscard]] bool has_more() const noexcept { return at_ != end_; }
 
 private:
   static constexpr std::size_t buffer_size_min = 1024;

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -50,8 +51,10 @@ public:
   virtual void write(artillery::replication::write what, write_done done) = 0;
 
   // A chain with replicas of an older release answers the following calls with `errc::unsupported_version`.
-  // With many chains, the keys of the next two calls must be in one slot. The others cover all chains.
+  // With many chains, the keys of the next three calls must be in one slot. The others cover all chains.
 
+  /// See `object_operations::async_put_some`.
+  virtual void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) = 0;
   /// Reads the objects at one moment.
   virtual void read_together(std::vector<artillery::bytes> keys, objects_done done) = 0;
   virtual void transact(artillery::replication::transaction what, transaction_done done) = 0;

@@ -1,4 +1,5 @@
 // The calls of `object_operations` that have a result and no object of their own.
+#include <algorithm>
 #include <asio/error.hpp>
 #include <memory>
 #include <tuple>
@@ -6,6 +7,7 @@
 
 #include "artillery/replication/object_operations.hpp"
 #include "replication/client/io/composed.hpp"
+#include "replication/wire/put_series.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -137,6 +139,29 @@ void object_call_detail::start_transact(access chain, const transaction& what, c
   send_once(*chain, encode_plan(what), options, std::move(when_over), [](plan_answer answer) {
     return transaction_result{answer.result.applied, answer.result.version, std::move(answer.outcome.numbers),
                               std::move(answer.outcome.refusal.text)};
+  });
+}
+
+object_call_detail::encoded_puts object_call_detail::encode_puts(access chain, std::span<const key_value> puts) {
+  const auto objection_to = [value_size_max = chain->value_size_max()](const key_value& put) -> std::error_code {
+    if (put.key.empty() || put.key.size() > key_size_max || put.key.starts_with(reserved_prefix))
+      return errc::invalid_argument;
+    return put.value.size() > value_size_max ? make_error_code(errc::too_large) : std::error_code{};
+  };
+  if (puts.empty()) return {{}, errc::invalid_argument};
+  if (const std::error_code error = objection_to(puts.front())) return {{}, error};
+  puts = puts.first(std::min(puts.size(), series_puts_max));
+  const auto is_refused = [&](const key_value& put) { return static_cast<bool>(objection_to(put)); };
+  return {encode_series({puts.begin(), std::ranges::find_if(puts, is_refused)}), {}};
+}
+
+void object_call_detail::start_put_some(access chain, encoded_puts puts, const write_options& options,
+                                        completion_with<std::size_t> when_over) {
+  if (puts.error) return when_over(puts.error, 0);
+  const std::size_t sent = puts_of_series(puts.plan);
+  send_once(*chain, std::move(puts.plan), options, std::move(when_over), [sent](const plan_answer& answer) {
+    const std::vector<std::int64_t>& written = answer.outcome.numbers;
+    return written.empty() ? 0 : std::min(sent, static_cast<std::size_t>(written.front()));
   });
 }
 

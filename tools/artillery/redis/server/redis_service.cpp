@@ -55,6 +55,11 @@ void redis_service::write(artillery::replication::write what, write_done done) {
   node_.async_write(std::move(what), {}, timed_on(executor_, http::operation_kind::write, std::move(done)));
 }
 
+void redis_service::put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) {
+  const http::stopwatch timed{http::operation_kind::write, puts.size()};
+  node_.async_put_some(puts, asio::bind_executor(executor_, timed.stop_before(std::move(done))));
+}
+
 void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
   node_.async_read(std::move(keys), artillery::replication::strong,
                    timed_on(executor_, http::operation_kind::read, std::move(done)));

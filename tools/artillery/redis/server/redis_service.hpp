@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,6 +37,7 @@ public:
   [[nodiscard]] artillery::replication::local_read try_read(std::string_view key) const override;
   void read(artillery::bytes key, read_done done) override;
   void write(artillery::replication::write what, write_done done) override;
+  void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) override;
   void read_together(std::vector<artillery::bytes> keys, objects_done done) override;
   void transact(artillery::replication::transaction what, transaction_done done) override;
   void scan(artillery::replication::key_range range, artillery::replication::scan_options page,

@@ -86,6 +86,7 @@ void redis_session::read_ahead() {
 void redis_session::handle_requests() {
   try {
     while (!talk_->is_full() && !talk_->is_over() && handle_next()) continue;
+    talk_->end_input();
   } catch (const redis::protocol_error& why) {
     talk_->refuse(why);
   }
@@ -94,7 +95,7 @@ void redis_session::handle_requests() {
 bool redis_session::handle_next() {
   switch (requests_.next()) {
     case redis::request_reader::outcome::incomplete: return false;
-    case redis::request_reader::outcome::whole: talk_->handle(requests_.request()); return true;
+    case redis::request_reader::outcome::whole: talk_->handle(requests_.request(), requests_.has_more()); return true;
     case redis::request_reader::outcome::too_large: talk_->refuse_large(); return true;
   }
   return false;
