@@ -1,5 +1,6 @@
 #pragma once
 
+/// @file
 /// Includes the main headers of all modules. Code inside the library includes the individual headers instead.
 
 #include "artillery/asio_endpoint.hpp"

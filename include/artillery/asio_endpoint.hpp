@@ -7,10 +7,12 @@
 
 #include "artillery/endpoint.hpp"
 
+/// @file
 /// Conversions between `endpoint` and the endpoints of Asio:
 ///
 ///     socket.async_connect(artillery::to_asio<asio::ip::tcp::endpoint>(printer.endpoints.front()), …);
 ///     printer.endpoints = {artillery::from_asio(acceptor.local_endpoint())};
+
 namespace artillery {
 
 /// Returns `value` as an endpoint of Asio, such as `asio::ip::tcp::endpoint` or `asio::ip::udp::endpoint`.

@@ -47,11 +47,15 @@ static_assert(sizeof(bytes_block) == 16, "the payload must stay aligned for any 
 class bytes {
 public:
   bytes() noexcept = default;
+  /// @{
   /// Copies `text`. The conversion is implicit, so that a string literal can be passed as a value.
   bytes(std::string_view text);                                      // NOLINT(google-explicit-constructor)
   bytes(const std::string& text) : bytes{std::string_view{text}} {}  // NOLINT(google-explicit-constructor)
   bytes(const char* text) : bytes{std::string_view{text}} {}         // NOLINT(google-explicit-constructor)
+  /// @}
 
+  /// @{
+  /// Copies and moves share the memory, and allocate nothing. A moved-from object is empty.
   bytes(const bytes& other) noexcept : block_{other.block_}, data_{other.data_}, size_{other.size_} { retain(); }
   bytes(bytes&& other) noexcept
       : block_{std::exchange(other.block_, nullptr)},
@@ -67,6 +71,8 @@ public:
     swap(moved);
     return *this;
   }
+  /// @}
+  /// Frees the memory if no other object shares it.
   ~bytes() { release(); }
 
   /// Returns a copy of the bytes in `view`.
@@ -77,12 +83,18 @@ public:
   /// database can use this function to return values from its own cache.
   [[nodiscard]] static bytes over(bytes_view view, std::function<void()> release);
 
+  /// Returns the first byte, which may be null if there is none. No zero byte follows the data.
   [[nodiscard]] const std::byte* data() const noexcept { return data_; }
+  /// Returns the length in bytes.
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
+  /// Returns true if the length is 0.
   [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
+  /// @{
+  /// Returns a view without a copy. It is valid while any `bytes` object shares the memory.
   [[nodiscard]] bytes_view view() const noexcept { return {data_, size_}; }
   [[nodiscard]] std::string_view text() const noexcept { return as_text(view()); }
   operator bytes_view() const noexcept { return view(); }  // NOLINT(google-explicit-constructor)
+  /// @}
 
   /// Returns a slice of at most `count` bytes, starting at `offset`. The slice shares this object's memory. If the
   /// range extends beyond the end, the slice stops at the end.
@@ -100,16 +112,20 @@ public:
     return block_ == nullptr ? 0 : block_->capacity & ~detail::bytes_block::is_users;
   }
 
+  /// Exchanges the contents without copying bytes.
   void swap(bytes& other) noexcept {
     std::swap(block_, other.block_);
     std::swap(data_, other.data_);
     std::swap(size_, other.size_);
   }
 
+  /// @{
+  /// Compares the contents as unsigned bytes, like `memcmp`.
   friend bool operator==(const bytes& a, const bytes& b) noexcept {
     return a.size_ == b.size_ && (a.size_ == 0 || std::memcmp(a.data_, b.data_, a.size_) == 0);
   }
   friend std::strong_ordering operator<=>(const bytes& a, const bytes& b) noexcept { return a.text() <=> b.text(); }
+  /// @}
 
 private:
   friend class bytes_buffer;
@@ -144,19 +160,28 @@ private:
 class bytes_buffer {
 public:
   bytes_buffer() noexcept = default;
+  /// Allocates `capacity` bytes, and does not initialize them.
   explicit bytes_buffer(std::size_t capacity);
+  /// @{
+  /// Passes the memory on without copying it.
   bytes_buffer(bytes_buffer&& other) noexcept : block_{std::exchange(other.block_, nullptr)} {}
   bytes_buffer& operator=(bytes_buffer&& other) noexcept {
     std::swap(block_, other.block_);
     return *this;
   }
+  /// @}
+  /// Frees the memory, unless a slice from `share` still uses it.
   ~bytes_buffer() {
     bytes last;
     last.block_ = block_;
   }
 
+  /// @{
+  /// Returns the first of `capacity()` bytes. Call it only if the buffer has memory.
   [[nodiscard]] std::byte* data() noexcept { return reinterpret_cast<std::byte*>(block_ + 1); }
   [[nodiscard]] const std::byte* data() const noexcept { return reinterpret_cast<const std::byte*>(block_ + 1); }
+  /// @}
+  /// Returns the size in bytes; 0 if the buffer has no memory.
   [[nodiscard]] std::size_t capacity() const noexcept { return block_ == nullptr ? 0 : block_->capacity; }
 
   /// Returns the bytes `[offset, offset + count)` as a slice that shares the buffer's memory. Do not write to these

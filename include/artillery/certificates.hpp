@@ -17,6 +17,7 @@ struct certificate_files {
   ///   - `observer`: may read
   /// The node id has 32 hexadecimal digits, and can be left out. Then the certificate is valid for any node.
   std::string certificate;
+  /// Private key of that certificate. Only its owner may read the file.
   std::string private_key;
   /// Certificates of the authorities that sign those of the peers, and their revocation lists.
   std::string authorities;

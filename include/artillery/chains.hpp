@@ -97,15 +97,16 @@ auto async_restart(const node& at, std::size_t chain, Token&& token) {
                                                       chain);
 }
 
+/// Configuration of a `chains::client`.
 struct client_config {
-  std::string cluster = "default";
-  std::size_t count = 1;  ///< the cluster's number of chains
+  std::string cluster = "default";  ///< `node_config::cluster` of the nodes
+  std::size_t count = 1;            ///< the cluster's number of chains
   /// Replication addresses of some nodes of the cluster (`node_status::replication`). Not needed with `table`.
   std::vector<endpoint> root = {};
-  std::shared_ptr<chains::table> table = {};
-  std::size_t value_size_max = std::size_t{1} << 20U;
-  log_sink log = {};
-  std::shared_ptr<cluster_keys> keys = {};
+  std::shared_ptr<chains::table> table = {};           ///< `config::table` of the nodes; not set if they have a root
+  std::size_t value_size_max = std::size_t{1} << 20U;  ///< maximum size of a written value in bytes
+  log_sink log = {};                                   ///< not set: nothing is logged
+  std::shared_ptr<cluster_keys> keys = {};             ///< as `node_config::keys`
 };
 
 class client_impl;
@@ -114,6 +115,7 @@ class client_impl;
 /// as those of a node. The destructor ends them.
 class client : public replication::object_handle {
 public:
+  /// Creates a client, which starts nothing before `async_run`.
   client(const asio::any_io_executor& executor, const client_config& config);
   client(client&& other) noexcept = default;
   client& operator=(client&& other) noexcept = default;
@@ -132,6 +134,7 @@ public:
 
   /// See `node::at`.
   [[nodiscard]] replication::object_handle at(std::string_view key) const;
+  /// Returns the calls of each chain, by its index, like `chains::each_chain`.
   [[nodiscard]] std::vector<replication::object_handle> each_chain() const;
 
 private:

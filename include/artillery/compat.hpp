@@ -1,5 +1,6 @@
 #pragma once
 
+/// @file
 /// Lists all deprecated names. They stay valid, and cause no warning. Each is declared in the header that always had
 /// it, so a program need not include this one.
 ///

@@ -34,9 +34,13 @@ class beacon {
 public:
   /// Creates a beacon, which starts nothing before `async_run`. The executor's context must outlive the beacon.
   beacon(asio::any_io_executor executor, config options);
+  /// Cancels all operations, and withdraws no service.
   ~beacon();
+  /// @{
+  /// Passes the beacon on, with its operations. An assignment first ends the beacon that it replaces.
   beacon(beacon&& other) noexcept;
   beacon& operator=(beacon&& other) noexcept;
+  /// @}
 
   /// Runs the beacon, which manages its sockets and timers and follows changes of the network interfaces.
   /// Completes: when the beacon is cancelled, or cannot continue.
@@ -126,6 +130,7 @@ public:
 
   /// Returns the node id of this beacon: `config::node`, or a generated id if `config::node` is not set.
   [[nodiscard]] node_id id() const noexcept;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] asio::any_io_executor get_executor() const noexcept { return executor_; }
 
   /// Returns the addresses from which messages of other clusters arrived within the last two minutes, at most 16.

@@ -14,17 +14,17 @@ namespace artillery {
 
 /// What a node may do by its certificate (artillery/certificates.hpp).
 enum class certified_role : std::uint8_t {
-  any,  ///< there is no certificate
-  replica,
-  member,
-  client,
-  observer
+  any,      ///< there is no certificate
+  replica,  ///< may do everything
+  member,   ///< may take part in membership, and use a chain as a client
+  client,   ///< may read and write
+  observer  ///< may read
 };
 
 /// Who a peer is by its certificate.
 struct certified_peer {
-  certified_role role = certified_role::any;
-  node_id node{};  ///< none: any node
+  certified_role role = certified_role::any;  ///< what the peer may do
+  node_id node{};                             ///< none: any node
 };
 
 /// Identifies the source or destination of a message: a datagram socket with the peer's address, or a framed stream.
@@ -33,24 +33,27 @@ struct certified_peer {
 /// and never reuses one. Streams that this node accepted have even numbers, which the driver of the core chooses. For a
 /// datagram, `number` identifies the network interface. 0 means the node's only socket.
 struct connection {
-  std::uint64_t number = 0;
-  endpoint peer;
-  bool is_stream = false;
+  std::uint64_t number = 0;  ///< of the stream, or of a datagram's network interface
+  endpoint peer;             ///< address of the other end
+  bool is_stream = false;    ///< false for a datagram
   /// Address of this machine that the messages arrive at and leave from, if it is known. `operator==` ignores it. Send
   /// a datagram's answer to the `connection` that it came from, so that it leaves from the address that was asked.
   endpoint local = {};
   /// What a stream's certificate says about the peer. With keys, also who sent a datagram. `operator==` ignores it.
   certified_peer certified = {};
 
+  /// Returns the connection for datagrams to or from `peer`.
   [[nodiscard]] static constexpr connection datagram(const endpoint& peer, std::uint64_t interface = 0) noexcept {
     return {interface, peer, false, {}};
   }
+  /// Returns the connection for the stream with this number.
   [[nodiscard]] static constexpr connection stream(std::uint64_t number, const endpoint& peer = {}) noexcept {
     return {number, peer, true, {}};
   }
   /// Returns true for a stream that this node opened.
   [[nodiscard]] constexpr bool outgoing() const noexcept { return is_stream && number % 2 == 1; }
 
+  /// Compares `number`, `peer` and `is_stream` only.
   friend constexpr bool operator==(const connection& a, const connection& b) noexcept {
     return a.number == b.number && a.peer == b.peer && a.is_stream == b.is_stream;
   }
@@ -87,6 +90,7 @@ public:
   /// Sends one message: a datagram, or one frame on a stream. The driver adds the length of a frame. The call copies
   /// `header` and shares the memory of `body`. A message to a stream that is not connected is dropped.
   virtual void send(const connection& to, bytes_view header, std::span<const bytes> body) = 0;
+  /// Overload that copies the whole message.
   void send(const connection& to, bytes_view message) { send(to, message, {}); }
 
   /// Connects a new stream to `to`. `number` must be odd and not used before. The core then receives `link_state::up`
@@ -111,6 +115,7 @@ protected:
 template <class Event>
 class effects : public network_effects {
 public:
+  /// Passes an event to the core's user, in order with the other effects.
   virtual void deliver(Event event) = 0;
 };
 

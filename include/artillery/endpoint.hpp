@@ -17,6 +17,8 @@ class endpoint {
 public:
   constexpr endpoint() noexcept = default;
 
+  /// @{
+  /// Returns an IPv4 endpoint. The bytes are in the order of the text: `v4(192, 0, 2, 1, 7000)` is 192.0.2.1:7000.
   [[nodiscard]] static constexpr endpoint v4(std::uint8_t a, std::uint8_t b, std::uint8_t c, std::uint8_t d,
                                              std::uint16_t port) noexcept {
     endpoint result;
@@ -30,6 +32,7 @@ public:
   [[nodiscard]] static constexpr endpoint v4(std::array<std::uint8_t, 4> address, std::uint16_t port) noexcept {
     return v4(address[0], address[1], address[2], address[3], port);
   }
+  /// @}
   /// `scope` is the interface index of a link-local address. For any other address, `scope` is 0.
   [[nodiscard]] static constexpr endpoint v6(std::array<std::uint8_t, 16> address, std::uint16_t port,
                                              std::uint32_t scope = 0) noexcept {
@@ -41,12 +44,16 @@ public:
     return result;
   }
 
+  /// Returns false for IPv4.
   [[nodiscard]] constexpr bool is_v6() const noexcept { return is_v6_; }
+  /// Returns the port in host byte order.
   [[nodiscard]] constexpr std::uint16_t port() const noexcept { return port_; }
+  /// Returns the interface index of a link-local IPv6 address, and otherwise 0.
   [[nodiscard]] constexpr std::uint32_t scope() const noexcept { return scope_; }
   /// Returns the address as sixteen bytes in network byte order. An IPv4 address uses only the first four bytes.
   [[nodiscard]] constexpr const std::array<std::uint8_t, 16>& address() const noexcept { return address_; }
 
+  /// Returns the same address with another port.
   [[nodiscard]] constexpr endpoint with_port(std::uint16_t port) const noexcept {
     endpoint result = *this;
     result.port_ = port;

@@ -185,6 +185,7 @@ enum class errc {
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.
 [[nodiscard]] const std::error_category& error_category() noexcept;
 
+/// Lets an `errc` convert to a `std::error_code`, and be compared with one.
 [[nodiscard]] std::error_code make_error_code(errc code) noexcept;
 
 /// Returns the name of an enumerator, such as "timed_out". For an explanation, use `std::error_code::message`.
@@ -195,5 +196,7 @@ template <class = void>
 
 }  // namespace artillery
 
+/// @cond
 template <>
 struct std::is_error_code_enum<artillery::errc> : std::true_type {};
+/// @endcond

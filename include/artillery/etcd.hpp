@@ -8,10 +8,11 @@
 
 /// Keeps the table of views in etcd 3.4 or later, in place of a root or of voters: see docs/reference/etcd.md.
 ///
-///     auto table = artillery::etcd::open_table({.endpoints = {"http://10.0.0.1:2379"}, .prefix =
-///     "/artillery/orders/"}); config.chains = artillery::chains::layout({.count = 12, .table = table});
+///     auto table = artillery::etcd::open_table({.endpoints = {"http://10.0.0.1:2379"}, .prefix = "/orders/"});
+///     config.chains = artillery::chains::layout({.count = 12, .table = table});
 namespace artillery::etcd {
 
+/// Where etcd is, and how to connect to it: the argument of `open_table`.
 struct config {
   /// Client URLs of the members of one etcd cluster, such as `https://etcd-1:2379`; at most 16. List all members.
   std::vector<std::string> endpoints{};
@@ -19,9 +20,11 @@ struct config {
   std::string prefix{};
   /// PEM file with the authorities that may sign etcd's certificates. If it is empty (default), those of the system.
   std::string ca_file{};
+  /// @{
   /// PEM files with a client certificate and its unencrypted key; both or none. Each new connection reads them again.
   std::string cert_file{};
   std::string key_file{};
+  /// @}
 };
 
 /// Returns the value for `chains::config::table`. The table owns one thread, which also calls the handlers; they must

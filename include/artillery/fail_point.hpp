@@ -1,18 +1,19 @@
 #pragma once
 
-// Fail points: named places in the code that crash, fail, wait or write only a part on demand, to test how a program
-// recovers. docs/reference/fail-points.md describes them.
-//
-//   ARTILLERY_FAIL_POINT("shop.before_commit");
-//   ARTILLERY_FAIL_POINT("shop.sync", return last_error());
-//   ARTILLERY_TORN_WRITE("shop.append", data.size(), [&](std::size_t part) { write_all(file, data.first(part)); });
-//
-// The first one can crash the process, or delay it. The second one can also fail: it then runs the statement, with
-// errno set. The third one can write a part of the data, after which the process ends.
-//
-// The names are string literals. Place a fail point before the call that it disturbs. The macros expand to nothing, and
-// nothing of this header is compiled, unless the library is built with the CMake option ARTILLERY_FAIL_POINTS, which
-// defines the macro ARTILLERY_FAIL_POINTS for programs that link it.
+/// @file
+/// Fail points: named places in the code that crash, fail, wait or write only a part on demand, to test how a program
+/// recovers. docs/reference/fail-points.md describes them.
+///
+///     ARTILLERY_FAIL_POINT("shop.before_commit");
+///     ARTILLERY_FAIL_POINT("shop.sync", return last_error());
+///     ARTILLERY_TORN_WRITE("shop.append", data.size(), [&](std::size_t part) { write_all(file, data.first(part)); });
+///
+/// The first one can crash the process, or delay it. The second one can also fail: it then runs the statement, with
+/// errno set. The third one can write a part of the data, after which the process ends.
+///
+/// The names are string literals. Place a fail point before the call that it disturbs. The macros expand to nothing,
+/// and nothing of this header is compiled, unless the library is built with the CMake option ARTILLERY_FAIL_POINTS,
+/// which defines the macro ARTILLERY_FAIL_POINTS for programs that link it.
 
 #ifndef ARTILLERY_FAIL_POINTS
 
@@ -28,16 +29,20 @@
 #include <string_view>
 #include <vector>
 
+/// Marks a place that can crash or delay the process. With a statement after the name, it can also fail: it then sets
+/// errno, and runs the statement.
 #define ARTILLERY_FAIL_POINT(name, ...)                                                          \
   if (::artillery::detail::fail_point_named<name, (false __VA_OPT__(|| true)), false>.fails()) { \
     __VA_ARGS__;                                                                                 \
   } else                                                                                         \
     static_cast<void>(0)
+/// Marks a write of `size` bytes that can be torn. The function after `size` then writes a part, and the process ends.
 #define ARTILLERY_TORN_WRITE(name, size, ...) \
   ::artillery::detail::fail_point_named<name, false, true>.tears(size, __VA_ARGS__)
 
 namespace artillery {
 
+/// Controls the fail points from within the program. It exists only with the CMake option ARTILLERY_FAIL_POINTS.
 namespace fail_points {
 
 /// Sets what the fail points do, as the variable ARTILLERY_FAIL_POINTS does at the start of the program. Points that

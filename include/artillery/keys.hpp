@@ -88,6 +88,7 @@ public:
 
   // The library calls these functions. Messages that are protected for one purpose do not open for another. `purpose`
   // names the module and the cluster.
+  /// Returns the protection for datagrams. Only the library calls it.
   [[nodiscard]] virtual std::unique_ptr<net::datagram_guard> guard_datagrams(std::string_view purpose) = 0;
   /// Each object of a module that opens or accepts streams calls this once.
   [[nodiscard]] virtual std::unique_ptr<net::stream_guards> guard_streams(std::string_view purpose) = 0;

@@ -5,7 +5,13 @@
 
 namespace artillery {
 
-enum class log_level { debug, info, warning, error };
+/// Importance of a log message, in ascending order.
+enum class log_level {
+  debug,    ///< details for finding a fault
+  info,     ///< a normal change of state
+  warning,  ///< a problem with which the object goes on
+  error     ///< a failure that needs attention
+};
 
 /// Function that receives the log messages of an object. The library itself prints nothing. If an object has no log
 /// sink, it does not format its messages at all.
@@ -15,6 +21,7 @@ enum class log_level { debug, info, warning, error };
 /// and must not call the object. The object ignores exceptions that the sink throws.
 using log_sink = std::function<void(log_level level, std::string_view component, std::string_view message)>;
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(log_level level) noexcept;
 
 }  // namespace artillery

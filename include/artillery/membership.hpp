@@ -41,9 +41,13 @@ public:
   /// Creates a node, which starts nothing before `async_run`. The executor's context must outlive the cluster and its
   /// subscriptions.
   cluster(asio::any_io_executor executor, config options);
+  /// Cancels all operations. Without `async_leave` before it, the other members report this node as failed.
   ~cluster();
+  /// @{
+  /// Passes the cluster on, with its operations. An assignment first ends the cluster that it replaces.
   cluster(cluster&& other) noexcept;
   cluster& operator=(cluster&& other) noexcept;
+  /// @}
 
   /// Runs this node: binds its sockets, joins the cluster through the seeds, and then probes and gossips.
   /// Completes: when the node is cancelled, or cannot continue.
@@ -350,7 +354,9 @@ public:
   /// Returns a snapshot of all known members. This node is the first element. Failed and left members are included
   /// until `config::tombstone` has passed.
   [[nodiscard]] std::vector<member> members() const;
+  /// Returns this node's own entry of `members`.
   [[nodiscard]] member self() const;
+  /// Returns `config::id`, or the generated id if that is not set.
   [[nodiscard]] node_id id() const noexcept;
   /// Returns the address on which this node listens, including a port that the system chose. Before the node is
   /// running, the returned endpoint is not set (`is_none()`).
@@ -368,6 +374,7 @@ public:
   /// Explains why other members may not reach this node at its advertised address, and what to do. The text is empty if
   /// no problem is known. Each problem is also logged once.
   [[nodiscard]] std::string address_remark() const;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] asio::any_io_executor get_executor() const noexcept { return executor_; }
 
   /// Reports the metrics to `visit`. The values are those after the last datagram, timer or call.

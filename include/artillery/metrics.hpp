@@ -6,6 +6,7 @@
 
 namespace artillery {
 
+/// Type of a metric, as in Prometheus.
 enum class metric_kind : std::uint8_t {
   counter,  ///< only increases during the life of the object
   gauge     ///< can increase and decrease
@@ -16,13 +17,15 @@ enum class metric_kind : std::uint8_t {
 
 /// The current value of one metric. The texts are valid only during the call that passes the metric.
 struct metric {
-  std::string_view name;  ///< stable dotted name, such as "membership.dropped"
-  metric_kind kind = metric_kind::counter;
-  std::uint64_t value = 0;
-  std::string_view help;  ///< explains the metric in a few words
+  std::string_view name;                    ///< stable dotted name, such as "membership.dropped"
+  metric_kind kind = metric_kind::counter;  ///< whether the value can decrease
+  std::uint64_t value = 0;                  ///< `name` or `help` gives the unit
+  std::string_view help;                    ///< explains the metric in a few words
+  /// @{
   /// Distinguishes metrics of the same name, for example `reason` = `malformed`. Empty if the name has one metric only.
   std::string_view label{};
   std::string_view label_value{};
+  /// @}
 };
 
 /// Function that receives the metrics of an object. The object calls the function once for each metric, in a fixed

@@ -24,6 +24,7 @@
 #include "artillery/replication/backup.hpp"
 #include "artillery/replication/object_handle.hpp"
 
+/// The node, and the types that all modules share. Each module has a namespace inside this one.
 namespace artillery {
 
 namespace replication {
@@ -63,6 +64,7 @@ using can_stop_signature = void(std::error_code, std::string);
 /// A moved-from node can only be destroyed or assigned to.
 class node : public replication::object_operations {
 public:
+  /// The name by which Asio finds the type of `get_executor`.
   using executor_type = asio::any_io_executor;
   using object_operations::async_put;
   using object_operations::async_read;
@@ -70,13 +72,19 @@ public:
   /// Creates a node, which `async_run` starts. If the configuration is invalid, `async_run` reports the error.
   /// `clients_on` serve the connections of other processes to this node's replica: see `replica_options::clients_on`.
   node(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on = {});
+  /// @{
+  /// Passes the running node on, with its operations. An assignment first ends the node that it replaces.
   node(node&& other) noexcept;
   node& operator=(node&& other) noexcept;
+  /// @}
+  /// Cancels all operations and closes all sockets, without leaving the cluster.
   ~node();
 
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] executor_type get_executor() const noexcept;
 
-  // --- start and end ---
+  /// @name Start and end
+  /// @{
 
   /// Runs the node: binds the sockets, joins the cluster, and forms or finds the chain. The node runs until it is
   /// cancelled, leaves, or cannot continue.
@@ -135,8 +143,10 @@ public:
   auto async_leave(Token&& token) {
     return async_leave(std::string{}, std::forward<Token>(token));
   }
+  /// @}
 
-  // --- membership ---
+  /// @name Membership
+  /// @{
 
   /// Returns all known members in ascending order of their ids. This node is included as soon as it runs. Failed and
   /// left members are included until they are forgotten (see `membership::config::tombstone`).
@@ -159,11 +169,14 @@ public:
   /// ports. Errors: those of `membership::cluster::set_advertise`, and `errc::not_running` (the node's configuration is
   /// invalid).
   std::error_code set_advertise(const endpoint& at);
+  /// @}
 
-  // `async_next_event` returns messages from other members as `membership::user_event`, `membership::message` and
-  // `membership::query`. Topics that begin with `node_config::own_topics` are rejected with `errc::invalid_argument`,
-  // except for queries on `node_config::ping_topic` and `node_config::copy_topic`. When the node ends, operations in
-  // progress complete with `operation_aborted`.
+  /// @name Events, messages and queries
+  /// `async_next_event` returns messages from other members as `membership::user_event`, `membership::message` and
+  /// `membership::query`. Topics that begin with `node_config::own_topics` are rejected with `errc::invalid_argument`,
+  /// except for queries on `node_config::ping_topic` and `node_config::copy_topic`. When the node ends, operations in
+  /// progress complete with `operation_aborted`.
+  /// @{
 
   /// Sends an event to all other members. Each member receives the event at most once: see `membership::user_event`.
   /// Completes: when the event is queued for sending. If too many events are still being sent, the call waits, as
@@ -267,8 +280,10 @@ public:
   auto async_forget(const node_id& member, Token&& token) {
     return initiate<detail::done_signature, start_forget>(std::forward<Token>(token), member);
   }
+  /// @}
 
-  // --- shared state and owners: these need no chain ---
+  /// @name Shared state and owners: these need no chain
+  /// @{
 
   /// Returns a handle to the maps of all members. It can be used before the node runs. With `node_config::directory`,
   /// this node's map survives a restart.
@@ -294,19 +309,20 @@ public:
   auto async_owners_changed(std::uint64_t seen, Token&& token) {
     return initiate<detail::revision_signature, start_owners_changed>(std::forward<Token>(token), seen);
   }
+  /// @}
 
-  // --- data ---
-  //
-  // Reads and writes that start before the chain is formed wait for the chain, but not longer than their timeout.
-  // Errors of reads and writes, after which nothing has changed: errc::invalid_argument (the key is invalid, or the
-  // timeout is not above 0), errc::would_overflow (too many calls are waiting), errc::timed_out (for a write: the write
-  // was not sent, or every attempt was rejected), errc::not_serving (the chain cannot be formed because of a conflict),
-  // errc::not_running.
-  // Additional errors of reads: errc::token_void. Additional errors of writes: errc::too_large (nothing has changed),
-  // errc::outcome_unknown (the write may or may not have taken effect).
-  // Cancellation: all types. A cancelled write may still take effect if it was already sent.
-  // `replication::object_operations` has the calls for transactions, scans, watches, sessions, commands and large
-  // values.
+  /// @name Data
+  /// Reads and writes that start before the chain is formed wait for the chain, but not longer than their timeout.
+  /// Errors of reads and writes, after which nothing has changed: errc::invalid_argument (the key is invalid, or the
+  /// timeout is not above 0), errc::would_overflow (too many calls are waiting), errc::timed_out (for a write: the
+  /// write was not sent, or every attempt was rejected), errc::not_serving (the chain cannot be formed because of a
+  /// conflict), errc::not_running. Additional errors of reads: errc::token_void. Additional errors of writes:
+  /// errc::too_large (nothing has changed), errc::outcome_unknown (the write may or may not have taken effect).
+  /// Cancellation: all types. A cancelled write may still take effect if it was already sent.
+  ///
+  /// `replication::object_operations` has the calls for transactions, scans, watches, sessions, commands and large
+  /// values.
+  /// @{
 
   /// Returns the calls of the chain that holds `key`. With `node_config::chains`, use it for sessions, locks, commands
   /// and session tokens: at the node itself, what does not fit into one slot fails with `errc::cross_slot`.
@@ -318,6 +334,7 @@ public:
   auto async_read(bytes key, replication::consistency level, Token&& token) {
     return async_read(std::move(key), level, call_options{}, std::forward<Token>(token));
   }
+  /// Overload with a timeout, a session token or a choice of the replica.
   template <class Token>
   auto async_read(bytes key, replication::consistency level, call_options options, Token&& token) {
     return initiate<detail::read_signature, start_read>(std::forward<Token>(token), std::move(key), level, options);
@@ -330,6 +347,7 @@ public:
   auto async_put(bytes key, bytes value, Token&& token) {
     return async_put(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
   }
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_put(bytes key, bytes value, call_options options, Token&& token) {
     return async_write(replication::write::put(std::move(key), std::move(value)), options, std::forward<Token>(token));
@@ -341,6 +359,7 @@ public:
   auto async_put_if_absent(bytes key, bytes value, Token&& token) {
     return async_put_if_absent(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
   }
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_put_if_absent(bytes key, bytes value, call_options options, Token&& token) {
     return async_write(replication::write::put(std::move(key), std::move(value), replication::condition::absent()),
@@ -353,6 +372,7 @@ public:
   auto async_erase(bytes key, Token&& token) {
     return async_erase(std::move(key), call_options{}, std::forward<Token>(token));
   }
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_erase(bytes key, call_options options, Token&& token) {
     return async_write(replication::write::erase(std::move(key)), options, std::forward<Token>(token));
@@ -373,6 +393,7 @@ public:
     return async_compare_and_swap(std::move(key), expected, std::move(value), call_options{},
                                   std::forward<Token>(token));
   }
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_compare_and_swap(bytes key, replication::version expected, bytes value, call_options options,
                               Token&& token) {
@@ -392,14 +413,17 @@ public:
   auto async_engine_barrier(Token&& token) {
     return async_engine_barrier(call_options{}.timeout(), std::forward<Token>(token));
   }
+  /// Overload with another time limit than 5 s.
   template <class Token>
   auto async_engine_barrier(duration timeout, Token&& token) {
     return initiate<detail::done_signature, start_engine_barrier>(std::forward<Token>(token), timeout);
   }
-  /// The same without waiting, on any thread. False means "not now": use `async_engine_barrier`.
+  /// Passes the barrier without waiting, on any thread. False means "not now": use `async_engine_barrier`.
   [[nodiscard]] bool try_engine_barrier() const;
+  /// @}
 
-  // --- the chain ---
+  /// @name The chain
+  /// @{
 
   /// Requests a change of the chain, in addition to the chain's own repairs. Send requests for `add` and `promote` to
   /// the node that hosts the tail.
@@ -411,6 +435,7 @@ public:
   auto async_change_chain(replication::view_change what, Token&& token) {
     return async_change_chain(what, call_options{}, std::forward<Token>(token));
   }
+  /// Overload with another time limit than 5 s.
   template <class Token>
   auto async_change_chain(replication::view_change what, call_options options, Token&& token) {
     return initiate<detail::done_signature, start_change_chain>(std::forward<Token>(token), what, options);
@@ -430,6 +455,7 @@ public:
   auto async_replace_node(const node_id& gone, const node_id& by, Token&& token) {
     return async_replace_node(gone, by, call_options{}, std::forward<Token>(token));
   }
+  /// Overload with another time limit than 5 s.
   template <class Token>
   auto async_replace_node(const node_id& gone, const node_id& by, call_options options, Token&& token) {
     return initiate<detail::done_signature, start_replace_node>(std::forward<Token>(token), gone, by, options);
@@ -487,6 +513,7 @@ public:
   auto async_can_stop(Token&& token) {
     return async_can_stop(std::chrono::seconds{1}, std::forward<Token>(token));
   }
+  /// Overload with another time limit than 1 s.
   template <class Token>
   auto async_can_stop(duration timeout, Token&& token) {
     return initiate<detail::can_stop_signature, start_can_stop>(std::forward<Token>(token), timeout);
@@ -502,8 +529,10 @@ public:
   auto async_survey(Token&& token) {
     return initiate<detail::done_signature, start_survey>(std::forward<Token>(token));
   }
+  /// @}
 
-  // --- backups ---
+  /// @name Backups
+  /// @{
 
   /// Passes a backup of the chain's data to `to`. Reads and writes continue. artillery/node/backup.hpp restores it.
   /// Signature: void(std::error_code, replication::backup_info).
@@ -518,31 +547,37 @@ public:
   auto async_back_up(std::string path, Token&& token) const {
     return initiate<replication::backup_signature, start_backup_file>(std::forward<Token>(token), std::move(path));
   }
+  /// @}
 
-  // --- keys ---
-  //
-  // To replace the key of a cluster, `install` the new one in `node_config::keys` of all nodes, call `use_key` at one,
-  // and then `retire_key` at all. Each step can be repeated. Both functions throw `members_cut_off`, and change
-  // nothing, if a member could not take part any more. They throw another `key_error` if the node has no keys, or as
-  // the function of `cluster_keys` with the same purpose does. They may write to a disk.
+  /// @name Keys
+  /// To replace the key of a cluster, `install` the new one in `node_config::keys` of all nodes, call `use_key` at one,
+  /// and then `retire_key` at all. Each step can be repeated. Both functions throw `members_cut_off`, and change
+  /// nothing, if a member could not take part any more. They throw another `key_error` if the node has no keys, or as
+  /// the function of `cluster_keys` with the same purpose does. They may write to a disk.
+  /// @{
 
   /// Lets all nodes use the key with this id for their messages.
   void use_key(std::uint8_t id, key_change how = key_change::checked);
   /// Removes a key from this node, which then accepts no messages under it.
   void retire_key(std::uint8_t id, key_change how = key_change::checked);
+  /// @}
 
-  // --- state ---
+  /// @name State
+  /// @{
 
   /// Returns the current view of the chain, as known to this node. Returns `std::nullopt` if there is no chain yet.
   [[nodiscard]] std::optional<replication::view> chain() const;
+  /// Returns a snapshot of this node's state. It asks no other node: see `async_survey`.
   [[nodiscard]] node_status status() const;
   /// Reports the metrics of all modules to `visit`.
   void visit_metrics(const metric_sink& visit) const;
   /// Reports only the names and values of the metrics.
   void metrics(const metric_visitor& visit) const;
+  /// @}
 
 protected:
-  // Deprecated. In a derived class, the members above hide the free functions of the same names. These stand in.
+  /// @{
+  /// Deprecated. In a derived class, the public members hide the free functions of the same names. These stand in.
   template <class Token>
   static auto async_back_up(const node& from, replication::backup_sink to, Token&& token) {
     return from.async_back_up(std::move(to), std::forward<Token>(token));
@@ -553,6 +588,7 @@ protected:
   }
   static void use_key(node& at, std::uint8_t id, key_change how = key_change::checked) { at.use_key(id, how); }
   static void retire_key(node& at, std::uint8_t id, key_change how = key_change::checked) { at.retire_key(id, how); }
+  /// @}
 
 private:
   friend class replication::replicated_log;

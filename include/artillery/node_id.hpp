@@ -10,9 +10,10 @@ namespace artillery {
 
 /// Identifies a node by 128 random bits. An id whose bits are all zero means "no node".
 struct node_id {
-  std::uint64_t high = 0;
-  std::uint64_t low = 0;
+  std::uint64_t high = 0;  ///< the first 16 digits of `to_string`
+  std::uint64_t low = 0;   ///< the last 16 digits
 
+  /// Returns true for the id that means "no node", which is the default.
   [[nodiscard]] constexpr bool is_none() const noexcept { return high == 0 && low == 0; }
   /// Deprecated name of `is_none`.
   [[nodiscard]] constexpr bool none() const noexcept { return is_none(); }

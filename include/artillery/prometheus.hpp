@@ -21,6 +21,7 @@ namespace artillery {
 /// of counters end in `_total`.
 class prometheus_text {
 public:
+  /// Labels as pairs of name and value.
   using label_list = std::vector<std::pair<std::string, std::string>>;
 
   /// Adds one metric. `more` are further labels. If a program has several objects of one type, give each of them its

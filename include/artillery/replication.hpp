@@ -49,6 +49,7 @@ struct replica_options {
   /// Maximum number of events queued for the application. If the queue is full, new events are dropped and counted in
   /// one `event::kind::overflow`.
   std::size_t events_max = 1024;
+  /// Function that receives the log messages. If no function is set (default), nothing is logged.
   log_sink log;
   /// Executor on which the store is copied for a new replica. It is not used if `store::has_small_parts` returns true.
   /// Copying one part may occupy a thread of the executor for a long time. If no executor is set (default), the replica
@@ -82,11 +83,14 @@ struct replica_options {
 class replica_driver;
 class client_driver;
 
+/// @{
+/// Signature of the completion handlers of `replica` and `client`.
 using run_signature = void(std::error_code);
 using event_signature = void(std::error_code, event);
 using read_signature = void(std::error_code, read_result);
 using write_signature = void(std::error_code, write_result);
 using change_signature = void(std::error_code);
+/// @}
 
 /// One replica of a chain. A replica holds all objects, passes writes down the chain, and answers reads.
 ///
@@ -104,19 +108,27 @@ using change_signature = void(std::error_code);
 /// the destructor waits for the end of that copy.
 class replica {
 public:
+  /// The name by which Asio finds the type of `get_executor`.
   using executor_type = asio::any_io_executor;
 
-  /// Without `objects`, the replica uses its own `memory_store`. Without `decides`, the replica gets its view from
-  /// `async_adopt`.
+  /// @{
+  /// Creates a replica, which starts nothing before `async_run`. Without `objects`, it uses its own `memory_store`.
+  /// Without `decides`, it gets its view from `async_adopt`.
   replica(asio::any_io_executor executor, replica_config config, replica_options options = {});
   replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides);
   replica(asio::any_io_executor executor, replica_config config, replica_options options, store& objects);
   replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides,
           store& objects);
+  /// @}
+  /// @{
+  /// Passes the replica on, with its operations. An assignment first ends the replica that it replaces.
   replica(replica&& other) noexcept;
   replica& operator=(replica&& other) noexcept;
+  /// @}
+  /// Cancels all operations, and waits for a copy of the store that is in progress.
   ~replica();
 
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const executor_type& get_executor() const noexcept;
 
   /// Runs the replica: opens its port, gets the view from the authority if there is one, and takes part in the chain.
@@ -180,6 +192,7 @@ public:
   auto async_engine_barrier(Token&& token) {
     return async_engine_barrier(default_timeout, std::forward<Token>(token));
   }
+  /// Overload with another time limit than 5 s.
   template <class Token>
   auto async_engine_barrier(duration timeout, Token&& token) {
     return detail::initiate<void(std::error_code)>(
@@ -188,7 +201,7 @@ public:
           start_engine_barrier(self, timeout, std::move(done));
         });
   }
-  /// The same without waiting, on any thread. False means "not now": use `async_engine_barrier`.
+  /// Passes the barrier without waiting, on any thread. False means "not now": use `async_engine_barrier`.
   [[nodiscard]] bool try_engine_barrier() const;
 
   /// Reads an object from this replica's memory, and asks the tail if necessary.
@@ -203,8 +216,10 @@ public:
   /// Cancellation: all types. A cancelled read has no side effects.
   template <class Token>
   auto async_read(bytes key, consistency level, Token&& token);
+  /// Overload with another time limit than 5 s.
   template <class Token>
   auto async_read(bytes key, consistency level, duration timeout, Token&& token);
+  /// Overload whose result reflects everything that the session token `after` has seen.
   template <class Token>
   auto async_read(bytes key, consistency level, const session_token& after, duration timeout, Token&& token);
   /// Overload that takes the timeout and the session token from `read_options`. It ignores `read_options::where`: this
@@ -223,6 +238,7 @@ public:
   /// Cancellation: all types. The change may still happen.
   template <class Token>
   auto async_change(view_change what, Token&& token);
+  /// Overload with another time limit than 5 s.
   template <class Token>
   auto async_change(view_change what, duration timeout, Token&& token);
 
@@ -259,7 +275,9 @@ public:
   /// Returns the endpoint on which the replica listens, including a port that the system chose. Before
   /// `event::kind::listening`, the endpoint is not set (`is_none()`).
   [[nodiscard]] endpoint local_endpoint() const;
+  /// Returns a snapshot of this replica's state. It asks no other node.
   [[nodiscard]] replica_status status() const;
+  /// Returns a snapshot of the counts since the replica was created.
   [[nodiscard]] replica_counters counters() const;
   /// Reports all metrics to `visit`. Their names begin with "replication.". The metrics of the sockets may be slightly
   /// out of date.
@@ -284,7 +302,9 @@ private:
   std::shared_ptr<replica_driver> binding_;
 };
 
+/// Options of a `client` that do not belong to the protocol.
 struct client_options {
+  /// Function that receives the log messages. If no function is set (default), nothing is logged.
   log_sink log;
   /// Keys that protect everything the client sends: see `replica_options::keys`.
   std::shared_ptr<cluster_keys> keys = {};
@@ -317,15 +337,22 @@ struct client_options {
 /// Thread safety, lifetime and the destructor are as described for `replica`.
 class client : public object_operations {
 public:
+  /// The name by which Asio finds the type of `get_executor`.
   using executor_type = asio::any_io_executor;
   using object_operations::async_put;
   using object_operations::async_read;
 
+  /// Creates a client, which starts nothing before `async_run`. That call reports an invalid configuration.
   client(asio::any_io_executor executor, client_config config, client_options options = {});
+  /// @{
+  /// Passes the client on, with its operations. An assignment first ends the client that it replaces.
   client(client&& other) noexcept;
   client& operator=(client&& other) noexcept;
+  /// @}
+  /// Cancels all operations. A write that was sent may still take effect.
   ~client();
 
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const executor_type& get_executor() const noexcept;
 
   /// Runs the client, which maintains the connections to the chain. Call `async_run` only once.
@@ -338,19 +365,26 @@ public:
   template <class Token>
   auto async_run(Token&& token);
 
+  /// Reads an object at any replica. An absent object is a valid result, not an error.
+  /// Signature: void(std::error_code, read_result).
   template <class Token>
   auto async_read(bytes key, consistency level, Token&& token);
+  /// Overload with a timeout, a session token or a choice of the replica.
   template <class Token>
   auto async_read(bytes key, consistency level, read_options options, Token&& token);
 
+  /// Writes an object, and completes when every replica holds it.
+  /// Signature: void(std::error_code, write_result).
   template <class Token>
   auto async_put(bytes key, bytes value, Token&& token);
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_put(bytes key, bytes value, write_options options, Token&& token);
 
   /// Writes `value` only if the object is absent.
   template <class Token>
   auto async_put_if_absent(bytes key, bytes value, Token&& token);
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_put_if_absent(bytes key, bytes value, write_options options, Token&& token);
 
@@ -358,18 +392,21 @@ public:
   /// the object is absent.
   template <class Token>
   auto async_compare_and_swap(bytes key, version expected, bytes value, Token&& token);
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_compare_and_swap(bytes key, version expected, bytes value, write_options options, Token&& token);
 
   /// Erases an object. Erasing an absent object succeeds.
   template <class Token>
   auto async_erase(bytes key, Token&& token);
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_erase(bytes key, write_options options, Token&& token);
 
   /// Executes any write, with or without a condition.
   template <class Token>
   auto async_write(write what, Token&& token);
+  /// Overload with a timeout, or an earlier acknowledgement.
   template <class Token>
   auto async_write(write what, write_options options, Token&& token);
 
@@ -383,7 +420,9 @@ public:
 
   /// Returns the view that the client currently uses. Before the first view has arrived, its epoch is 0.
   [[nodiscard]] replication::view view() const;
+  /// Returns whether the client reaches the chain, and since when it waits for an answer.
   [[nodiscard]] client_status status() const;
+  /// Returns a snapshot of the counts since the client was created.
   [[nodiscard]] client_counters counters() const;
   /// Reports all metrics to `visit`. Their names begin with "replication.client.". The metrics of the sockets may be
   /// slightly out of date.

@@ -41,7 +41,9 @@ public:
   virtual std::size_t recover(const std::vector<bytes>& records) { return records.size(); }
   /// Called once, when the host starts or restarts.
   virtual void start(time_point now, network_effects& out) = 0;
+  /// Called for each datagram, and for each complete frame of a stream.
   virtual void receive(const connection& from, const bytes& message, time_point now, network_effects& out) = 0;
+  /// Called when a stream connects, breaks, fills up or drains. The default does nothing.
   virtual void link(const connection& /*which*/, link_state /*state*/, time_point /*now*/, network_effects& /*out*/) {}
   /// Called when another part of a long frame has arrived. Requires `link_faults::stream_frames_take_time`.
   virtual void transfer(const connection& /*which*/, artillery::transfer /*what*/, time_point /*now*/,
@@ -53,6 +55,7 @@ public:
   /// do nothing. After the call, the next deadline must be in the future. If a program never advances its deadline, the
   /// world throws `std::logic_error`.
   virtual void expire(time_point /*now*/, network_effects& /*out*/) {}
+  /// Returns when `expire` is to be called next. With `std::nullopt` (default), it is not called.
   [[nodiscard]] virtual std::optional<time_point> next_deadline() const { return std::nullopt; }
   /// Called when the stream `which` cannot be opened because this host has no free file descriptor
   /// (`world::exhaust_descriptors`). The failure says nothing about the state of the peer. The default implementation
@@ -62,12 +65,18 @@ public:
   }
 };
 
+/// Hosts with their network, disks and clocks, in virtual time. Add programs, inject faults, and let the time run.
 class world {
 public:
+  /// Creates a world without hosts. `seed` determines all its random choices. `faults` apply to all links.
   explicit world(std::uint64_t seed, const link_faults& faults = {});
+  /// Destroys the programs of all hosts.
   ~world();
+  /// @{
+  /// Passes the hosts, the time and all pending events on.
   world(world&&) noexcept;
   world& operator=(world&&) noexcept;
+  /// @}
 
   /// Returns the true time, which does not depend on the hosts' clocks. The true time starts at one hour.
   [[nodiscard]] time_point now() const noexcept;
@@ -78,7 +87,9 @@ public:
   /// Returns the program on a host, for inspection. Returns a null pointer while the host is down. To send input to the
   /// program, use `call`.
   [[nodiscard]] program* running(host which) noexcept;
+  /// Returns the endpoint with which the host was added.
   [[nodiscard]] const endpoint& at(host which) const noexcept;
+  /// Returns the number of hosts, including those that are down.
   [[nodiscard]] std::size_t hosts() const noexcept;
 
   /// Calls `input` for the program on a host, in the same way as a user of the program would call it. If the host is
@@ -86,7 +97,9 @@ public:
   /// input.
   bool call(host which, std::function<void(program&, time_point, network_effects&)> input);
 
-  // --- faults of processes and machines ---
+  /// @name Faults of processes and machines
+  /// @{
+
   /// Kills the process on a host. The process loses its state. Its streams break at the other ends after the usual
   /// network delay. `disk_faults` describes what remains on the host's disk. Throws `std::logic_error` if the host is
   /// down.
@@ -107,6 +120,7 @@ public:
   /// Stops the process on a host, like the signal SIGSTOP. Input is queued, and delivered in order when `resume`
   /// continues the process.
   void pause(host which);
+  /// Continues a process after `pause`. Does nothing if it is not paused.
   void resume(host which);
   /// Suspends a machine for the time `length`. Nothing runs on the machine in that time, but its clock continues. Input
   /// that arrives in that time is delivered afterwards. If a machine is suspended again, the later end applies.
@@ -116,12 +130,17 @@ public:
   /// ends. Streams that the process opens fail at once (`program::not_opened`). Peers can still connect, but the
   /// process accepts their connections and receives their data only when descriptors are free again.
   void exhaust_descriptors(host which);
+  /// Ends `exhaust_descriptors`.
   void free_descriptors(host which);
+  /// Returns false from a crash or a power cut until `restart`. A paused host is up.
   [[nodiscard]] bool is_up(host which) const noexcept;
   /// Returns true if the host is paused or suspended.
   [[nodiscard]] bool is_paused(host which) const noexcept;
+  /// @}
 
-  // --- faults of clocks ---
+  /// @name Faults of clocks
+  /// @{
+
   /// Makes the host's clock run faster by `ppm` parts per million from now on, or slower if `ppm` is negative. The
   /// clock never jumps. Throws `std::logic_error` if `ppm` is above 1,000 or below -1,000.
   void set_clock_drift(host which, std::int32_t ppm);
@@ -130,13 +149,18 @@ public:
   /// Returns the time of day on the host. The time of day advances with the host's clock, but can jump: see
   /// `step_wall_clock`.
   [[nodiscard]] std::chrono::sys_time<duration> wall_clock(host which) const noexcept;
+  /// Moves the host's time of day, backwards if `by` is negative. `local_time` does not change.
   void step_wall_clock(host which, duration by);
+  /// @}
 
-  // --- faults of the network ---
+  /// @name Faults of the network
+  /// @{
+
   /// Blocks all traffic from `from` to `to` (in one direction), until `uncut` or `heal` is called. Datagrams on the
   /// blocked link are lost. Streams on the blocked link stall, and break after the stream timeout
   /// (`set_stream_timeout`).
   void cut(host from, host to);
+  /// Ends `cut` for this direction.
   void uncut(host from, host to);
   /// Blocks the links between each host of `one_side` and each other host, in both directions. The host `bridge`
   /// remains connected to both sides.
@@ -148,6 +172,7 @@ public:
   /// Delays all traffic from `from` to `to` (in one direction), until `release` or `heal` is called. The delayed
   /// traffic then arrives at once and in order.
   void hold(host from, host to);
+  /// Ends `hold` for this direction.
   void release(host from, host to);
   /// Reverts all calls of `cut`, `partition`, `isolate`, `split` and `hold`.
   void heal();
@@ -164,22 +189,30 @@ public:
   /// Sets how long a stream can stall because of a blocked link or a failed machine before the stream breaks. The
   /// default is 10 s.
   void set_stream_timeout(duration timeout);
+  /// Sets the limits of the send queues of all streams.
   void set_stream_limits(const stream_limits& limits);
   /// Delivers a message to `to` at once, although no host has sent it. The message is a datagram from any endpoint, or
   /// a frame on one of the host's streams.
   void inject(host to, const connection& from, bytes message);
+  /// @}
 
-  // --- disks ---
+  /// @name Disks
+  /// @{
+
   /// Sets the faults of all disks without individual faults.
   void set_disk_faults(const disk_faults& faults);
+  /// Sets the individual faults of one host's disk.
   void set_disk_faults(host which, const disk_faults& faults);
   /// Returns the durable records on a host's disk. Use `set_disk` to restore them later.
   [[nodiscard]] std::vector<bytes> disk(host which) const;
   /// Replaces the content of a host's disk, for example by an older copy or by the content of another host's disk.
   /// Without records, the disk is empty. Throws `std::logic_error` if the host is up.
   void set_disk(host which, const std::vector<bytes>& records);
+  /// @}
 
-  // --- time ---
+  /// @name Time
+  /// @{
+
   /// Calls `what` at the time `when`, or at once if that time has passed. Use this function to inject faults and load
   /// at specific times.
   void schedule(time_point when, std::function<void()> what);
@@ -190,8 +223,11 @@ public:
   /// Runs until `done` returns true, or until the time `deadline` has passed since the call. `done` is called at the
   /// start and after each event. Returns the last result of `done`.
   bool run_until(const std::function<bool()>& done, duration deadline);
+  /// @}
 
-  // --- determinism ---
+  /// @name Determinism
+  /// @{
+
   /// Returns a seed that depends on the world's seed and on `name`. Random numbers from the seed of one name do not
   /// affect those of another name.
   [[nodiscard]] std::uint64_t seed_for(std::string_view name) const noexcept;
@@ -200,10 +236,12 @@ public:
   [[nodiscard]] std::uint64_t trace_hash() const noexcept;
   /// Adds an entry of your own to the trace, such as the result of an operation.
   void note(std::string_view what, std::uint64_t value);
+  /// Returns the faults and the load since the world was created.
   [[nodiscard]] const world_counters& counters() const noexcept;
   /// Calls `watch` for every later trace event, for example to print it. `watch` must not call the world. Watching does
   /// not change the run. To stop watching, pass an empty function.
   void watch(watcher watch);
+  /// @}
 
 private:
   struct state;

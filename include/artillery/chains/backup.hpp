@@ -11,8 +11,10 @@
 #include "artillery/chains.hpp"
 #include "artillery/replication/backup.hpp"
 
+/// @file
 /// Backups of many chains: one file for each chain. Together they hold every write that was acknowledged before the
 /// first one began, but they do not show one moment. docs/guides/many-chains.md has the steps.
+
 namespace artillery::chains {
 
 namespace call_detail {
@@ -44,11 +46,12 @@ struct restore_config {
   /// The data is divided among `parts` nodes. This one takes the part with this number, from 1 to `parts`. A part may
   /// have at most `replicas_per_node_max` chains.
   std::size_t part = 1;
-  std::size_t parts = 1;
+  std::size_t parts = 1;  ///< number of nodes that restore
 };
 
+/// Result of `check_backups` and `restore_backups`.
 struct backup_set {
-  std::error_code error{};
+  std::error_code error{};    ///< not set after success
   std::string explanation{};  ///< what is wrong and what to do; empty if there is no error
   /// By the index of their chain. Of a file that was not needed, only `cluster`, `chain` and `begun_at` are known.
   std::vector<replication::backup_info> files{};

@@ -13,28 +13,32 @@
 
 namespace artillery::chains {
 
+/// A row that `table::read` has found.
 struct table_row {
-  std::string key;
-  bytes value{};
+  std::string key;                 ///< as it was passed to `table::write`
+  bytes value{};                   ///< any bytes, which the table need not understand
   replication::version version{};  ///< rises with each write of this key; never none
 };
 
 /// Changes several rows at one moment, if all conditions hold. It has at most 100 conditions and 100 changes, and
 /// changes no key twice.
 struct table_write {
+  /// Requires that a row has not changed since it was read.
   struct condition {
-    std::string key;
+    std::string key;            ///< of the row
     replication::version is{};  ///< none: the row is absent
   };
+  /// Writes or erases one row.
   struct change {
-    std::string key;
+    std::string key;               ///< of the row
     std::optional<bytes> value{};  ///< not set: erases the row
   };
 
-  std::vector<condition> conditions{};
-  std::vector<change> changes{};
+  std::vector<condition> conditions{};  ///< all must hold
+  std::vector<change> changes{};        ///< applied together, or not at all
 };
 
+/// Result of a call of a `table`.
 struct table_reply {
   std::error_code error{};  ///< after an error, the outcome of a write is unknown
   /// With an error, its cause and remedy. Otherwise a warning for operators, or empty.
@@ -50,6 +54,7 @@ struct table_reply {
 /// destructor may drop the calls that are open. Thread safety: all functions may be called from any thread.
 class table {
 public:
+  /// Receives the result of one call, on any thread.
   using handler = std::function<void(table_reply)>;
 
   table(const table&) = delete;

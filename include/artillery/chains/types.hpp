@@ -15,7 +15,9 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/view.hpp"
 
+/// @file
 /// Many chains over many nodes: see docs/reference/many-chains.md.
+
 namespace artillery::chains {
 
 /// Maximum number of replicas that one node is given.
@@ -23,7 +25,7 @@ inline constexpr std::size_t replicas_per_node_max = 16;
 /// The tag of a node that names its zone. The replicas of a chain are spread over the zones.
 inline constexpr std::string_view zone_tag = "zone";
 
-/// Set it alike at all nodes.
+/// Configuration of many chains, for `layout`. Set it alike at all nodes.
 struct config {
   /// Number of chains, from 1 to 1,024. Choose the number of nodes that you expect: it changes only by a restore.
   /// With 1 and no `table`, the node has one chain with its own voters, as if `node_config::chains` were unset.
@@ -45,11 +47,12 @@ struct config {
 
 /// The size of some replicas, as their nodes report it.
 struct usage {
-  std::uint64_t objects = 0;
+  std::uint64_t objects = 0;       ///< number of objects
   std::uint64_t memory_bytes = 0;  ///< of keys and values; 0 with `config::open_store`
   std::uint64_t disk_bytes = 0;    ///< of the logs and the stores' files
 };
 
+/// One chain in a `status`.
 struct chain_status {
   replication::view view{};       ///< its epoch is 0 until the chain is founded
   std::vector<node_id> wanted{};  ///< the nodes that should hold it; the first one should be the head
@@ -61,24 +64,25 @@ struct chain_status {
 
 /// A node that holds replicas, or is ready to.
 struct host_status {
-  node_id id;
-  std::string name{};  ///< empty if it is no known member
-  std::string zone{};
-  bool is_present = false;
-  bool is_draining = false;
-  std::size_t replicas = 0;  ///< number of chains that list it, or want it
-  std::size_t heads = 0;
+  node_id id;                 ///< as in membership
+  std::string name{};         ///< empty if it is no known member
+  std::string zone{};         ///< value of its `zone_tag`
+  bool is_present = false;    ///< it runs, and offers to hold replicas
+  bool is_draining = false;   ///< see `async_drain`
+  std::size_t replicas = 0;   ///< number of chains that list it, or want it
+  std::size_t heads = 0;      ///< number of chains whose head it is
   bool has_answered = false;  ///< the survey; otherwise `usage` is 0
-  chains::usage usage{};
+  chains::usage usage{};      ///< of all its replicas
 };
 
+/// All chains and their nodes: the result of `status_of` and `async_survey`.
 struct status {
   std::size_t copies = 0;  ///< that each chain should have
   /// Why this node answers no calls, or none for some chains, and what to do. Empty if it answers all.
   std::string remark{};
-  std::vector<std::string> warnings{};
-  std::vector<chain_status> chains{};  ///< by their index
-  std::vector<host_status> hosts{};    ///< by their ids
+  std::vector<std::string> warnings{};  ///< problems that need an operator, in words
+  std::vector<chain_status> chains{};   ///< by their index
+  std::vector<host_status> hosts{};     ///< by their ids
 };
 
 }  // namespace artillery::chains

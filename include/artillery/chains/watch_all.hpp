@@ -14,8 +14,8 @@ namespace artillery::chains {
 
 /// Changes of one chain.
 struct chain_changes {
-  std::size_t chain = 0;
-  replication::change_batch batch{};
+  std::size_t chain = 0;              ///< index of the chain, as in `each_chain`
+  replication::change_batch batch{};  ///< its changes, in their order
 };
 
 class watch_set;
@@ -33,7 +33,9 @@ public:
   watch_all(const std::vector<replication::object_handle>& chains, const replication::key_range& range,
             const std::vector<replication::version>& after);
   watch_all(watch_all&& other) noexcept = default;
+  /// Ends this watch as the destructor does, and takes over `other`.
   watch_all& operator=(watch_all&& other) noexcept;
+  /// Cancels a waiting call.
   ~watch_all();
 
   /// Returns the next changes of one chain, and waits for them without a time limit.
@@ -51,6 +53,7 @@ public:
 
   /// Returns for each chain the position up to which all changes were reported.
   [[nodiscard]] std::vector<replication::version> position() const;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
   /// Used by `async_watch_all`.

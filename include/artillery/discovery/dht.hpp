@@ -15,10 +15,10 @@ namespace artillery::discovery {
 
 /// Options of `make_dht_provider`.
 struct dht_options {
-  static constexpr std::uint16_t default_port = 27947;
-  static constexpr std::size_t bootstrap_max = 64;
-  static constexpr duration interval_min = std::chrono::milliseconds{500};
-  static constexpr duration interval_max = std::chrono::minutes{10};
+  static constexpr std::uint16_t default_port = 27947;                      ///< UDP port of `listen`
+  static constexpr std::size_t bootstrap_max = 64;                          ///< most entries of `bootstrap`
+  static constexpr duration interval_min = std::chrono::milliseconds{500};  ///< lowest `interval`
+  static constexpr duration interval_max = std::chrono::minutes{10};        ///< highest `interval`
 
   /// Some nodes of the table, as "host:port": at most `bootstrap_max`. Any other node with this provider will do. Two
   /// or three that rarely stop are enough, and all nodes can have the same list. No other host is ever contacted first,

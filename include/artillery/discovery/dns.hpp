@@ -12,7 +12,7 @@ class provider;  // artillery/discovery/provider.hpp
 
 /// Configuration of the DNS provider.
 struct dns_options {
-  static constexpr std::size_t names_max = 64;
+  static constexpr std::size_t names_max = 64;  ///< most entries of `names`
 
   /// Names whose addresses offer the services that the beacon browses for: at most `names_max`, in these forms:
   /// - `host` or `host:port`: the A and AAAA records of a host, such as a headless service of Kubernetes

@@ -25,6 +25,7 @@ class periodic_provider : public provider, public std::enable_shared_from_this<p
 public:
   /// `interval` is the time between two calls of `exchange`: at least 100 ms.
   explicit periodic_provider(duration interval = std::chrono::seconds{5});
+  /// Releases the timer, and the result of the last exchange.
   ~periodic_provider() override;
 
   void start(provider_context context) final;
@@ -44,9 +45,11 @@ protected:
   /// valid. A program can end while a call blocks.
   virtual std::vector<discovery::found> exchange(const std::vector<service>& own) = 0;
 
+  /// @{
   /// Id of the beacon, and name of its cluster. Valid in `exchange`.
   [[nodiscard]] const node_id& node() const noexcept;
   [[nodiscard]] const std::string& cluster() const noexcept;
+  /// @}
 
   /// Encodes services for storage, with this node's id and the current time.
   [[nodiscard]] std::vector<std::byte> to_bytes(const std::vector<service>& own) const;

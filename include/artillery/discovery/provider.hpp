@@ -72,6 +72,7 @@ public:
   /// Finds services of `type`, until `stop_browse`. If `type` is empty, finds all. Each call must also report the
   /// services that are already known.
   virtual void browse(std::string_view type) = 0;
+  /// Ends the search that `browse` began for `type`. The default does nothing.
   virtual void stop_browse(std::string_view /*type*/) {}
 };
 

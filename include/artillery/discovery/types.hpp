@@ -31,14 +31,14 @@ struct txt_entry {
 
 /// A service that a node offers, and its addresses.
 struct service {
-  static constexpr std::size_t type_max = 63;
-  static constexpr std::size_t protocol_max = 15;
-  static constexpr std::size_t name_max = 63;
-  static constexpr std::size_t endpoints_max = 8;
+  static constexpr std::size_t type_max = 63;      ///< longest `type`, in bytes
+  static constexpr std::size_t protocol_max = 15;  ///< longest `protocol`, in bytes
+  static constexpr std::size_t name_max = 63;      ///< longest `name`, in bytes
+  static constexpr std::size_t endpoints_max = 8;  ///< most entries of `endpoints`
   /// Maximum size of all txt entries together, in bytes: the keys, the values, and two bytes for each entry.
   static constexpr std::size_t txt_size_max = 400;
-  static constexpr duration ttl_min = std::chrono::seconds{1};
-  static constexpr duration ttl_max = std::chrono::hours{1};
+  static constexpr duration ttl_min = std::chrono::seconds{1};  ///< lowest `ttl` other than 0
+  static constexpr duration ttl_max = std::chrono::hours{1};    ///< highest `ttl`
 
   /// Type of the service, for example "artillery-kv". Beacons browse for services by type. A type has 1 to `type_max`
   /// letters, digits, '.', '_' or '-'.
@@ -56,6 +56,7 @@ struct service {
   /// is for a service that takes only IPv4: it is not announced over IPv6. `::` is for a service that takes both, like
   /// a socket that is bound to `::`.
   std::vector<endpoint> endpoints;
+  /// Attributes for those who find the service, at most `txt_size_max` bytes.
   std::vector<txt_entry> txt = {};
   /// Load of the service, from 0 (idle) to 255 (fully loaded). `beacon::async_seek` prefers the service with the lowest
   /// load.
@@ -87,33 +88,34 @@ enum class loss : std::uint8_t {
   evicted     ///< the table of known services was full, and the service was removed to make room for another one
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(loss reason) noexcept;
 
 // ---- events (those about services: only for types that the beacon browses for) ----
 
 /// A service is available, either for the first time or again. Wildcard addresses in `what` are already replaced.
 struct found {
-  service what;
+  service what;  ///< the service as it was announced
   node_id node;  ///< the node that announced the service
   friend bool operator==(const found&, const found&) = default;
 };
 /// A known service changed. The instance id of the service is unchanged.
 struct updated {
-  service what;
-  node_id node;
+  service what;  ///< the service after the change
+  node_id node;  ///< the node that announced the service
   friend bool operator==(const updated&, const updated&) = default;
 };
 /// A service is no longer available.
 struct lost {
-  service what;  ///< the service as it was last announced
-  node_id node;
-  loss reason = loss::expired;
+  service what;                 ///< the service as it was last announced
+  node_id node;                 ///< the node that announced the service
+  loss reason = loss::expired;  ///< how the loss was noticed
   friend bool operator==(const lost&, const lost&) = default;
 };
 /// The application fetched events too slowly, so `events_lost` events were dropped at this point. To have all known
 /// services reported again, call `browse` again.
 struct overflow {
-  std::uint64_t events_lost = 0;
+  std::uint64_t events_lost = 0;  ///< number of dropped events
   friend bool operator==(const overflow&, const overflow&) = default;
 };
 /// The beacon cannot use any network interface. The beacon keeps looking for a usable interface.
@@ -125,6 +127,7 @@ struct connected {
   friend bool operator==(const connected&, const connected&) = default;
 };
 
+/// Any event that `beacon::async_next_event` returns.
 using event = std::variant<found, updated, lost, overflow, isolated, connected>;
 
 class provider;  // artillery/discovery/provider.hpp
@@ -134,7 +137,7 @@ struct config {
   /// Default UDP port. The port is below the range from which Linux assigns ports automatically (32768 and above), and
   /// is not registered with IANA.
   static constexpr std::uint16_t default_port = 27946;
-  static constexpr std::size_t cluster_max = 255;
+  static constexpr std::size_t cluster_max = 255;  ///< longest `cluster`, in bytes
 
   /// Name of the cluster, 1 to `cluster_max` bytes. Beacons of different clusters ignore each other, even on the same
   /// port.
@@ -167,19 +170,20 @@ struct config {
   /// Addresses of peers in other subnets, which broadcasts do not reach: at most `static_peers_max`. The beacon reports
   /// each of these peers as `found` for every type that it browses for, and never reports them as lost.
   std::vector<endpoint> static_peers;
-  static constexpr std::size_t static_peers_max = 256;
+  static constexpr std::size_t static_peers_max = 256;  ///< most entries of `static_peers`
 
   /// Maximum number of events queued for the application, from 16 to 1,000,000. If the queue is full, new events are
   /// dropped, and one `overflow` event takes their place.
   std::size_t event_queue_max = 4'096;
 
+  /// Function that receives the log messages. If no function is set (default), nothing is logged.
   log_sink log;
 
   /// Other ways to find services, besides the network links of this machine: at most `providers_max`. A service that
   /// several providers find is reported once, with the data of the first provider in this list that knows it. An object
   /// belongs to one beacon.
   std::vector<std::shared_ptr<provider>> providers;
-  static constexpr std::size_t providers_max = 16;
+  static constexpr std::size_t providers_max = 16;  ///< most entries of `providers`
 
   /// Addresses of beacons that neither broadcast nor multicast reaches, for example over a VPN or in another subnet: at
   /// most `remote_links_max`. Everything that this beacon sends to a link is also sent to each of them. A beacon
@@ -190,7 +194,7 @@ struct config {
   /// of that host share the port, only the one that was started last receives these messages. The list may contain
   /// addresses of this host, which are ignored.
   std::vector<endpoint> remote_links;
-  static constexpr std::size_t remote_links_max = 64;
+  static constexpr std::size_t remote_links_max = 64;  ///< most entries of `remote_links`
 
   /// True (default) if the beacon uses the network links of this machine. If false, it uses only `providers` and
   /// `static_peers`, opens no port, and reports neither `isolated` nor `connected`.

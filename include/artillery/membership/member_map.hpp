@@ -16,14 +16,14 @@
 namespace artillery::membership {
 
 // Limits of one member's map. They are part of the protocol.
-inline constexpr std::size_t map_key_size_max = 256;
-inline constexpr std::size_t map_value_size_max = std::size_t{256} << 10U;
-inline constexpr std::size_t map_size_max = std::size_t{2} << 20U;  ///< all keys and values, in bytes
-inline constexpr std::size_t map_keys_max = 32'768;
+inline constexpr std::size_t map_key_size_max = 256;                        ///< longest key of a map, in bytes
+inline constexpr std::size_t map_value_size_max = std::size_t{256} << 10U;  ///< largest value of a map, in bytes
+inline constexpr std::size_t map_size_max = std::size_t{2} << 20U;          ///< all keys and values, in bytes
+inline constexpr std::size_t map_keys_max = 32'768;                         ///< most keys in one map
 
 /// Sets or erases one key. Keys and values are any bytes. A key is not empty.
 struct map_change {
-  std::string key;
+  std::string key;               ///< 1 to `map_key_size_max` bytes
   std::optional<bytes> value{};  ///< none: the key is erased
 
   friend bool operator==(const map_change&, const map_change&) = default;
@@ -36,6 +36,7 @@ enum class map_status : std::uint8_t {
   forgotten    ///< this node has dropped the map, usually since its owner is no longer listed; the copy is empty
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(map_status status) noexcept;
 
 class versioned_map;
@@ -43,22 +44,25 @@ class versioned_map;
 /// Snapshot of one member's map, as it was after one of the owner's writes. Copies share their memory, and may be read
 /// on any thread.
 struct member_map {
-  node_id owner{};
+  node_id owner{};     ///< the only member that writes this map
   std::string name{};  ///< of the owner
   /// State of the process that wrote this map. After a restart, it is `failed` until the next process's map arrives.
   member_state state = member_state::alive;
-  map_status status = map_status::complete;
+  map_status status = map_status::complete;        ///< check it before you rely on an absent key
   std::shared_ptr<const versioned_map> content{};  ///< opaque; may be null
 
   /// Changes when the owner starts without its earlier map. It is 0 if there is no content.
   [[nodiscard]] std::uint64_t generation() const noexcept;
   /// Returns the number of writes that have changed the map in this generation.
   [[nodiscard]] std::uint64_t version() const noexcept;
+  /// Returns the number of keys. Erased ones do not count.
   [[nodiscard]] std::size_t keys() const noexcept;
   /// Returns the size of all keys and values, in bytes.
   [[nodiscard]] std::size_t size_bytes() const noexcept;
 
+  /// Returns the value, which shares the map's memory, or `std::nullopt` if the key is absent.
   [[nodiscard]] std::optional<bytes> get(std::string_view key) const;
+  /// Returns a copy of the keys that begin with `prefix`, with their values.
   [[nodiscard]] std::map<std::string, bytes> entries(std::string_view prefix = {}) const;
   /// Returns the changes that turn the keys with this prefix in `earlier` into those here, sorted by key.
   [[nodiscard]] std::vector<map_change> changes_since(const member_map& earlier, std::string_view prefix = {}) const;

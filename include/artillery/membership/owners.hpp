@@ -25,10 +25,14 @@ struct owner_options {
 
 /// Version of `owner_options` for calls in which the options are written in braces.
 struct lent_owner_options {
+  /// @{
+  /// See the member of `owner_options` with this name.
   detail::lent<tag_map> tags{};
   std::string_view weight_tag = "weight";
   std::string_view zone_tag = "zone";
+  /// @}
 
+  /// Returns the same values in a struct that owns its memory.
   [[nodiscard]] owner_options copy() const { return {tags.copy(), std::string{weight_tag}, std::string{zone_tag}}; }
 };
 

@@ -28,7 +28,9 @@ class map_service;
 class map_subscription {
 public:
   map_subscription(map_subscription&& other) noexcept = default;
+  /// Ends this subscription as the destructor does, and takes over `other`.
   map_subscription& operator=(map_subscription&& other) noexcept;
+  /// Ends waiting calls with asio::error::operation_aborted.
   ~map_subscription();
 
   /// Returns the next update, and waits for one if necessary. Owners take turns. A map is reported:
@@ -49,7 +51,9 @@ public:
         });
   }
 
+  /// Returns the argument of `shared_state::subscribe`.
   [[nodiscard]] const std::string& prefix() const noexcept;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] asio::any_io_executor get_executor() const noexcept { return executor_; }
 
 private:
@@ -119,6 +123,7 @@ public:
   /// Follows the keys that begin with `prefix`. The empty prefix selects all keys.
   [[nodiscard]] map_subscription subscribe(std::string prefix = {}) const;
 
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] asio::any_io_executor get_executor() const noexcept { return executor_; }
 
 private:

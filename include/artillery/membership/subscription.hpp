@@ -25,7 +25,9 @@ namespace artillery::membership {
 class subscription {
 public:
   subscription(subscription&& other) noexcept = default;
+  /// Ends this subscription as the destructor does, and takes over `other`.
   subscription& operator=(subscription&& other) noexcept;
+  /// Ends the subscription, and discards the events that were not fetched.
   ~subscription();
 
   /// Returns the next event of the topic, and waits for one if the queue is empty.
@@ -43,7 +45,9 @@ public:
         });
   }
 
+  /// Returns the argument of `cluster::subscribe`.
   [[nodiscard]] const std::string& topic() const noexcept;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] asio::any_io_executor get_executor() const noexcept { return executor_; }
 
 private:

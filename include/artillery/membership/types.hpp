@@ -34,6 +34,7 @@ enum class member_state : std::uint8_t {
   left      ///< the member left voluntarily
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(member_state state) noexcept;
 
 /// Short facts that a member publishes about itself, such as its role or the port of another service.
@@ -41,13 +42,13 @@ using tag_map = std::map<std::string, std::string>;
 
 /// Snapshot of one member.
 struct member {
-  node_id id;
-  std::string name;
-  artillery::endpoint at;         ///< address of the member's cluster socket, for UDP and TCP
-  std::uint64_t boot = 0;         ///< increases with every start of a process under the same id
-  std::uint64_t incarnation = 0;  ///< increases when the member refutes a suspicion or changes its tags
-  member_state state = member_state::alive;
-  tag_map tags;
+  node_id id;                                ///< identifies the member, also after a change of its address
+  std::string name;                          ///< for display; see `conflict` if two members have the same
+  artillery::endpoint at;                    ///< address of the member's cluster socket, for UDP and TCP
+  std::uint64_t boot = 0;                    ///< increases with every start of a process under the same id
+  std::uint64_t incarnation = 0;             ///< increases when the member refutes a suspicion or changes its tags
+  member_state state = member_state::alive;  ///< as this node sees it
+  tag_map tags;                              ///< what the member publishes about itself
   /// Smoothed round-trip time of this node's probes to the member. Zero before the first answer. `operator==` ignores
   /// the round-trip time, because each node measures its own.
   duration round_trip{};
@@ -58,6 +59,7 @@ struct member {
   /// `at`. `operator==` ignores this value, too.
   artillery::endpoint reached_at{};
 
+  /// Compares what members tell each other, and not what this node measures.
   friend bool operator==(const member& a, const member& b) {
     return a.id == b.id && a.name == b.name && a.at == b.at && a.boot == b.boot && a.incarnation == b.incarnation &&
            a.state == b.state && a.tags == b.tags;
@@ -68,29 +70,29 @@ struct member {
 
 /// A member is present: it is new, has restarted, or has returned after `failed` or `left`.
 struct joined {
-  membership::member member;
+  membership::member member;  ///< as it is now
 };
 /// A member does not answer probes. The next event of a suspected member is `recovered`, `failed` or `left`.
 struct suspected {
-  membership::member member;
+  membership::member member;  ///< as it is now
 };
 /// A suspected member has refuted the suspicion.
 struct recovered {
-  membership::member member;
+  membership::member member;  ///< as it is now
 };
 /// A member has ended without leaving, or cannot be reached. If a member restarts under the same id, `failed` is
 /// reported for its old process, and then `joined` for the new one.
 struct failed {
-  membership::member member;
+  membership::member member;  ///< as it was last known
 };
 /// A member has left voluntarily. `reason` is the text that the member passed to `cluster::async_leave`, or empty.
 struct left {
-  membership::member member;
-  std::string reason;
+  membership::member member;  ///< as it was last known
+  std::string reason;         ///< at most `leave_reason_size_max` bytes
 };
 /// A member has changed its tags or its address, or this node now reaches it at another address (`member::reached_at`).
 struct updated {
-  membership::member member;
+  membership::member member;  ///< after the change
 };
 /// Two members are in conflict, which is a configuration error. Both continue to run. `first` is the member with the
 /// earlier boot. Every member, including the two involved, reports a conflict when it learns of it:
@@ -100,71 +102,75 @@ struct updated {
 /// - Two running processes have the same node id. The other members accept the process that was started later, and
 ///   ignore the other one until the later one has ended. These two processes repeat the report every few seconds.
 struct conflict {
-  membership::member first;
-  membership::member second;
+  membership::member first;   ///< the one with the earlier boot
+  membership::member second;  ///< the one with the later boot
 };
 /// An event that another member broadcast with `cluster::async_broadcast`. Each event is delivered at most once. Events
 /// with the same origin and topic are delivered in the order of sending.
 struct user_event {
-  node_id origin;
-  std::string topic;
-  bytes payload;
+  node_id origin;     ///< the sender
+  std::string topic;  ///< 1 to `topic_size_max` bytes
+  bytes payload;      ///< any bytes
   /// Lamport time of the event. The sender chooses a higher value than that of every event that it knows.
   std::uint64_t lamport = 0;
 };
 /// A message that another member sent only to this node, with `cluster::async_send`. Each message is delivered at most
 /// once. Reliable messages from one member are delivered in the order of sending.
 struct message {
-  node_id origin;
-  std::string topic;
-  bytes payload;
+  node_id origin;     ///< the sender
+  std::string topic;  ///< at most `topic_size_max` bytes; may be empty
+  bytes payload;      ///< any bytes
 };
 /// A query that another member sent with `cluster::async_query`, to all members or to a selection that includes this
 /// node. Queries are delivered like a `user_event`. To answer a query, call `cluster::async_answer` within `timeout`.
 /// Answering a query is optional.
 struct query {
-  node_id origin;
-  std::string topic;
-  bytes payload;
-  std::uint64_t lamport = 0;
-  std::uint64_t number = 0;  ///< number that the asking member gave to the query; `async_answer` needs it
-  duration timeout{};
+  node_id origin;             ///< the member that asks
+  std::string topic;          ///< 1 to `topic_size_max` bytes
+  bytes payload;              ///< the question, as any bytes
+  std::uint64_t lamport = 0;  ///< see `user_event::lamport`
+  std::uint64_t number = 0;   ///< number that the asking member gave to the query; `async_answer` needs it
+  duration timeout{};         ///< `query_options::timeout` of the asking member
 };
 /// Version of `query` for calls in which the query is written in braces.
 struct lent_query {
+  /// @{
+  /// See the member of `query` with this name. An answer needs only `origin` and `number`.
   node_id origin;
   detail::unneeded topic{};
   detail::unneeded payload{};
   std::uint64_t lamport = 0;
   std::uint64_t number = 0;
   duration timeout{};
+  /// @}
 };
 /// `count` events of the member `origin` are missing, and could not be fetched. `first` is the number of the first
 /// missing event. Each process numbers its events from 1, over all topics. Its later events are delivered after the
 /// gap. A gap in the last events before a restart may be reported after events of the member's next process.
 struct gap {
-  node_id origin;
-  std::uint64_t first = 0;
-  std::uint64_t count = 0;
-  std::uint64_t boot = 0;  ///< `member::boot` of the process that sent the missing events
+  node_id origin;           ///< sender of the missing events
+  std::uint64_t first = 0;  ///< number of the first missing event
+  std::uint64_t count = 0;  ///< how many are missing, in a row
+  std::uint64_t boot = 0;   ///< `member::boot` of the process that sent the missing events
 };
 /// This process was stopped, or this machine was suspended, for the time `length`. Pauses shorter than
 /// `config::probe_interval` are not reported. Other members may have declared this node failed during the pause. After
 /// a long pause, this node compares its view with another member's at once.
 struct paused {
-  duration length{};
+  duration length{};  ///< for how long nothing ran
 };
 /// This node now advertises another address: see `config::advertise`.
 struct moved {
-  endpoint before;
-  endpoint after;
+  endpoint before;  ///< the address that was advertised until now
+  endpoint after;   ///< the address that is advertised from now on
 };
 /// The application fetched events too slowly, so `lost` events were dropped at this point. Call `cluster::members()` to
 /// get the current state.
 struct overflow {
-  std::uint64_t lost = 0;
+  std::uint64_t lost = 0;  ///< number of dropped events
 };
 
+/// Any event that `cluster::async_next_event` returns.
 using event = std::variant<joined, suspected, recovered, failed, left, updated, conflict, user_event, message, query,
                            gap, paused, moved, overflow>;
 
@@ -173,8 +179,9 @@ enum class delivery : std::uint8_t {
   best_effort,  ///< one datagram, which may be lost without an error
   reliable      ///< over TCP, repeated after a broken connection until the member confirms the message
 };
+/// Options of `cluster::async_send`.
 struct send_options {
-  membership::delivery delivery = delivery::reliable;
+  membership::delivery delivery = delivery::reliable;  ///< whether the message may be lost
   /// Time limit for a reliable message (default: 10 s).
   duration timeout = std::chrono::seconds{10};
 };
@@ -182,41 +189,46 @@ struct send_options {
 /// Selects the members that receive a query. A member is selected if it has all of `tags`. If `members` is not empty,
 /// the member must also be in that list, and the query is sent only to the selected members.
 struct query_options {
-  tag_map tags{};
-  std::vector<node_id> members{};
+  tag_map tags{};                  ///< empty: members with any tags
+  std::vector<node_id> members{};  ///< empty: all members
   /// Time for which answers are accepted, from 1 ms to `query_timeout_max` (default: 5 s).
   duration timeout = std::chrono::seconds{5};
 };
 /// Version of `query_options` for calls in which the options are written in braces.
 struct lent_query_options {
+  /// @{
+  /// See the member of `query_options` with this name.
   detail::lent<tag_map> tags{};
   detail::lent<std::vector<node_id>> members{};
   duration timeout = std::chrono::seconds{5};
+  /// @}
 
+  /// Returns the same values in a struct that owns its memory.
   [[nodiscard]] query_options copy() const { return {tags.copy(), members.copy(), timeout}; }
 };
 /// A member's answer to a query.
 struct answer {
-  node_id from;
-  bytes payload;
+  node_id from;   ///< the member that answers
+  bytes payload;  ///< at most `config::message_size_max` bytes
 };
 /// Marks the end of the answers to a query: all selected members have answered, or the timeout has passed. `asked` is
 /// the number of selected members that the asking node knew when it sent the query. `heard` is the number of members
 /// that confirmed the arrival of the query or answered it. `answered` is the number of members that answered.
 struct query_end {
-  std::uint64_t asked = 0;
-  std::uint64_t heard = 0;
-  std::uint64_t answered = 0;
+  std::uint64_t asked = 0;     ///< selected members that were known
+  std::uint64_t heard = 0;     ///< members that confirmed the query, or answered it
+  std::uint64_t answered = 0;  ///< members that answered
   /// Number of answers that were dropped, because they were not fetched in time (`config::event_queue_bytes_max`).
   std::uint64_t lost = 0;
 };
+/// What `cluster::async_next_answer` returns: each answer, and then the end.
 using query_progress = std::variant<answer, query_end>;
 
 // ---- limits that are part of the protocol: all members must use the same values ----
 
-inline constexpr std::size_t name_size_max = 64;
-inline constexpr std::size_t topic_size_max = 64;
-inline constexpr std::size_t leave_reason_size_max = 64;
+inline constexpr std::size_t name_size_max = 64;          ///< longest `config::name`, in bytes
+inline constexpr std::size_t topic_size_max = 64;         ///< longest topic of an event, message or query, in bytes
+inline constexpr std::size_t leave_reason_size_max = 64;  ///< longest reason for `cluster::async_leave`, in bytes
 /// Maximum size of a member's tags in bytes: the keys, the values, and two bytes for each entry.
 inline constexpr std::size_t tags_size_max = 256;
 /// Returns the size of `tags` in bytes, as counted for `tags_size_max`.
@@ -224,9 +236,9 @@ inline constexpr std::size_t tags_size_max = 256;
 /// Maximum size in bytes of the tags and members that select the receivers of a query. Tags count as in `size_of`, and
 /// each member counts 8 bytes.
 inline constexpr std::size_t query_filter_size_max = 256;
-inline constexpr duration query_timeout_max = std::chrono::hours{1};
-inline constexpr std::size_t datagram_size_least = 508;
-inline constexpr std::size_t datagram_size_most = 8'900;
+inline constexpr duration query_timeout_max = std::chrono::hours{1};  ///< highest `query_options::timeout`
+inline constexpr std::size_t datagram_size_least = 508;               ///< lowest `config::datagram_max`
+inline constexpr std::size_t datagram_size_most = 8'900;              ///< highest `config::datagram_max`
 
 /// Configuration of a cluster node. Start from the result of `lan()`, `wan()` or `local()`, and change single options.
 /// A default-constructed `config` equals `lan()`.
@@ -264,9 +276,10 @@ struct config {
   /// cluster. The function protects against mistakes, such as a node with another version or from another data centre,
   /// but not against attackers.
   std::function<bool(const member&)> accept;
+  /// Port of `bind` by default, and of a seed whose name has none.
+  static constexpr std::uint16_t default_port = 7946;
   /// Address on which this node listens, for UDP and TCP with the same port number. If the port is 0, the node chooses
   /// a port that is free for both.
-  static constexpr std::uint16_t default_port = 7946;
   endpoint bind = endpoint::v4(0, 0, 0, 0, default_port);
   /// Address that other members use to reach this node. If the port is 0, the bound port is used.
   ///
@@ -363,10 +376,12 @@ struct config {
   std::size_t bytes_per_second_max = std::size_t{16} << 20U;
 
   // --- joining and leaving ---
+  /// @{
   /// Time after which the node tries an unreachable seed again. The time doubles with each attempt, up to
   /// `seed_retry_max`.
   duration seed_retry = std::chrono::seconds{1};
   duration seed_retry_max = std::chrono::seconds{30};
+  /// @}
   /// Maximum time that `cluster::async_leave` takes.
   duration leave_timeout = std::chrono::seconds{5};
   /// A TCP stream without progress is closed after this time.
@@ -384,19 +399,23 @@ struct config {
   // --- user events ---
   /// Time for which the node waits for a missing event. After that time, the node skips the event and reports a `gap`.
   duration gap_wait = std::chrono::seconds{2};
+  /// @{
   /// Limits for the events that this node keeps for members that missed them: the number of events, and the total size
   /// of their payloads in bytes. When a limit is reached, the oldest events are removed first.
   std::size_t events_kept_max = 1'024;
   std::size_t events_kept_bytes_max = std::size_t{8} << 20U;
+  /// @}
   /// Number of recent events (by Lamport time) that are replayed to members that join later. The number must be the
   /// same at all members, and at most `events_kept_max`. With 0 (default), a new member receives only events that are
   /// sent after it has joined.
   std::size_t events_replayed = 0;
+  /// @{
   /// Limits for this node's own events that have not yet been sent as often as `retransmit_mult` requires: the number
   /// of events, and the total size of their payloads in bytes. When a limit is reached, `async_broadcast` waits and
   /// `async_query` fails.
   std::size_t broadcasts_max = 256;
   std::size_t broadcast_bytes_max = std::size_t{8} << 20U;
+  /// @}
   /// Maximum size of an event's payload in bytes, for sending and receiving. At most 64 MiB. The maximum must be the
   /// same at all members. If a payload does not fit into a datagram (see `payload_size_max`), the members receive a
   /// notification and fetch the event over TCP. With 0, only payloads that fit into a datagram are allowed.
@@ -406,10 +425,12 @@ struct config {
   /// Maximum size of a reliable message's payload in bytes, for sending and receiving. At most 64 MiB. The maximum must
   /// be the same at all members, because a larger message closes its connection.
   std::size_t message_size_max = std::size_t{1} << 20U;
+  /// @{
   /// Limits for all reliable messages that are in progress: the number of messages, and the total size of their
   /// payloads in bytes. When a limit is reached, `async_send` fails.
   std::size_t messages_max = 256;
   std::size_t messages_bytes_max = std::size_t{16} << 20U;
+  /// @}
 
   // --- queries ---
   /// Maximum number of open queries of this node. A query is open until its `query_end` has been fetched or the query
@@ -419,6 +440,7 @@ struct config {
   // --- limits ---
   /// Maximum number of known members, including failed ones. Updates about further members are dropped and counted.
   std::size_t members_max = 16'384;
+  /// Maximum number of seeds, at least 1. Further seeds are dropped, and a message is logged.
   std::size_t seeds_max = 256;
   /// Maximum number of TCP streams that this node accepts at the same time. Further streams are closed.
   std::size_t streams_max = 64;

@@ -8,7 +8,9 @@
 #include "artillery/node.hpp"
 #include "artillery/replication/backup.hpp"
 
+/// @file
 /// Backups of a directory, and new chains that begin with a backup. docs/reference/node.md explains them.
+
 namespace artillery {
 
 /// Deprecated form of `node::async_back_up`.
@@ -16,6 +18,7 @@ template <class Token>
 auto async_back_up(const node& from, replication::backup_sink to, Token&& token) {
   return from.async_back_up(std::move(to), std::forward<Token>(token));
 }
+/// Deprecated form of `node::async_back_up`.
 template <class Token>
 auto async_back_up(const node& from, std::string path, Token&& token) {
   return from.async_back_up(std::move(path), std::forward<Token>(token));
@@ -23,7 +26,7 @@ auto async_back_up(const node& from, std::string path, Token&& token) {
 
 /// Result of `back_up_directory`.
 struct directory_backup {
-  std::error_code error;
+  std::error_code error;    ///< not set after success
   std::string explanation;  ///< what is wrong and what to do; empty if there is no error
   /// Describes the backup. `cluster` is empty, since a log does not contain it. The backup lacks the writes that the
   /// chain acknowledged after `last`.

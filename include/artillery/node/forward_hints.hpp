@@ -7,7 +7,9 @@
 #include "artillery/membership.hpp"
 #include "artillery/replication.hpp"
 
+/// @file
 /// Connects membership to replication. `node` does this by itself.
+
 namespace artillery {
 
 namespace detail {

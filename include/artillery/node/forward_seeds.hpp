@@ -8,8 +8,10 @@
 #include "artillery/discovery.hpp"
 #include "artillery/membership.hpp"
 
+/// @file
 /// Connects discovery to membership. `node` does this by itself. Programs that use only these two modules include this
 /// header and link `artillery::discovery` and `artillery::membership`.
+
 namespace artillery {
 
 /// Passes one event of discovery to membership: every endpoint of a service that was found or updated becomes an

@@ -19,6 +19,7 @@ struct member_keys {
   std::vector<std::uint8_t> ids;  ///< of all its keys, also that one
   bool is_stored = true;          ///< false: its key file has other keys, with which it would start again
 
+  /// Returns true if the member has the key with this id, in use or not.
   [[nodiscard]] bool has(std::uint8_t id) const noexcept;
 
   friend bool operator==(const member_keys&, const member_keys&) = default;
@@ -36,21 +37,24 @@ enum class key_change : std::uint8_t {
 
 /// A member that could not take part any more after a change of keys.
 struct cut_off_member {
+  /// Why the member would be cut off.
   enum class cause : std::uint8_t {
     keys_unknown,  ///< it does not publish which keys it has
     lacks_key,     ///< it does not have the key that all would use
     uses_key       ///< it still uses the key that would be retired
   };
 
-  membership::member who;
-  cause why{};
-  std::uint8_t key = 0;  ///< id of that key
+  membership::member who;  ///< as this node lists it
+  cause why{};             ///< what to repair at that member
+  std::uint8_t key = 0;    ///< id of that key
 };
 
 /// A change of keys would cut off members, so nothing was changed. `what()` names them, and says what to do.
 class members_cut_off : public key_error {
 public:
+  /// Composes the text of `what()` from the members and their causes.
   explicit members_cut_off(std::vector<cut_off_member> members);
+  /// Returns the members that `what()` names.
   [[nodiscard]] const std::vector<cut_off_member>& members() const noexcept { return members_; }
 
 private:

@@ -23,12 +23,16 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
 
+/// @file
 /// Value types of `artillery::node`, which combines discovery, membership and replication in one object.
+
 namespace artillery {
 
+/// @{
 /// Service type and protocol under which nodes announce themselves through discovery.
 inline constexpr std::string_view node_service_type = "artillery-node";
 inline constexpr std::string_view node_service_protocol = "artillery";
+/// @}
 
 /// Presets for the timings of membership; see `membership::config`.
 enum class timing_preset : std::uint8_t {
@@ -50,6 +54,7 @@ enum class read_routing : std::uint8_t {
   round_robin  ///< each replica in turn
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(read_routing routing) noexcept;
 
 namespace detail {
@@ -60,7 +65,7 @@ class chains_factory;
 struct chain_layout {
   std::size_t count = 0;  ///< number of chains whose views are in a table; 0: there is one chain with its own voters
   bool has_root = false;  ///< the nodes' own chain holds that table
-  std::shared_ptr<const detail::chains_factory> factory = {};
+  std::shared_ptr<const detail::chains_factory> factory = {};  ///< opaque
 };
 
 /// Configuration of a node. All options have working defaults. A node with the defaults listens on the loopback
@@ -68,13 +73,15 @@ struct chain_layout {
 struct node_config {
   /// Maximum value of `expect`. The limit exists because the list of founding nodes must fit into a member's tags.
   static constexpr std::size_t expect_max = 7;
-  static constexpr std::size_t cluster_size_max = 64;
+  static constexpr std::size_t cluster_size_max = 64;  ///< longest `cluster`, in bytes
+  /// @{
   /// Reserved tags, through which nodes find their chain.
   static constexpr std::string_view replica_tag = "replica";
   static constexpr std::string_view chain_tag = "chain";
-  /// Likewise, if `keys` is set: which keys the node has. `keys_of` reads it (artillery/node/keys.hpp).
+  /// @}
+  /// Reserved tag if `keys` is set: which keys the node has. `keys_of` reads it (artillery/node/keys.hpp).
   static constexpr std::string_view keys_tag = "keys";
-  /// Likewise, if `chains` is set: their number, and where this node's replicas listen.
+  /// Reserved tag if `chains` is set: their number, and where this node's replicas listen.
   static constexpr std::string_view chains_tag = "chains";
   /// Prefix of the topics that are reserved for internal messages between nodes. Messages from other nodes on these
   /// topics are not reported to the application.
@@ -209,11 +216,16 @@ struct node_config {
   /// connect as one. Each takes a file descriptor: the default fits the usual limit of 1,024.
   std::size_t clients_max = 900;
 
-  // These four are described in `replication::replica_config`. Set them alike at all nodes.
+  /// Bytes of the newest changes that are kept for watches: see `replication::replica_config::history_bytes_max`. Set
+  /// it alike at all nodes.
   std::size_t history_bytes_max = std::size_t{16} << 20U;
+  /// Maximum size in bytes of a value that is written as a stream (default: 1 GiB). Set it alike at all nodes.
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
+  /// Commands for `node::async_execute`. Give all nodes the same commands, since each may become the head.
   replication::command_map commands = {};
+  /// Maximum number of steps in one run of a command: see `replication::command_context`. Set it alike at all nodes.
   std::size_t command_steps_max = 10'000;
+  /// Maximum number of watches that wait at this node's replica. Set it alike at all nodes.
   std::size_t watches_max = 65'536;
 
   /// Network interfaces on which the node announces itself and looks for others, as in
@@ -252,10 +264,13 @@ struct node_config {
 /// Options of a read, a write or a change of the chain.
 class call_options {
 public:
-  static constexpr duration default_timeout = std::chrono::seconds{5};
+  static constexpr duration default_timeout = std::chrono::seconds{5};  ///< applies unless `timeout` is set
 
+  /// @{
+  /// Options that are not passed have their defaults.
   call_options() noexcept {}
   explicit call_options(duration timeout) noexcept : timeout_{timeout} {}
+  /// @}
 
   /// Sets the time limit, which includes the wait until the chain is formed (default: 5 s). The limit must be above 0.
   call_options& timeout(duration value) noexcept {
@@ -282,19 +297,24 @@ public:
     ignore_other_keys_ = value;
     return *this;
   }
+  /// @{
+  /// Returns the value that was set, or the default.
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] const replication::session_token& after() const noexcept { return after_; }
   [[nodiscard]] const replication::routing& where() const noexcept { return where_; }
   [[nodiscard]] replication::acknowledgement ack() const noexcept { return ack_; }
   [[nodiscard]] bool ignore_other_keys() const noexcept { return ignore_other_keys_; }
+  /// @}
 
-  // These conversions let the calls of `replication::object_operations` take `call_options`.
+  /// @{
+  /// Lets the calls of `replication::object_operations` take `call_options`.
   operator replication::read_options() const noexcept {  // NOLINT(google-explicit-constructor)
     return replication::read_options{timeout_}.where(where_).after(after_);
   }
   operator replication::write_options() const noexcept {  // NOLINT(google-explicit-constructor)
     return replication::write_options{timeout_}.ack(ack_);
   }
+  /// @}
 
 private:
   duration timeout_ = default_timeout;
@@ -307,10 +327,13 @@ private:
 /// Options of `node::async_leave`.
 class leave_options {
 public:
-  static constexpr duration default_timeout = std::chrono::minutes{1};
+  static constexpr duration default_timeout = std::chrono::minutes{1};  ///< applies unless `timeout` is set
 
+  /// @{
+  /// Options that are not passed have their defaults.
   leave_options() noexcept {}
   explicit leave_options(duration timeout) noexcept : timeout_{timeout} {}
+  /// @}
 
   /// Sets how long a node with the last complete copy of the chain's data waits until another node has a copy (default:
   /// one minute). The time must be above 0. `duration::max()` means no limit.
@@ -324,8 +347,11 @@ public:
     force_ = value;
     return *this;
   }
+  /// @{
+  /// Returns the value that was set, or the default.
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] bool force() const noexcept { return force_; }
+  /// @}
 
 private:
   duration timeout_ = default_timeout;
@@ -335,6 +361,7 @@ private:
 /// Options of `node::async_force_chain`.
 class force_options {
 public:
+  /// All options are off.
   force_options() noexcept {}
 
   /// If `value` is true, the new chain may begin with any complete copy that this node has: also with one that a later
@@ -350,8 +377,11 @@ public:
     ignore_other_keys_ = value;
     return *this;
   }
+  /// @{
+  /// Returns the value that was set, or the default.
   [[nodiscard]] bool older_copy() const noexcept { return older_copy_; }
   [[nodiscard]] bool ignore_other_keys() const noexcept { return ignore_other_keys_; }
+  /// @}
 
 private:
   bool older_copy_ = false;
@@ -362,7 +392,7 @@ private:
 
 /// The node is running, and its sockets are bound. `node_started` is always the first event of a node.
 struct node_started {
-  node_id id;
+  node_id id;            ///< `node_config::id`, or the id that was stored or generated
   endpoint membership;   ///< bound address of membership, for UDP and TCP
   endpoint replication;  ///< bound address of replication, for TCP
 };
@@ -370,15 +400,15 @@ struct node_started {
 /// A chain is in force and serves reads and writes. `here` is the role of this node in the chain. If `here` is
 /// `role::none`, this node is a client of the chain. The event is repeated when a conflict is over.
 struct chain_formed {
-  replication::view view;
-  replication::role here = replication::role::none;
+  replication::view view;                            ///< the replicas, from head to tail
+  replication::role here = replication::role::none;  ///< `none`: this node is a client of the chain
 };
 
 /// The replicas of the chain, or their order, have changed: a node failed, left, returned, or replaced another node.
 /// Only nodes that host a replica report this event.
 struct chain_changed {
-  replication::view view;
-  replication::role here = replication::role::none;
+  replication::view view;                            ///< the replicas after the change
+  replication::role here = replication::role::none;  ///< role of this node in that view
 };
 
 /// Result of `node::async_force_chain`.
@@ -389,11 +419,13 @@ struct forced_chain {
 
   // These constructors exist because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
   forced_chain() = default;
+  /// Sets `view` and `former_vote`.
   forced_chain(replication::view begun, std::string kept) : view{std::move(begun)}, former_vote{std::move(kept)} {}
 };
 
 /// There is no working chain, or more than one, and the nodes cannot resolve the conflict themselves.
 struct chain_conflict {
+  /// Kinds of conflict. docs/reference/node.md says how to resolve them.
   enum class reason : std::uint8_t {
     contradiction,   ///< nodes have confirmed lists of founding nodes that exclude each other
     member_lost,     ///< a listed node restarted before the chain was founded
@@ -404,7 +436,7 @@ struct chain_conflict {
     backup_unused    ///< the data of a restored backup cannot become that of the chain
   };
 
-  reason why{};
+  reason why{};  ///< for programs; `explanation` is for people
   /// Ids of the nodes involved, in ascending order.
   std::vector<node_id> nodes;
   /// Explains to operators what is wrong and what to do.
@@ -413,12 +445,13 @@ struct chain_conflict {
   friend bool operator==(const chain_conflict&, const chain_conflict&) = default;
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(chain_conflict::reason reason) noexcept;
 
 /// `lost` events were dropped at this point, because they were not fetched in time. Call `node::members()` and
 /// `node::chain()` to get the current state.
 struct node_overflow {
-  std::uint64_t lost = 0;
+  std::uint64_t lost = 0;  ///< number of dropped events
 };
 
 /// Any event of a node. Events of the same module are returned in order.
@@ -433,39 +466,42 @@ enum class chain_state : std::uint8_t {
   conflict     ///< the chain cannot be formed or has lost its data: see `chain_conflict`
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(chain_state state) noexcept;
 
 /// Speed and size of one node of the chain: see `node::async_survey`.
 struct replica_figures {
-  node_id id;
+  node_id id;                                        ///< of the node
   std::string name{};                                ///< empty if the node is not a known member
   replication::role role = replication::role::none;  ///< `none`: the node only votes at present
   /// False if the node did not answer in time, or runs an older release. The next three members are then unknown.
   bool has_answered = false;
-  std::uint64_t lag = 0;  ///< number of the chain's records that the node has not stored yet
-  replication::disk_figures disk{};
-  bool is_disk_blocked = false;  ///< its disk is full, hangs or has failed
-  duration delay{};              ///< the largest `replication::peer_delay` that another node reports for it
-  bool is_lagging = false;       ///< another node reports it as slow
+  std::uint64_t lag = 0;             ///< number of the chain's records that the node has not stored yet
+  replication::disk_figures disk{};  ///< its `replication::replica_status::disk`
+  bool is_disk_blocked = false;      ///< its disk is full, hangs or has failed
+  duration delay{};                  ///< the largest `replication::peer_delay` that another node reports for it
+  bool is_lagging = false;           ///< another node reports it as slow
   std::optional<replication::machine_state> machine{};  ///< its `replica_status::machine`
 
+  /// Returns true if the node lags, or its disk is slow.
   [[nodiscard]] bool is_slow() const noexcept { return is_lagging || disk.is_slow; }
 };
 
 /// Snapshot of a node's state, for display and monitoring.
 struct node_status {
-  node_id id;
-  std::string name;
-  std::string cluster;
-  bool running = false;
-  endpoint membership;      ///< bound address of membership; not set before the node is running
-  endpoint replication;     ///< bound address of replication; not set before the node is running
-  std::size_t members = 0;  ///< number of alive or suspected members, including this node
-  std::size_t expect = 0;
-  chain_state chain = chain_state::waiting;
+  node_id id;                                ///< `node_config::id`, or the id that was stored or generated
+  std::string name;                          ///< for display
+  std::string cluster;                       ///< `node_config::cluster`
+  bool running = false;                      ///< the node has started, and has not ended
+  endpoint membership;                       ///< bound address of membership; not set before the node is running
+  endpoint replication;                      ///< bound address of replication; not set before the node is running
+  std::size_t members = 0;                   ///< number of alive or suspected members, including this node
+  std::size_t expect = 0;                    ///< `node_config::expect`
+  chain_state chain = chain_state::waiting;  ///< `chain_remark` explains it
   /// Explains what the chain waits for, or what is wrong. Empty if the chain is formed and has no problem. If there are
   /// two chains, each node of them has the state `formed`, and this remark explains the conflict.
   std::string chain_remark;
+  /// State of this node's own replica, if it hosts one.
   replication::replica_status replica;
   std::string leave_remark;  ///< explains what `node::async_leave` waits for; empty if it does not wait
   /// Explains why no node of the chain should be stopped now: data would be lost, or the chain would stop. The text is

@@ -15,8 +15,8 @@ namespace artillery::replication {
 /// Identifies one attempt to change the register that holds the view. Any two ballots can be ordered. An authority that
 /// does not use ballots leaves all fields zero.
 struct ballot {
-  std::uint64_t round = 0;
-  node_id proposer;
+  std::uint64_t round = 0;  ///< compared first; a later attempt takes a higher one
+  node_id proposer;         ///< decides between equal rounds
   /// Incarnation of the proposer's process, so that no two attempts have the same ballot.
   std::uint64_t incarnation = 0;
 
@@ -26,8 +26,8 @@ struct ballot {
 
 /// A view that is or was in force, with a ballot in which a majority of the voters accepted the view.
 struct chosen_view {
-  replication::view view;
-  ballot chosen_in;
+  replication::view view;  ///< the value of the register
+  ballot chosen_in;        ///< pass it to `authority::quiet`
 
   friend bool operator==(const chosen_view&, const chosen_view&) = default;
 };
@@ -45,8 +45,11 @@ public:
   /// process had proposed before the call. In this case, none of the earlier proposals can be chosen any more, except
   /// the returned view. An authority that cannot determine `fences` passes false.
   using read_handler = std::function<void(std::error_code, const chosen_view& newest, bool fences)>;
+  /// Receives the view that is in force after `compare_and_swap`.
   using view_handler = std::function<void(std::error_code, const chosen_view& now)>;
+  /// Receives the answer to `renew`. No error means that the lease is granted.
   using done_handler = std::function<void(std::error_code)>;
+  /// Receives the answer to `quiet`.
   using quiet_handler = std::function<void(std::error_code, bool is_quiet)>;
 
   virtual ~authority() = default;

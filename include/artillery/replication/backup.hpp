@@ -12,14 +12,16 @@
 #include "artillery/detail/async.hpp"
 #include "artillery/replication.hpp"
 
+/// @file
 /// Backups of a running chain. artillery/node/backup.hpp has the same for nodes, and restores them.
 /// docs/reference/node.md explains what a backup contains.
+
 namespace artillery::replication {
 
 /// Describes a backup.
 struct backup_info {
-  std::string cluster;  ///< `replica_config::cluster` of the chain
-  std::uint64_t chain = 0;
+  std::string cluster;                  ///< `replica_config::cluster` of the chain
+  std::uint64_t chain = 0;              ///< `replica_config::chain`
   std::chrono::sys_seconds begun_at{};  ///< wall-clock time at which the backup began
   /// Newest record of the chain's log in the backup. The backup reflects this record, all before it, and no later one.
   version last;
@@ -75,7 +77,7 @@ private:
 
 /// Result of reading a backup.
 struct backup_result {
-  std::error_code error;
+  std::error_code error;    ///< not set if the backup is complete and undamaged
   std::string explanation;  ///< what is wrong and what to do; empty if there is no error
   backup_info info;         ///< of the file, as far as it could be read
 };
@@ -88,6 +90,7 @@ using backup_progress = std::function<void(std::uint64_t bytes_read, std::uint64
 /// damaged), `errc::newer_format`, or a system error.
 [[nodiscard]] backup_result check_backup(const std::string& path, const backup_progress& on_progress = {});
 
+/// Signature of the completion handler of `async_back_up`.
 using backup_signature = void(std::error_code, backup_info);
 
 }  // namespace artillery::replication

@@ -10,7 +10,8 @@
 #include "artillery/bytes.hpp"
 #include "artillery/replication/state_machine.hpp"
 
-// Checks whether your own state machine does what a `replicated_log` relies on. Call this function in your tests.
+/// @file
+/// Checks whether your own state machine does what a `replicated_log` relies on. Call this function in your tests.
 
 namespace artillery::replication {
 

@@ -9,7 +9,8 @@
 #include "artillery/replication/engine.hpp"
 #include "artillery/replication/store.hpp"
 
-// Checks whether your own store or engine does what a replica relies on. Call these functions in your tests.
+/// @file
+/// Checks whether your own store or engine does what a replica relies on. Call these functions in your tests.
 
 namespace artillery::replication {
 

@@ -12,10 +12,12 @@
 
 namespace artillery::replication {
 
+/// Options of `object_operations::async_open_session`.
 class session_options {
 public:
-  static constexpr duration time_to_live_min = std::chrono::milliseconds{100};
+  static constexpr duration time_to_live_min = std::chrono::milliseconds{100};  ///< lowest time to live
 
+  /// A time to live of 10 s, and no member with which the session ends.
   session_options() noexcept {}
   /// The chain ends the session if it is not renewed for this time (default: 10 s, at least `time_to_live_min`).
   /// Renewals are writes, so choose a time that is well above the duration of a failover.
@@ -29,8 +31,11 @@ public:
     return *this;
   }
 
+  /// @{
+  /// Returns the value that was set, or the default.
   [[nodiscard]] duration time_to_live() const noexcept { return time_to_live_; }
   [[nodiscard]] const node_id& member() const noexcept { return member_; }
+  /// @}
 
 private:
   duration time_to_live_ = std::chrono::seconds{10};
@@ -48,17 +53,22 @@ class client_session {
 public:
   /// An empty object, without a session. It can only be assigned to.
   client_session() noexcept {}
+  /// Only the library calls this constructor. Use `object_operations::async_open_session`.
   explicit client_session(std::shared_ptr<session_binding> binding) noexcept : binding_{std::move(binding)} {}
   client_session(client_session&& other) noexcept = default;
+  /// Closes this session as the destructor does, and takes over `other`.
   client_session& operator=(client_session&& other) noexcept;
+  /// Closes the session without waiting. Its objects are then erased, and its locks released.
   ~client_session();
 
+  /// Returns the id, with which any client of the chain can write objects that end with this session.
   [[nodiscard]] session_id id() const noexcept;
   /// Returns false once the session was closed, has ended, or could not be renewed within its time to live.
   [[nodiscard]] bool is_open() const noexcept;
   /// Returns the time before which the chain does not let the session expire. Each renewal moves it. It lies in the
   /// past once `is_open` is false.
   [[nodiscard]] time_point open_until() const noexcept;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
   /// Waits until `is_open` is false. The holder of a lock needs `object_operations::async_wait_lock_lost` instead.

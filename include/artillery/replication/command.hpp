@@ -28,6 +28,7 @@ public:
                                                 key_order order = key_order::ascending) = 0;
   /// A command may change up to `transaction::operations_max` objects, with as many bytes as a transaction.
   virtual void put(const bytes& key, bytes value, const lifetime& lasts = {}) = 0;
+  /// Erases an object. An absent object is no error.
   virtual void erase(const bytes& key) = 0;
   /// Returns the version that the changed objects will have.
   [[nodiscard]] virtual replication::version version() = 0;
@@ -54,6 +55,7 @@ using command = std::function<bytes(command_context& objects, const bytes& argum
 /// Commands by their names, which have 1 to 255 bytes.
 using command_map = std::map<std::string, command, std::less<>>;
 
+/// Result of `object_operations::async_execute`.
 struct command_result {
   bytes value{};                   ///< what the command returned
   replication::version version{};  ///< position in the chain's log, and the version of each object that it wrote

@@ -38,7 +38,9 @@ class engine {
 public:
   virtual ~engine() = default;
 
-  // --- first group: called on any thread, at any time ---
+  /// @name First group: called on any thread, at any time
+  /// @{
+
   /// Returns the object at `key`. If there is none, returns an empty `stored`. A value may use memory of the engine
   /// (`bytes::over`). Users may keep many values for any time, also after the object was changed and the engine was
   /// destroyed. If another node reads the object, the replica's other work waits for this call.
@@ -57,8 +59,11 @@ public:
   [[nodiscard]] virtual std::error_code admits(std::string_view /*key*/, const bytes& /*value*/) const { return {}; }
   /// Returns the number of objects. An estimate is enough.
   [[nodiscard]] virtual std::size_t size() const = 0;
+  /// @}
 
-  // --- second group: called one at a time ---
+  /// @name Second group: called one at a time
+  /// @{
+
   /// Returns `newest` of the last batch whose effects the engine has. Returns a version of none if it has no batch, or
   /// if `clear` was called since.
   [[nodiscard]] virtual version last_applied() const = 0;
@@ -72,6 +77,7 @@ public:
   virtual void sync() = 0;
   /// Removes all objects, and `newest`.
   virtual void clear() = 0;
+  /// @}
 
 protected:
   engine() = default;
@@ -93,9 +99,11 @@ class engine_buffer;
 /// data. Recently written objects stay in memory until the engine has them.
 class engine_store : public store {
 public:
+  /// Shares the ownership of the engine. Nothing else may write to it.
   explicit engine_store(std::shared_ptr<engine> behind);
   engine_store(const engine_store&) = delete;
   engine_store& operator=(const engine_store&) = delete;
+  /// Gives up its share of the engine.
   ~engine_store() override;
 
   [[nodiscard]] stored fetch(std::string_view key) const override;

@@ -6,20 +6,21 @@
 
 #include "artillery/clock.hpp"
 
-// What replicas and clients report of their own work.
+/// @file
+/// What replicas and clients report of their own work.
 
 namespace artillery::replication {
 
 /// Counters of a replica. They only increase.
 struct replica_counters {
-  std::uint64_t writes = 0;            ///< log records that this replica created as head
-  std::uint64_t duplicate_writes = 0;  ///< repeated writes that were answered with the result of an earlier attempt
-  std::uint64_t failed_conditions = 0;
-  std::uint64_t refused_busy = 0;
-  std::uint64_t refused_epoch = 0;  ///< messages that were rejected because of another epoch, chain or incarnation
-  std::uint64_t local_reads = 0;    ///< strong reads that were answered without a message to another replica
-  std::uint64_t dirty_reads = 0;    ///< strong reads that required a request to the tail
-  std::uint64_t stale_reads = 0;    ///< bounded and eventual reads that this replica answered
+  std::uint64_t writes = 0;             ///< log records that this replica created as head
+  std::uint64_t duplicate_writes = 0;   ///< repeated writes that were answered with the result of an earlier attempt
+  std::uint64_t failed_conditions = 0;  ///< writes and transactions whose condition did not hold
+  std::uint64_t refused_busy = 0;       ///< requests that were refused since too many were in progress
+  std::uint64_t refused_epoch = 0;      ///< messages that were rejected because of another epoch, chain or incarnation
+  std::uint64_t local_reads = 0;        ///< strong reads that were answered without a message to another replica
+  std::uint64_t dirty_reads = 0;        ///< strong reads that required a request to the tail
+  std::uint64_t stale_reads = 0;        ///< bounded and eventual reads that this replica answered
   /// Reads that waited until this replica held all writes that their session token had seen.
   std::uint64_t held_back_reads = 0;
   /// Reads that were rejected because writes that their session token had seen were lost.
@@ -30,11 +31,11 @@ struct replica_counters {
   std::uint64_t append_frames = 0;      ///< frames of log records sent to the successor
   std::uint64_t resent_records = 0;     ///< log records that were sent again over a new link
   std::uint64_t acks = 0;               ///< acknowledgements sent to the predecessor
-  std::uint64_t links_opened = 0;
-  std::uint64_t links_lost = 0;
-  std::uint64_t hints = 0;      ///< hints about neighbours; hints about other nodes are not counted
-  std::uint64_t views = 0;      ///< views that this replica adopted
-  std::uint64_t proposals = 0;  ///< views that this replica proposed to the authority
+  std::uint64_t links_opened = 0;       ///< connections to other replicas that were opened
+  std::uint64_t links_lost = 0;         ///< connections to other replicas that were lost
+  std::uint64_t hints = 0;              ///< hints about neighbours; hints about other nodes are not counted
+  std::uint64_t views = 0;              ///< views that this replica adopted
+  std::uint64_t proposals = 0;          ///< views that this replica proposed to the authority
   /// Number of times that this replica had to wait for leases to end after it became the tail.
   std::uint64_t gates_waited = 0;
   std::uint64_t gates_ended_early = 0;  ///< number of these waits that the voters ended early
@@ -84,17 +85,17 @@ struct client_status {
 
 /// Counters of a client. They only increase.
 struct client_counters {
-  std::uint64_t reads = 0;             ///< reads that were answered
-  std::uint64_t writes = 0;            ///< writes that were answered
-  std::uint64_t local_reads = 0;       ///< reads that a replica answered without a message to another replica
-  std::uint64_t retries = 0;           ///< attempts after the first one
-  std::uint64_t refused_busy = 0;      ///< attempts that were rejected with `busy`
-  std::uint64_t outcomes_unknown = 0;  ///< writes that ended with `errc::outcome_unknown`
-  std::uint64_t timed_out = 0;         ///< operations that ended with `errc::timed_out`
-  std::uint64_t sessions = 0;          ///< sessions that were opened
-  std::uint64_t views = 0;             ///< views that were received
-  std::uint64_t links_opened = 0;
-  std::uint64_t links_lost = 0;
+  std::uint64_t reads = 0;                ///< reads that were answered
+  std::uint64_t writes = 0;               ///< writes that were answered
+  std::uint64_t local_reads = 0;          ///< reads that a replica answered without a message to another replica
+  std::uint64_t retries = 0;              ///< attempts after the first one
+  std::uint64_t refused_busy = 0;         ///< attempts that were rejected with `busy`
+  std::uint64_t outcomes_unknown = 0;     ///< writes that ended with `errc::outcome_unknown`
+  std::uint64_t timed_out = 0;            ///< operations that ended with `errc::timed_out`
+  std::uint64_t sessions = 0;             ///< sessions that were opened
+  std::uint64_t views = 0;                ///< views that were received
+  std::uint64_t links_opened = 0;         ///< connections to replicas that were opened
+  std::uint64_t links_lost = 0;           ///< connections to replicas that were lost
   std::uint64_t malformed = 0;            ///< frames that were invalid
   std::uint64_t checksum_mismatches = 0;  ///< values that were damaged in transit
 };

@@ -29,8 +29,11 @@ public:
   /// Returns the range that consists of one key.
   [[nodiscard]] static key_range only(bytes key);
 
+  /// Returns the first key of the range; empty if the range has no beginning.
   [[nodiscard]] const bytes& from() const noexcept { return from_; }
+  /// Returns the first key after the range; empty if the range has no end.
   [[nodiscard]] const bytes& to() const noexcept { return to_; }
+  /// Returns true if `key` is at least `from()`, and below `to()`.
   [[nodiscard]] bool contains(std::string_view key) const noexcept {
     return key >= from_.text() && (to_.empty() || key < to_.text());
   }
@@ -42,7 +45,11 @@ private:
   bytes to_;
 };
 
-enum class key_order : bool { ascending, descending };
+/// Direction of a scan. Keys are compared as unsigned bytes.
+enum class key_order : bool {
+  ascending,  ///< from the first key of the range
+  descending  ///< from its last key
+};
 
 /// Returns the name of an enumerator.
 template <class = void>

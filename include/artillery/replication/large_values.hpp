@@ -12,7 +12,8 @@
 #include "artillery/detail/async.hpp"
 #include "artillery/replication/transaction.hpp"
 
-// Values above `value_size_max`, which are written and read in pieces.
+/// @file
+/// Values above `value_size_max`, which are written and read in pieces.
 
 namespace artillery::replication {
 
@@ -20,6 +21,7 @@ namespace artillery::replication {
 /// function returns the size of the large value. Read the value with `async_get_stream`.
 [[nodiscard]] std::optional<std::uint64_t> large_value_size(const bytes& value) noexcept;
 
+/// Signature of the completion handler of a transaction.
 using transaction_signature = void(std::error_code, transaction_result);
 class upload_binding;
 class download_binding;
@@ -33,9 +35,12 @@ class upload {
 public:
   /// An empty object, which can only be assigned to, and asked for its `problem`.
   upload() noexcept {}
+  /// Only the library calls this constructor. Use `object_operations::async_put_stream`.
   explicit upload(std::shared_ptr<upload_binding> binding) noexcept : binding_{std::move(binding)} {}
   upload(upload&& other) noexcept = default;
+  /// Ends this upload as the destructor does, and takes over `other`.
   upload& operator=(upload&& other) noexcept;
+  /// Abandons an upload that is not finished. The chain removes its pieces.
   ~upload();
 
   /// Appends `data`, of any size, to the value.
@@ -63,6 +68,7 @@ public:
           start_finish(self, lasts, std::move(done));
         });
   }
+  /// Overload for a value that never expires.
   template <class Token>
   auto async_finish(Token&& token) {
     return async_finish(lifetime{}, std::forward<Token>(token));
@@ -70,6 +76,7 @@ public:
 
   /// After an error, also of `async_put_stream`: the cause in words, with the limit. Empty if the error code says all.
   [[nodiscard]] std::string problem() const;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
 private:
@@ -87,16 +94,21 @@ class download {
 public:
   /// An empty object, which can only be assigned to.
   download() noexcept {}
+  /// Only the library calls this constructor. Use `object_operations::async_get_stream`.
   explicit download(std::shared_ptr<download_binding> binding) noexcept : binding_{std::move(binding)} {}
   download(download&& other) noexcept = default;
+  /// Ends this download as the destructor does, and takes over `other`.
   download& operator=(download&& other) noexcept;
+  /// Cancels a waiting call. The rest of the value need not be read.
   ~download();
 
+  /// Returns false if the object is absent.
   [[nodiscard]] bool found() const noexcept { return !version().is_none(); }
   /// Size of the whole value in bytes.
   [[nodiscard]] std::uint64_t size() const noexcept;
   /// Version of the value; none if the object is absent.
   [[nodiscard]] replication::version version() const noexcept;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
   /// Returns the next piece of the value. An empty piece means that the value has ended.

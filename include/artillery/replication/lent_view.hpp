@@ -10,6 +10,8 @@ namespace artillery::replication {
 
 /// Version of `view` for calls in which the view is written in braces. The members are those of `view`.
 struct lent_view {
+  /// @{
+  /// See the member of `view` with this name.
   std::uint64_t chain = 0;
   std::uint64_t epoch = 0;
   detail::lent<std::vector<member>> replicas{};
@@ -21,7 +23,9 @@ struct lent_view {
   std::uint32_t drift_ppm = 500;
   lease_mode leases = lease_mode::endless;
   read_mode reads = read_mode::apportioned;
+  /// @}
 
+  /// Returns the same values in a struct that owns its memory.
   [[nodiscard]] view copy() const {
     return {chain,           epoch, replicas.copy(), learners.copy(), readers.copy(), voters.copy(),
             kept_out.copy(), lease, drift_ppm,       leases,          reads};

@@ -13,14 +13,15 @@
 #include "artillery/detail/enum_names.hpp"
 #include "artillery/node_id.hpp"
 
-// The plain values of a `replicated_log`.
+/// @file
+/// The plain values of a `replicated_log`.
 
 namespace artillery::replication {
 
 /// Maximum size of an entry in bytes. It does not depend on `value_size_max`.
 inline constexpr std::size_t entry_size_max = std::size_t{16} << 20U;
 
-/// Nodes may have different values.
+/// Configuration of a `replicated_log`. Nodes may have different values.
 struct log_config {
   /// Size in bytes of the newest entries, which each replica keeps in memory. While a disk lags, they may grow to five
   /// times this size, plus one entry. From 1 KiB to 64 MiB.
@@ -30,7 +31,7 @@ struct log_config {
   std::uint64_t kept_bytes = std::uint64_t{64} << 20U;
   /// A machine counts as stalled while one call of `apply` has lasted this long. Writers then no longer wait for it.
   duration apply_timeout = std::chrono::seconds{3};
-  /// Likewise for its other functions, for which the writers at other nodes wait at most 200 ms.
+  /// Like `apply_timeout` for its other functions, for which the writers at other nodes wait at most 200 ms.
   duration snapshot_timeout = std::chrono::minutes{10};
   /// Digests are compared at each multiple of this index, and when the log is idle.
   std::uint64_t digest_interval = 100'000;
@@ -41,14 +42,16 @@ struct log_config {
   [[nodiscard]] std::string validate() const;
 };
 
+/// Result of `replicated_log::async_submit`.
 struct submit_result {
-  std::uint64_t index = 0;
+  std::uint64_t index = 0;  ///< place of the entry in the log, from 1
   /// What this node's machine returned. Nothing if it did not apply the entry in time, or a snapshot skipped the entry.
   std::optional<bytes> value{};
   /// With an error, or without a value: the cause in words. Empty if there is nothing to add.
   std::string problem{};
 };
 
+/// How far a node's copy of the replicated log can be relied on.
 enum class machine_state : std::uint8_t {
   unknown,      ///< the node does not answer
   absent,       ///< the node runs no `replicated_log`
@@ -58,25 +61,27 @@ enum class machine_state : std::uint8_t {
   failed        ///< its machine has thrown and needs a snapshot, or differs from those of most replicas
 };
 
+/// What this node knows of the machine of another replica.
 struct machine_status {
-  node_id node;
-  machine_state state = machine_state::unknown;
-  std::uint64_t applied = 0;
-  std::string problem{};  ///< cause and remedy; empty if there is none
+  node_id node;                                  ///< the node of that replica
+  machine_state state = machine_state::unknown;  ///< `problem` explains it
+  std::uint64_t applied = 0;                     ///< newest entry that its machine has applied
+  std::string problem{};                         ///< cause and remedy; empty if there is none
 };
 
+/// Snapshot of a `replicated_log`, for display and monitoring.
 struct log_status {
-  machine_state state = machine_state::catching_up;
-  std::uint64_t first = 1;      ///< oldest entry that this node keeps
-  std::uint64_t committed = 0;  ///< newest entry that it knows of
-  std::uint64_t applied = 0;
-  std::uint64_t disk_bytes = 0;  ///< of its entries and its snapshot
-  std::uint64_t snapshots_written = 0;
-  std::uint64_t snapshots_loaded = 0;
-  std::uint64_t snapshot_bytes_left = 0;  ///< of the snapshot that it receives
-  std::uint64_t diverged_at = 0;          ///< index at which two digests differ; 0: none
-  std::string problem{};                  ///< cause and remedy; empty if there is none
-  std::vector<machine_status> others{};   ///< the other replicas
+  machine_state state = machine_state::catching_up;  ///< of this node; `problem` explains it
+  std::uint64_t first = 1;                           ///< oldest entry that this node keeps
+  std::uint64_t committed = 0;                       ///< newest entry that it knows of
+  std::uint64_t applied = 0;                         ///< newest entry that its machine has applied
+  std::uint64_t disk_bytes = 0;                      ///< of its entries and its snapshot
+  std::uint64_t snapshots_written = 0;               ///< successful calls of `state_machine::write_snapshot`
+  std::uint64_t snapshots_loaded = 0;                ///< successful calls of `state_machine::load_snapshot`
+  std::uint64_t snapshot_bytes_left = 0;             ///< of the snapshot that it receives
+  std::uint64_t diverged_at = 0;                     ///< index at which two digests differ; 0: none
+  std::string problem{};                             ///< cause and remedy; empty if there is none
+  std::vector<machine_status> others{};              ///< the other replicas
 };
 
 /// Returns the name of an enumerator.

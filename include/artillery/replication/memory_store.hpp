@@ -33,6 +33,7 @@ public:
   explicit memory_store(std::uint64_t hash_key);
   memory_store(const memory_store&) = delete;
   memory_store& operator=(const memory_store&) = delete;
+  /// Frees the objects. Values that were read stay valid.
   ~memory_store() override;
 
   [[nodiscard]] stored fetch(std::string_view key) const override;

@@ -21,15 +21,21 @@ public:
   using object_operations::async_put;
   using object_operations::async_read;
 
+  /// Only the library calls this constructor. Use `node::at`.
   explicit object_handle(std::shared_ptr<object_access> to) noexcept;
+  /// @{
+  /// The copy makes its calls at the same chain.
   object_handle(const object_handle& other) noexcept : object_handle{other.objects_} {}
   object_handle& operator=(const object_handle& other) noexcept { return *this = object_handle{other}; }
+  /// @}
   object_handle(object_handle&& other) noexcept = default;
   object_handle& operator=(object_handle&& other) noexcept = default;
   ~object_handle() = default;
 
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
+  /// Reads an object. An absent object is a valid result, not an error.
   /// Signature: void(std::error_code, read_result).
   template <class Token>
   auto async_read(bytes key, consistency level, const read_options& options, Token&& token) {
@@ -39,6 +45,7 @@ public:
           start_read(*to, std::move(key), level, options, std::move(done));
         });
   }
+  /// Overload with default options.
   template <class Token>
   auto async_read(bytes key, consistency level, Token&& token) {
     return async_read(std::move(key), level, read_options{}, std::forward<Token>(token));
@@ -54,23 +61,28 @@ public:
           start_write(*to, std::move(what), options, std::move(done));
         });
   }
+  /// Overload with default options.
   template <class Token>
   auto async_write(write what, Token&& token) {
     return async_write(std::move(what), write_options{}, std::forward<Token>(token));
   }
+  /// Writes an object, and completes when every replica holds it.
   template <class Token>
   auto async_put(bytes key, bytes value, Token&& token) {
     return async_write(write::put(std::move(key), std::move(value)), std::forward<Token>(token));
   }
+  /// Writes `value` only if the object is absent. Otherwise `write_result::applied` is false.
   template <class Token>
   auto async_put_if_absent(bytes key, bytes value, Token&& token) {
     return async_write(write::put(std::move(key), std::move(value), condition::absent()), std::forward<Token>(token));
   }
+  /// Writes `value` only if `expected` is the object's newest version, or is none and the object is absent.
   template <class Token>
   auto async_compare_and_swap(bytes key, version expected, bytes value, Token&& token) {
     return async_write(write::put(std::move(key), std::move(value), condition::is(expected)),
                        std::forward<Token>(token));
   }
+  /// Erases an object. Erasing an absent object succeeds.
   template <class Token>
   auto async_erase(bytes key, Token&& token) {
     return async_write(write::erase(std::move(key)), std::forward<Token>(token));

@@ -66,6 +66,8 @@ void start_get_stream(access chain, bytes key, const read_options& options, comp
 /// depend on a replica of a release that lacks them. At a node, `routing::any()` means `node_config::reads`.
 class object_operations {
 public:
+  /// @{
+  /// Signature of the completion handler of the call with this result.
   using objects_signature = void(std::error_code, objects_result);
   using count_signature = void(std::error_code, count_result);
   using erase_signature = void(std::error_code, erase_result);
@@ -76,8 +78,10 @@ public:
   using lock_loss_signature = void(std::error_code, lock_loss);
   using upload_signature = void(std::error_code, upload);
   using download_signature = void(std::error_code, download);
+  /// @}
 
-  // --- writes ---
+  /// @name Writes
+  /// @{
 
   /// Applies a transaction. A condition that does not hold is no error.
   /// Signature: void(std::error_code, transaction_result).
@@ -89,6 +93,7 @@ public:
     return begin<transaction_signature>(std::forward<Token>(token), object_call_detail::start_transact, std::move(what),
                                         options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_transact(transaction what, Token&& token) {
     return async_transact(std::move(what), write_options{}, std::forward<Token>(token));
@@ -102,6 +107,7 @@ public:
     return async_transact(std::move(transaction{}.put(std::move(key), std::move(value), lasts)), options,
                           std::forward<Token>(token));
   }
+  /// Overload with default options.
   template <std::same_as<lifetime> Lifetime, class Token>
   auto async_put(bytes key, bytes value, const Lifetime& lasts, Token&& token) {
     return async_put(std::move(key), std::move(value), lasts, write_options{}, std::forward<Token>(token));
@@ -111,6 +117,7 @@ public:
   auto async_add(bytes key, std::int64_t amount, const write_options& options, Token&& token) {
     return async_transact(std::move(transaction{}.add(std::move(key), amount)), options, std::forward<Token>(token));
   }
+  /// Overload with default options.
   template <class Token>
   auto async_add(bytes key, std::int64_t amount, Token&& token) {
     return async_add(std::move(key), amount, write_options{}, std::forward<Token>(token));
@@ -121,18 +128,22 @@ public:
     return async_transact(std::move(transaction{}.append(std::move(key), std::move(value))), options,
                           std::forward<Token>(token));
   }
+  /// Overload with default options.
   template <class Token>
   auto async_append(bytes key, bytes value, Token&& token) {
     return async_append(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
   }
 
-  /// Erases all objects of a range, in ascending order. Each batch of up to 256 objects is
-  /// one write, with its own timeout. Signature: void(std::error_code, erase_result). Errors: `errc::invalid_range`.
+  /// Erases all objects of a range, in ascending order. Each batch of up to 256 objects is one write, with its own
+  /// timeout.
+  /// Signature: void(std::error_code, erase_result).
+  /// Errors: `errc::invalid_range`.
   template <class Token>
   auto async_erase_range(key_range range, const write_options& options, Token&& token) {
     return begin<erase_signature>(std::forward<Token>(token), object_call_detail::start_erase_range, std::move(range),
                                   options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_erase_range(key_range range, Token&& token) {
     return async_erase_range(std::move(range), write_options{}, std::forward<Token>(token));
@@ -147,12 +158,15 @@ public:
     return begin<command_signature>(std::forward<Token>(token), object_call_detail::start_execute, std::move(name),
                                     std::move(argument), options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_execute(std::string name, bytes argument, Token&& token) {
     return async_execute(std::move(name), std::move(argument), write_options{}, std::forward<Token>(token));
   }
+  /// @}
 
-  // --- reads ---
+  /// @name Reads
+  /// @{
 
   /// Reads several objects at one moment. The result has an entry for each key, in the same order.
   /// Signature: void(std::error_code, objects_result).
@@ -164,6 +178,7 @@ public:
     return begin<objects_signature>(std::forward<Token>(token), object_call_detail::start_read_keys,
                                     std::vector<bytes>(std::forward<Keys>(keys)), level, options);
   }
+  /// Overload with default options.
   template <class Keys, class Token>
     requires std::same_as<std::remove_cvref_t<Keys>, std::vector<bytes>>
   auto async_read(Keys&& keys, consistency level, Token&& token) {
@@ -179,10 +194,12 @@ public:
     return begin<objects_signature>(std::forward<Token>(token), object_call_detail::start_scan, std::move(range), level,
                                     std::move(page), options);
   }
+  /// Overload with default `read_options`.
   template <class Token>
   auto async_scan(key_range range, consistency level, scan_options page, Token&& token) {
     return async_scan(std::move(range), level, std::move(page), read_options{}, std::forward<Token>(token));
   }
+  /// Overload for the first page of up to 1,000 objects, with default options.
   template <class Token>
   auto async_scan(key_range range, consistency level, Token&& token) {
     return async_scan(std::move(range), level, scan_options{}, std::forward<Token>(token));
@@ -196,12 +213,15 @@ public:
     return begin<count_signature>(std::forward<Token>(token), object_call_detail::start_count, std::move(range), level,
                                   options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_count(key_range range, consistency level, Token&& token) {
     return async_count(std::move(range), level, read_options{}, std::forward<Token>(token));
   }
+  /// @}
 
-  // --- watches ---
+  /// @name Watches
+  /// @{
 
   /// Returns a watch that begins now. It reports every write that starts after this call has completed.
   /// The timeout applies only to this call. `options.where()` also selects the replica that reports the changes.
@@ -212,6 +232,7 @@ public:
     return begin<watch_signature>(std::forward<Token>(token), object_call_detail::start_watch, std::move(range),
                                   options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_watch(key_range range, Token&& token) {
     return async_watch(std::move(range), read_options{}, std::forward<Token>(token));
@@ -222,8 +243,10 @@ public:
   [[nodiscard]] replication::watch watch(key_range range, const version& after, const routing& where = {}) const {
     return object_call_detail::make_watch(access_, std::move(range), after, where);
   }
+  /// @}
 
-  // --- sessions and locks ---
+  /// @name Sessions and locks
+  /// @{
 
   /// Opens a session, with which objects can end.
   /// Signature: void(std::error_code, client_session).
@@ -232,6 +255,7 @@ public:
   auto async_open_session(const session_options& options, Token&& token) {
     return begin<session_signature>(std::forward<Token>(token), object_call_detail::start_open_session, options);
   }
+  /// Overload for a time to live of 10 s.
   template <class Token>
   auto async_open_session(Token&& token) {
     return async_open_session(session_options{}, std::forward<Token>(token));
@@ -265,8 +289,10 @@ public:
     return begin<lock_loss_signature>(std::forward<Token>(token), object_call_detail::start_wait_lock_lost,
                                       std::move(key), fence, holder.binding_, grace);
   }
+  /// @}
 
-  // --- large values ---
+  /// @name Large values
+  /// @{
 
   /// Begins to write a value of up to `replica_config::large_value_size_max` bytes. Pass its `size` if it is known.
   /// Signature: void(std::error_code, upload).
@@ -276,6 +302,7 @@ public:
     return begin<upload_signature>(std::forward<Token>(token), object_call_detail::start_put_stream, std::move(key),
                                    size, options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_put_stream(bytes key, std::optional<std::uint64_t> size, Token&& token) {
     return async_put_stream(std::move(key), size, write_options{}, std::forward<Token>(token));
@@ -289,10 +316,12 @@ public:
     return begin<download_signature>(std::forward<Token>(token), object_call_detail::start_get_stream, std::move(key),
                                      options);
   }
+  /// Overload with default options.
   template <class Token>
   auto async_get_stream(bytes key, Token&& token) {
     return async_get_stream(std::move(key), read_options{}, std::forward<Token>(token));
   }
+  /// @}
 
 protected:
   object_operations() noexcept = default;

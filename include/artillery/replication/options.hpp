@@ -17,9 +17,12 @@ inline constexpr duration default_timeout = std::chrono::seconds{5};
 /// Options of a read at a client or a replica.
 class read_options {
 public:
+  /// @{
+  /// Options that are not passed have their defaults.
   read_options() noexcept {}
   explicit read_options(duration timeout) noexcept : timeout_{timeout} {}
   explicit read_options(const routing& where) noexcept : where_{where} {}
+  /// @}
 
   /// Sets the time limit of the read, including retries (default: 5 s). The limit must be above 0.
   read_options& timeout(duration value) noexcept {
@@ -39,9 +42,12 @@ public:
     after_ = value;
     return *this;
   }
+  /// @{
+  /// Returns the value that was set, or the default.
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] const routing& where() const noexcept { return where_; }
   [[nodiscard]] const session_token& after() const noexcept { return after_; }
+  /// @}
 
 private:
   duration timeout_ = default_timeout;
@@ -60,8 +66,11 @@ enum class acknowledgement : std::uint8_t {
 /// Options of a client's write.
 class write_options {
 public:
+  /// @{
+  /// Options that are not passed have their defaults.
   write_options() noexcept {}
   explicit write_options(duration timeout) noexcept : timeout_{timeout} {}
+  /// @}
 
   /// Sets the time limit of the write, including retries (default: 5 s). The limit must be above 0.
   write_options& timeout(duration value) noexcept {
@@ -73,8 +82,11 @@ public:
     ack_ = by;
     return *this;
   }
+  /// @{
+  /// Returns the value that was set, or the default.
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] acknowledgement ack() const noexcept { return ack_; }
+  /// @}
 
 private:
   duration timeout_ = default_timeout;

@@ -30,9 +30,9 @@ namespace artillery::replication {
 /// Configuration of a `quorum_authority`. The defaults suit a local network.
 struct quorum_config {
   // --- identity ---
-  std::string cluster = "default";
-  std::uint64_t chain = 1;
-  node_id node;  ///< id of this node, even if it does not vote; no other process may use the same id
+  std::string cluster = "default";  ///< name of the cluster; the same at all nodes
+  std::uint64_t chain = 1;          ///< `replica_config::chain` of the chain's replicas
+  node_id node;                     ///< id of this node, even if it does not vote; no other process may use the same id
   /// All voters in any order, at most `view_replicas_max`. The list includes this node if it votes. Use an odd number
   /// of voters: of 2f + 1 voters, f may be down. The list matters until the chain is founded. Later, it says where to
   /// ask first (see `quorum_authority::async_change_voter`). If the list is empty (default), the list in `directory` is
@@ -54,14 +54,18 @@ struct quorum_config {
   asio::any_io_executor disk;
 
   // --- timing ---
+  /// @{
   /// Pause before an unanswered request is sent again. The pause grows from `resend` to `resend_max`. The pause should
   /// be longer than a round trip.
   duration resend = std::chrono::milliseconds{30};
   duration resend_max = std::chrono::milliseconds{500};
+  /// @}
+  /// @{
   /// Approximate pause after a conflict with an attempt of another node. The pause grows with each conflict, up to
   /// `contention_max`.
   duration contention = std::chrono::milliseconds{10};
   duration contention_max = std::chrono::milliseconds{500};
+  /// @}
   /// Time after which an unanswered request to the voters fails. While a majority answers but waits for its disks, a
   /// request may take up to 20 times as long.
   duration patience = std::chrono::seconds{3};
@@ -69,6 +73,7 @@ struct quorum_config {
   /// Maximum number of events queued for the application. If the queue is full, new events are dropped and counted in
   /// one `quorum_overflow`.
   std::size_t events_max = 256;
+  /// Function that receives the log messages. If no function is set (default), nothing is logged.
   log_sink log;
 
   /// True if voters may listen at other addresses than those in `voters`, for example after a restart. Report their
@@ -96,9 +101,10 @@ struct quorum_config {
 
 /// `lost` events were dropped, because they were not fetched in time.
 struct quorum_overflow {
-  std::uint64_t lost = 0;
+  std::uint64_t lost = 0;  ///< number of dropped events
 };
 
+/// Any event that `quorum_authority::async_next_event` returns.
 using quorum_event = std::variant<quorum_alarm, quorum_overflow>;
 
 /// Implementation of `quorum_authority`.
@@ -123,9 +129,13 @@ class quorum_authority final : public authority {
 public:
   /// Creates an authority, which starts nothing before `async_run`.
   quorum_authority(asio::any_io_executor executor, quorum_config config);
+  /// Cancels all operations without notifying other nodes.
   ~quorum_authority() override;
+  /// @{
+  /// Passes the authority on, with its operations. An assignment first ends the authority that it replaces.
   quorum_authority(quorum_authority&& other) noexcept;
   quorum_authority& operator=(quorum_authority&& other) noexcept;
+  /// @}
 
   /// Opens the directory and the socket, votes, and forwards the requests of the local replica to the voters. Call
   /// `async_run` only once. After a restart of the process, the voter continues with the state in its directory. A
@@ -327,10 +337,12 @@ public:
   void quiet(std::uint64_t epoch, const ballot& chosen_in, duration length, std::vector<replica_id> whom,
              quiet_handler done) override;
 
+  /// Returns a snapshot of what this node knows. It asks no voter.
   [[nodiscard]] quorum_status status() const;
   /// Returns the endpoint on which this node listens. Before the authority is running, the endpoint is not set
   /// (`is_none()`).
   [[nodiscard]] endpoint local_endpoint() const;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
   /// Reports the metrics to `visit`. The values are those after the last datagram, timer or call.
   void visit_metrics(const metric_sink& visit) const;

@@ -23,9 +23,12 @@ namespace artillery::replication {
 class replica;
 class log_driver;
 
+/// @{
+/// Signature of the completion handlers of `replicated_log`.
 using submit_signature = void(std::error_code, submit_result);
 using index_signature = void(std::error_code, std::uint64_t);
 using entries_signature = void(std::error_code, std::vector<committed_entry>);
+/// @}
 
 /// The log of a chain: entries of any bytes, in one order, beside the chain's objects. Each node applies them to its
 /// `state_machine`. Snapshots and trimming happen by themselves. Without machines, the entries stay until `async_trim`.
@@ -38,16 +41,28 @@ using entries_signature = void(std::error_code, std::vector<committed_entry>);
 /// may end first. It takes another log only after this one is destroyed.
 class replicated_log {
 public:
+  /// The name by which Asio finds the type of `get_executor`.
   using executor_type = asio::any_io_executor;
 
+  /// @{
+  /// Creates a log that applies its entries to `machine`, which must outlive it. Nothing starts before `async_run`.
   replicated_log(node& at, state_machine& machine, log_config config = {});
   replicated_log(replica& at, state_machine& machine, log_config config = {});
+  /// @}
+  /// @{
+  /// Creates a log without a machine. Fetch its entries with `async_read`, and delete them with `async_trim`.
   explicit replicated_log(node& at, log_config config = {});
   explicit replicated_log(replica& at, log_config config = {});
+  /// @}
+  /// @{
+  /// Passes the log on, with its operations. An assignment first ends the log that it replaces.
   replicated_log(replicated_log&& other) noexcept;
   replicated_log& operator=(replicated_log&& other) noexcept;
+  /// @}
+  /// Cancels all operations, and waits for a call of the machine or a write of the log's files.
   ~replicated_log();
 
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const executor_type& get_executor() const noexcept;
 
   /// Runs the log, beside `async_run` of its node or replica. Call it only once.
@@ -74,6 +89,7 @@ public:
   auto async_submit(bytes entry, duration timeout, Token&& token) {
     return start<submit_signature>(&start_submit, std::forward<Token>(token), std::move(entry), timeout);
   }
+  /// Overload with a time limit of 5 s.
   template <class Token>
   auto async_submit(bytes entry, Token&& token) {
     return async_submit(std::move(entry), default_timeout, std::forward<Token>(token));
@@ -89,11 +105,12 @@ public:
   auto async_barrier(duration timeout, Token&& token) {
     return start<index_signature>(&start_barrier, std::forward<Token>(token), timeout);
   }
+  /// Overload with a time limit of 5 s.
   template <class Token>
   auto async_barrier(Token&& token) {
     return async_barrier(default_timeout, std::forward<Token>(token));
   }
-  /// The same without waiting, on any thread. False means "not now": use `async_barrier`.
+  /// Passes the barrier without waiting, on any thread. False means "not now": use `async_barrier`.
   [[nodiscard]] bool try_barrier() const;
 
   /// Returns the entries from an index on, at least one, until they exceed `bytes_max` (default: 1 MiB). It waits for
@@ -105,6 +122,7 @@ public:
   auto async_read(std::uint64_t from, std::size_t bytes_max, Token&& token) {
     return start<entries_signature>(&start_read, std::forward<Token>(token), from, bytes_max);
   }
+  /// Overload with a `bytes_max` of 1 MiB.
   template <class Token>
   auto async_read(std::uint64_t from, Token&& token) {
     return async_read(from, std::size_t{1} << 20U, std::forward<Token>(token));
@@ -118,6 +136,7 @@ public:
     return start<void(std::error_code)>(&start_trim, std::forward<Token>(token), before);
   }
 
+  /// Returns a snapshot of this node's log, and what it knows of the machines of the other replicas.
   [[nodiscard]] log_status status() const;
   /// Reports all metrics to `visit`. Their names begin with "log.".
   void visit_metrics(const metric_sink& visit) const;

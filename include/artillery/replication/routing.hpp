@@ -11,7 +11,14 @@ namespace artillery::replication {
 /// Selects the replica that answers a read.
 class routing {
 public:
-  enum class kind : std::uint8_t { any, round_robin, replica, nearest, tagged };
+  /// Which function made a `routing`.
+  enum class kind : std::uint8_t {
+    any,          ///< `routing::any`
+    round_robin,  ///< `routing::round_robin`
+    replica,      ///< `routing::to`
+    nearest,      ///< `routing::nearest`
+    tagged        ///< `routing::tagged`
+  };
 
   constexpr routing() noexcept = default;
   /// Selects a random replica for each read.
@@ -36,7 +43,9 @@ public:
     return result;
   }
 
+  /// Returns which function made this value. The default is `kind::any`.
   [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
+  /// Returns the argument of `to`; none for the other kinds.
   [[nodiscard]] constexpr const node_id& node() const noexcept { return node_; }
   /// Returns the hash of the tag's name and value.
   [[nodiscard]] constexpr std::uint64_t tag() const noexcept { return tag_; }

@@ -48,6 +48,7 @@ public:
     if (seen_.seq <= which.seq && which.epoch <= seen_.epoch) seen_ = {};
   }
 
+  /// Returns true if the token has seen nothing, and so does not restrict a read.
   [[nodiscard]] constexpr bool is_none() const noexcept { return committed_.is_none() && seen_.is_none(); }
   /// Deprecated name of `is_none`.
   [[nodiscard]] constexpr bool none() const noexcept { return is_none(); }

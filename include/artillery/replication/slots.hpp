@@ -5,12 +5,13 @@
 #include <optional>
 #include <string_view>
 
-// Which of many chains holds a key: see docs/reference/many-chains.md.
+/// @file
+/// Which of many chains holds a key: see docs/reference/many-chains.md.
 
 namespace artillery::replication {
 
-inline constexpr std::size_t slot_count = 16'384;
-inline constexpr std::size_t chains_max = 1024;
+inline constexpr std::size_t slot_count = 16'384;  ///< number of slots among which all keys are divided
+inline constexpr std::size_t chains_max = 1024;    ///< most chains in one cluster
 /// Number of the chain that holds the views of the others. It has no slots.
 inline constexpr std::uint64_t root_chain = 65'536;
 
@@ -36,9 +37,10 @@ inline constexpr std::uint64_t root_chain = 65'536;
 
 /// The keys of one among `count` chains. `index` begins at 0.
 struct chain_share {
-  std::size_t index = 0;
-  std::size_t count = 1;
+  std::size_t index = 0;  ///< from 0 to `count` - 1
+  std::size_t count = 1;  ///< from 1 to `chains_max`
 
+  /// Returns the share that holds `key` if there are `chains` chains. Each has a contiguous range of slots.
   [[nodiscard]] static constexpr chain_share of_key(std::string_view key, std::size_t chains) noexcept {
     return {slot_of_key(key) * chains / slot_count, chains};
   }
@@ -52,6 +54,7 @@ struct chain_share {
 
   /// Returns the number that views, handshakes, logs and backups contain. The only chain has the number 1.
   [[nodiscard]] constexpr std::uint64_t number() const noexcept { return (count - 1) * root_chain + index + 1; }
+  /// Returns true if the slot of `key` belongs to this share.
   [[nodiscard]] constexpr bool holds(std::string_view key) const noexcept {
     return count == 1 || of_key(key, count).index == index;
   }

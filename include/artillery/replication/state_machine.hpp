@@ -14,16 +14,19 @@ namespace artillery::replication {
 
 /// An entry of a `replicated_log`. Indexes begin at 1, and have no gaps.
 struct committed_entry {
-  std::uint64_t index = 0;
-  bytes data;
+  std::uint64_t index = 0;  ///< the same at all nodes
+  bytes data;               ///< the bytes that were submitted
 };
 
 /// Receives the bytes of a snapshot, of any size. Its functions throw `std::system_error` if the disk fails or the log
 /// ends. Let that exception pass.
 class snapshot_writer {
 public:
+  /// @{
+  /// Appends bytes to the snapshot. The reader does not see where one call ended.
   virtual void write(bytes_view data) = 0;
   void write_text(std::string_view text) { write(as_bytes(text)); }
+  /// @}
   /// Writes the content of a file. Pass a copy, not a file that your engine has open: closing it ends the process's
   /// POSIX locks on it.
   void write_file(const std::string& path);

@@ -25,13 +25,13 @@ struct stored {
 
 /// An object in a copy of a store.
 struct object {
-  bytes key;
-  stored newest;
+  bytes key;      ///< any bytes
+  stored newest;  ///< the newest version that the copy includes
 };
 
 /// Objects of one part of a store, up to a limit.
 struct copied_range {
-  std::vector<object> objects;
+  std::vector<object> objects;      ///< a piece of the part
   std::optional<std::string> rest;  ///< where the rest of the part begins; not set if this is its end
 };
 
@@ -74,7 +74,9 @@ class store {
 public:
   virtual ~store() = default;
 
-  // --- first group: called on any thread, at any time ---
+  /// @name First group: called on any thread, at any time
+  /// @{
+
   /// Returns the newest version of `key`, committed or not. This function should need only one look-up.
   [[nodiscard]] virtual stored fetch(std::string_view key) const = 0;
   /// Fetches many keys into `into`, which is as long as `keys`. Each object must be consistent, but different objects
@@ -91,8 +93,11 @@ public:
   /// `errc::invalid_argument` for any other error. The result must be the same at every replica. For example, it may
   /// depend on the size of the key, but not on the free space.
   [[nodiscard]] virtual std::error_code admits(std::string_view /*key*/, const bytes& /*value*/) const { return {}; }
+  /// @}
 
-  // --- second group: called one at a time ---
+  /// @name Second group: called one at a time
+  /// @{
+
   /// Adds a version that is newer than all existing versions of `key`. The value may share its memory with other data,
   /// but that memory is not much larger than the value.
   virtual void apply(std::string_view key, const stored& written) = 0;
@@ -141,6 +146,7 @@ public:
 
   /// Returns the number of objects, committed or not. The number is an estimate while writes are in progress.
   [[nodiscard]] virtual std::size_t size() const = 0;
+  /// @}
 
 protected:
   store() = default;

@@ -16,7 +16,9 @@
 namespace artillery::replication {
 
 /// Identifies a `client_session`. Any client of the chain may use the id.
-enum class session_id : std::uint64_t { none = 0 };
+enum class session_id : std::uint64_t {
+  none = 0  ///< no session
+};
 
 /// Maximum length in bytes of the key of an object that expires, ends with a session, or has a large value.
 inline constexpr std::size_t expiring_key_size_max = 1000;
@@ -24,7 +26,13 @@ inline constexpr std::size_t expiring_key_size_max = 1000;
 /// Says when the chain erases an object by itself. By default, it never does.
 class lifetime {
 public:
-  enum class kind : std::uint8_t { endless = 0, unchanged = 1, expires = 2, ends_with_session = 3 };
+  /// The rules by which an object ends.
+  enum class kind : std::uint8_t {
+    endless = 0,           ///< it stays until it is erased
+    unchanged = 1,         ///< it keeps the lifetime that it has
+    expires = 2,           ///< see `expires_after`
+    ends_with_session = 3  ///< see `ends_with`
+  };
   /// Maximum time until an object expires: about 100 years.
   static constexpr duration time_max = std::chrono::hours{24 * 365 * 100};
 
@@ -32,8 +40,11 @@ public:
   /// Keeps the lifetime that the object has. A new object is endless.
   [[nodiscard]] static constexpr lifetime unchanged() noexcept { return {kind::unchanged, {}, {}}; }
 
+  /// Returns the rule by which the object ends.
   [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
+  /// Returns the argument of `expires_after`; 0 for the other kinds.
   [[nodiscard]] constexpr duration time() const noexcept { return time_; }
+  /// Returns the argument of `ends_with`; none for the other kinds.
   [[nodiscard]] constexpr session_id session() const noexcept { return session_; }
 
   friend constexpr lifetime expires_after(duration time) noexcept;
@@ -69,9 +80,10 @@ private:
 ///         .otherwise().add("conflicts", 1)
 ///
 /// Each of the two lists may name a key only once. All changed objects get the same version.
+/// "Number" in the comment of an operation is its entry in `transaction_result::numbers`.
 class transaction {
 public:
-  static constexpr std::size_t conditions_max = 10'000;
+  static constexpr std::size_t conditions_max = 10'000;  ///< most conditions of one transaction
   /// Maximum number of operations in each of the two lists.
   static constexpr std::size_t operations_max = 10'000;
   /// Maximum size of all keys and values together. docs/guides/upgrade.md has the limits while older releases are
@@ -80,21 +92,36 @@ public:
   /// If that is more, they may exceed the chain's `value_size_max` by this many bytes.
   static constexpr std::size_t extra_bytes_max = std::size_t{32} << 10U;
 
+  /// A condition, as `conditions` returns it.
   struct test {
-    enum class kind : std::uint8_t { absent = 0, present = 1, version = 2 };
-    kind what = kind::absent;
-    bytes key;
-    replication::version expected{};
+    /// What a condition requires.
+    enum class kind : std::uint8_t {
+      absent = 0,   ///< the object does not exist
+      present = 1,  ///< it exists, with any version
+      version = 2   ///< its version is `expected`
+    };
+    kind what = kind::absent;         ///< what is required of the object
+    bytes key;                        ///< of the object
+    replication::version expected{};  ///< only for `kind::version`
   };
+  /// A change of one object. The functions `put`, `erase` and so on make one, and describe it.
   struct operation {
-    enum class kind : std::uint8_t { put = 0, erase = 1, add = 2, append = 3, set_lifetime = 4 };
-    kind what = kind::put;
-    bytes key;
-    bytes value{};
-    std::int64_t amount = 0;
-    replication::lifetime lifetime{};
+    /// Which function made the operation.
+    enum class kind : std::uint8_t {
+      put = 0,          ///< `transaction::put`
+      erase = 1,        ///< `transaction::erase`
+      add = 2,          ///< `transaction::add`
+      append = 3,       ///< `transaction::append`
+      set_lifetime = 4  ///< `transaction::set_lifetime`
+    };
+    kind what = kind::put;             ///< selects the members that count
+    bytes key;                         ///< of the object
+    bytes value{};                     ///< for `put` and `append`
+    std::int64_t amount = 0;           ///< for `add`
+    replication::lifetime lifetime{};  ///< for `put` and `set_lifetime`
   };
 
+  /// An empty transaction, to which the functions below add.
   transaction() noexcept {}
 
   /// Requires that `expected` is the object's version. If `expected` is none, requires that the object is absent.
@@ -102,13 +129,13 @@ public:
     tests_.push_back({expected.is_none() ? test::kind::absent : test::kind::version, std::move(key), expected});
     return *this;
   }
+  /// Requires that the object does not exist.
   transaction& if_absent(bytes key) { return if_version(std::move(key), {}); }
+  /// Requires that the object exists, with any version.
   transaction& if_present(bytes key) {
     tests_.push_back({test::kind::present, std::move(key)});
     return *this;
   }
-
-  // The comments name each operation's entry in `transaction_result::numbers`.
 
   /// Writes an object. Number: 0.
   transaction& put(bytes key, bytes value, const lifetime& lasts = {}) {
@@ -142,8 +169,11 @@ public:
     return *this;
   }
 
+  /// Returns the conditions in the order in which they were added.
   [[nodiscard]] const std::vector<test>& conditions() const noexcept { return tests_; }
+  /// Returns the operations before `otherwise()`.
   [[nodiscard]] const std::vector<operation>& on_success() const noexcept { return on_success_; }
+  /// Returns the operations after `otherwise()`.
   [[nodiscard]] const std::vector<operation>& on_failure() const noexcept { return on_failure_; }
 
 private:
@@ -153,6 +183,7 @@ private:
   bool is_otherwise_ = false;
 };
 
+/// Result of `object_operations::async_transact`, and of the calls that are transactions of one operation.
 struct transaction_result {
   bool succeeded = false;  ///< all conditions held
   /// Position of the transaction in the chain's log, and the version of each object that it wrote.

@@ -25,8 +25,10 @@
 #include "artillery/replication/routing.hpp"
 #include "artillery/replication/view.hpp"
 
+/// @file
 /// Value types of chain replication with apportioned queries (CRAQ: Terrace & Freedman, USENIX ATC 2009). All these
 /// types are plain values, which can be copied, compared and used on any thread.
+
 namespace artillery::replication {
 
 /// Maximum length of a key in bytes. A key consists of 1 to `key_size_max` arbitrary bytes.
@@ -35,10 +37,17 @@ inline constexpr std::size_t key_size_max = 1024;
 /// Consistency level of a read.
 class consistency {
 public:
-  enum class kind : std::uint8_t { strong = 0, bounded_time = 1, bounded_records = 2, eventual = 3 };
+  /// The levels, without their bounds.
+  enum class kind : std::uint8_t {
+    strong = 0,           ///< linearizable
+    bounded_time = 1,     ///< committed, and at most `staleness()` old
+    bounded_records = 2,  ///< committed, and at most `records()` writes behind
+    eventual = 3          ///< one replica's newest value, committed or not
+  };
 
   constexpr consistency() noexcept = default;
 
+  /// Returns the level without its bound. The default is `kind::strong`.
   [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
   /// Returns the maximum age of the result, for a level from `bounded(duration)`.
   [[nodiscard]] constexpr duration staleness() const noexcept {
@@ -112,13 +121,15 @@ struct read_result {
   bool local = false;     ///< the replica answered from its own memory, without a message to another replica
   bool committed = true;  ///< all writes up to `as_of` are committed; false only for an eventual read
 
+  /// Returns false if the object is absent.
   [[nodiscard]] bool found() const noexcept { return value.has_value(); }
 };
 
 /// Result of `replica::try_read`, which reads only the replica's own memory.
 struct local_read {
+  /// Whether the read has an answer.
   enum class outcome : std::uint8_t {
-    found,
+    found,   ///< the object exists, and the result is linearizable
     absent,  ///< the object does not exist; this result is as reliable as `found`
     /// The replica's memory is not sufficient for an answer: the object is being written, or the replica has no view or
     /// no lease. Call `async_read` instead.
@@ -127,17 +138,20 @@ struct local_read {
     ask = inconclusive
   };
 
-  outcome what = outcome::inconclusive;
-  bytes value;                   ///< the value, which shares its memory with the store
-  replication::version version;  ///< version of the value
+  outcome what = outcome::inconclusive;  ///< `value` and `version` count only with `found`
+  bytes value;                           ///< the value, which shares its memory with the store
+  replication::version version;          ///< version of the value
   /// Position in the chain's log. The result reflects every write up to this position, and perhaps later ones. The
   /// position is none if `what` is `inconclusive`. To add the position to a session token, call
   /// `session_token::include_committed`. Exception: the position may not cover an erase that is committed during this
   /// read. If a session must remember that an object is absent, read the object with `async_read`.
   replication::version as_of{};
 
+  /// @{
+  /// Tests `what`. Both are false for a read that is `inconclusive`.
   [[nodiscard]] bool found() const noexcept { return what == outcome::found; }
   [[nodiscard]] bool absent() const noexcept { return what == outcome::absent; }
+  /// @}
 };
 
 /// Result of a write.
@@ -153,7 +167,12 @@ struct write_result {
 /// Condition for a write.
 class condition {
 public:
-  enum class kind : std::uint8_t { always = 0, if_absent = 1, if_version = 2 };
+  /// What a condition requires.
+  enum class kind : std::uint8_t {
+    always = 0,     ///< nothing
+    if_absent = 1,  ///< the object does not exist
+    if_version = 2  ///< its newest version is `expected()`
+  };
 
   constexpr condition() noexcept = default;
   /// The write is applied only if the object is absent.
@@ -164,7 +183,9 @@ public:
     return expected.is_none() ? absent() : condition{kind::if_version, expected};
   }
 
+  /// Returns what is required. The default is `kind::always`.
   [[nodiscard]] constexpr kind what() const noexcept { return kind_; }
+  /// Returns the argument of `is`; none for the other kinds.
   [[nodiscard]] constexpr const version& expected() const noexcept { return expected_; }
 
   friend constexpr bool operator==(const condition&, const condition&) noexcept = default;
@@ -178,21 +199,28 @@ private:
 
 /// A write of one object, with an optional condition.
 struct write {
-  enum class kind : std::uint8_t { put = 0, erase = 1 };
+  /// What a write does to the object.
+  enum class kind : std::uint8_t {
+    put = 0,   ///< creates it, or replaces its value
+    erase = 1  ///< removes it, if it exists
+  };
 
-  kind what = kind::put;
-  bytes key;
-  bytes value;  ///< only for a put
-  condition when;
+  kind what = kind::put;  ///< whether the object is written or erased
+  bytes key;              ///< 1 to `key_size_max` bytes
+  bytes value;            ///< only for a put
+  condition when;         ///< by default, the write is always applied
 
   write() = default;
   // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
+  /// Sets all members. `put` and `erase` are shorter.
   write(kind wanted, bytes object, bytes content, condition only_when = {}) noexcept
       : what{wanted}, key{std::move(object)}, value{std::move(content)}, when{only_when} {}
 
+  /// Returns a write that creates the object, or replaces its value.
   [[nodiscard]] static write put(bytes key, bytes value, condition when = {}) {
     return {kind::put, std::move(key), std::move(value), when};
   }
+  /// Returns a write that erases the object. An absent object is no error.
   [[nodiscard]] static write erase(bytes key, condition when = {}) { return {kind::erase, std::move(key), {}, when}; }
 };
 
@@ -200,6 +228,7 @@ struct write {
 struct replica_config {
   /// Name of the cluster, 1 to 255 bytes; messages from other clusters are rejected.
   std::string cluster = "artillery";
+  /// Number of the chain within its cluster; the same at all its replicas and clients.
   std::uint64_t chain = 1;
   /// Node id and incarnation of this replica. The incarnation must be higher than all earlier incarnations of this
   /// node. For example, use the wall-clock time in microseconds. A replica that is dropped from its chain chooses its
@@ -247,10 +276,12 @@ struct replica_config {
   /// probe. If it stays silent for the next one, the replica closes the link: two to three intervals after the last
   /// message. The probes detect clients whose machines failed without closing the link.
   duration client_silence_max = std::chrono::seconds{30};
+  /// @{
   /// Pause before a broken link is opened again. The pause doubles from `reconnect_min` to `reconnect_max`. Each actual
   /// pause is random, between half of the current value and the whole value.
   duration reconnect_min = std::chrono::milliseconds{20};
   duration reconnect_max = std::chrono::seconds{1};
+  /// @}
   // --- used only with an authority that can change the view ---
   /// Time after which an unreachable neighbour is considered failed. The replica then proposes a view without that
   /// neighbour.
@@ -261,10 +292,12 @@ struct replica_config {
   /// Minimum number of replicas for accepting writes. With fewer replicas, the head rejects new writes with `busy`.
   /// Each acknowledged write therefore has at least this many copies.
   std::size_t replicas_min = 1;
+  /// @{
   /// Time for which a node that failed more than once is not admitted again. The time doubles from `readmit_min` to
   /// `readmit_max`. One that left has not failed: see `peer_hint::left`.
   duration readmit_min = std::chrono::seconds{1};
   duration readmit_max = std::chrono::minutes{1};
+  /// @}
   /// Time after which an unanswered request to the authority is repeated.
   duration authority_timeout = std::chrono::milliseconds{200};
   /// Maximum time for which a tail suspends commits, in order to promote a learner that has almost caught up. After
@@ -317,10 +350,10 @@ struct replica_config {
   [[nodiscard]] std::string validate() const;
 };
 
-/// Configuration of a client.
+/// Configuration of a `client`.
 struct client_config {
-  std::string cluster = "artillery";
-  std::uint64_t chain = 1;
+  std::string cluster = "artillery";  ///< `replica_config::cluster` of the chain
+  std::uint64_t chain = 1;            ///< `replica_config::chain` of the chain
   /// Endpoints that the client asks for the view: at least one replica of the chain.
   std::vector<endpoint> replicas;
   /// Maximum size of a written value in bytes (default: 1 MiB). The chain may have a lower limit: see
@@ -332,6 +365,7 @@ struct client_config {
   /// Maximum size of the writes in flight, in bytes. At least one write is always sent. All writes in flight may be
   /// queued on one stream at once, so the stream's send queue must be larger than this limit.
   std::size_t write_bytes_in_flight_max = std::size_t{8} << 20U;
+  /// Maximum number of reads in flight, at least 1. Further reads wait in the queue: see `queue_max`.
   std::size_t reads_in_flight_max = 1024;
   /// Maximum number of operations that wait to be sent. Further operations fail with `errc::would_overflow`.
   std::size_t queue_max = 65'536;
@@ -343,18 +377,25 @@ struct client_config {
   /// sends a probe. If the probe is not answered within the same time, the client closes the link and opens a new one.
   /// The effective limit is at least twice the time that a value of `value_size_max` bytes takes at 16 MiB/s.
   duration silence_max = std::chrono::seconds{2};
+  /// @{
   /// Pause before an operation is repeated after `busy` or a similar rejection. The pause doubles from `retry_min` to
   /// `retry_max`. Each actual pause is random, between half of the current value and the whole value.
   duration retry_min = std::chrono::milliseconds{2};
   duration retry_max = std::chrono::milliseconds{200};
+  /// @}
+  /// @{
+  /// Pause before a broken link is opened again, as for `replica_config::reconnect_min`.
   duration reconnect_min = std::chrono::milliseconds{20};
   duration reconnect_max = std::chrono::seconds{1};
+  /// @}
 
+  /// @{
   /// The client reaches the replica of the node `local_node` at `local_at`, and not at the address in the view. Use
   /// this for a replica on the same machine: not every router passes messages of a machine to its own published
   /// address. By default, there is no such replica.
   node_id local_node{};
   endpoint local_at{};
+  /// @}
 
   /// Checks the configuration, as `client::async_run` does. Returns a description of the first problem, for example
   /// "queue_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
@@ -363,7 +404,7 @@ struct client_config {
 
 /// Why a tail gave up the copy for a learner. With the last four, the learner exceeded `backlog_bytes_max`.
 enum class copy_failure : std::uint8_t {
-  none,
+  none,           ///< no copy was given up
   link_lost,      ///< the learner's connection ended, or the view changed
   store_failed,   ///< the tail's store threw an exception
   older_release,  ///< the learner's release takes no records during a snapshot
@@ -374,6 +415,7 @@ enum class copy_failure : std::uint8_t {
 
 /// Event that a replica reports.
 struct event {
+  /// What has happened. The comments name the members of `event` that are set.
   enum class kind : std::uint8_t {
     listening,    ///< the replica is listening: see `replica::local_endpoint`
     serving,      ///< the replica is in the view and answers requests
@@ -430,22 +472,29 @@ struct event {
     copy_abandoned
   };
 
-  kind what = kind::serving;
-  std::uint64_t epoch = 0;
-  replica_id other;
-  std::uint64_t lost = 0;
+  kind what = kind::serving;  ///< selects the members that count
+  std::uint64_t epoch = 0;    ///< of the replica's view at that time
+  replica_id other;           ///< the replica that the event is about, if any
+  std::uint64_t lost = 0;     ///< for `kind::overflow`: number of dropped events
   /// Name of the field in `replica_config`, as static text.
   std::string_view setting{};
-  std::uint64_t own = 0;
-  std::uint64_t others = 0;
-  endpoint at{};
-  copy_failure cause = copy_failure::none;
+  std::uint64_t own = 0;                    ///< a setting or size at this replica
+  std::uint64_t others = 0;                 ///< for `kind::settings_differ`: the setting at `other`
+  endpoint at{};                            ///< address of the learner `other`
+  copy_failure cause = copy_failure::none;  ///< for `kind::copy_abandoned`
 
   friend bool operator==(const event&, const event&) noexcept = default;
 };
 
 /// Position of a replica in its chain.
-enum class role : std::uint8_t { none, head, middle, tail, single, learner };
+enum class role : std::uint8_t {
+  none,    ///< not in the view
+  head,    ///< the first replica, which orders the writes
+  middle,  ///< passes writes on
+  tail,    ///< the last replica, which commits the writes
+  single,  ///< the only replica: head and tail at once
+  learner  ///< receives a copy, and is no replica yet
+};
 
 /// Information about a node from another component, such as membership. Hints are advisory: they let a replica react
 /// sooner. A wrong hint costs a probe or an unnecessary view change.
@@ -467,6 +516,7 @@ enum class peer_hint : std::uint8_t {
 
 /// A change of the chain that an operator requests. The chain also repairs itself without such requests.
 struct view_change {
+  /// The requests. The static functions of `view_change` make one each.
   enum class kind : std::uint8_t {
     /// Admits a node that asks to join. The node becomes a learner, even if the chain has enough replicas or the node
     /// was removed earlier.
@@ -488,12 +538,14 @@ struct view_change {
     withdraw
   };
 
-  kind what = kind::repair;
-  node_id node;  ///< none for `repair`, `restart` and `withdraw`
+  kind what = kind::repair;  ///< selects the members that count
+  node_id node;              ///< none for `repair`, `restart` and `withdraw`
   /// For `restart`: the epoch of the view whose replicas are gone. If another view is in force, the request fails
   /// with `errc::chain_in_use`. 0: the view that is in force when the request arrives.
   std::uint64_t epoch = 0;
 
+  /// @{
+  /// Returns the request of the `kind` with this name.
   [[nodiscard]] static constexpr view_change add(const node_id& node) noexcept { return {kind::add, node}; }
   [[nodiscard]] static constexpr view_change remove(const node_id& node) noexcept { return {kind::remove, node}; }
   [[nodiscard]] static constexpr view_change promote(const node_id& node) noexcept { return {kind::promote, node}; }
@@ -504,6 +556,7 @@ struct view_change {
   [[nodiscard]] static constexpr view_change withdraw(std::uint64_t epoch) noexcept {
     return {kind::withdraw, {}, epoch};
   }
+  /// @}
 
   friend constexpr bool operator==(const view_change&, const view_change&) noexcept = default;
 };
@@ -514,14 +567,14 @@ enum class tail_state : std::uint8_t {
   waiting_for_leases,  ///< the tail commits nothing yet, because dropped replicas may still hold leases
   /// Deprecated name of `waiting_for_leases`.
   gated = waiting_for_leases,
-  open,
+  open,   ///< the tail commits each write that it holds
   frozen  ///< the tail suspends commits while it promotes a learner
 };
 
 /// Progress of a learner, as reported by the tail.
 struct learner_status {
-  replica_id id;
-  bool connected = false;
+  replica_id id;           ///< of the learner
+  bool connected = false;  ///< it has a link to the tail
   /// True if the learner has the complete snapshot and receives log records. False while it waits for the snapshot or
   /// receives it.
   bool has_checkpoint = false;
@@ -537,38 +590,38 @@ struct learner_status {
 
 /// A node that failed repeatedly, and the time from which the chain admits it again: see `replica_config::readmit_min`.
 struct readmission {
-  node_id node;
-  time_point at{};
+  node_id node;     ///< the node that has failed
+  time_point at{};  ///< by the clock of this machine
 
   friend bool operator==(const readmission&, const readmission&) noexcept = default;
 };
 
 /// How late another replica or learner answers probes. An answer waits for that member's disk.
 struct peer_delay {
-  replica_id id;
+  replica_id id;         ///< the other replica or learner
   duration delay{};      ///< how much later than the fastest member it has answered lately
   bool is_slow = false;  ///< it has been late for long enough to be named; a slow learner is not promoted
 };
 
 /// Snapshot of a replica's state, for display and monitoring.
 struct replica_status {
-  std::uint64_t chain = 0;
-  replica_id self;
-  std::uint64_t epoch = 0;  ///< epoch of the view; 0 if the replica is not in the view
-  replication::role role = replication::role::none;
-  std::uint64_t last = 0;    ///< sequence number of the newest log record that the replica holds
-  std::uint64_t commit = 0;  ///< sequence number of the newest record that is known to be committed
-  std::size_t dirty_objects = 0;
-  std::size_t window_bytes = 0;
-  std::size_t sessions = 0;
-  bool stopped = false;  ///< true between `event::kind::chain_stopped` and `event::kind::chain_resumed`
+  std::uint64_t chain = 0;                           ///< `replica_config::chain`
+  replica_id self;                                   ///< with its present incarnation
+  std::uint64_t epoch = 0;                           ///< epoch of the view; 0 if the replica is not in the view
+  replication::role role = replication::role::none;  ///< its position in `view`
+  std::uint64_t last = 0;         ///< sequence number of the newest log record that the replica holds
+  std::uint64_t commit = 0;       ///< sequence number of the newest record that is known to be committed
+  std::size_t dirty_objects = 0;  ///< objects with a write that is not committed yet
+  std::size_t window_bytes = 0;   ///< size of the unacknowledged writes: see `replica_config::window_bytes_max`
+  std::size_t sessions = 0;       ///< clients whose repeated writes are recognised: see `replica_config::sessions_max`
+  bool stopped = false;           ///< true between `event::kind::chain_stopped` and `event::kind::chain_resumed`
   /// True if the view has fewer replicas than `replica_config::replicas_min`. The head then rejects writes with `busy`.
   bool short_of_replicas = false;
   bool successor_up = false;  ///< the link to the successor is open; always true at the tail
   time_point lease_until{};   ///< end of the current lease; `time_point::max()` if the lease is endless
   /// Current view as known to this replica, even if the view does not list the replica. Epoch 0: there is no view yet.
   replication::view view;
-  tail_state tail = tail_state::none;
+  tail_state tail = tail_state::none;  ///< whether this replica commits as the tail
   /// For a tail that waits for leases: latest time at which it starts to commit, unless it is frozen in the meantime.
   time_point opens_at{};
   std::vector<learner_status> learners;  ///< reported only by the tail
@@ -610,11 +663,14 @@ struct replica_status {
   /// True if the authority has forgotten `view`, as after a voter's directory was replaced by an older copy. Only a
   /// restart of this replica lets it follow the authority again.
   bool authority_went_back = false;
+  /// @{
   /// Of the snapshot that this replica is receiving: the percentage that is copied, and the expected time to its end.
   std::uint32_t copied = 0;
   std::optional<duration> copy_remaining = {};
+  /// @}
   /// Newest record that is on this replica's disk; without a `directory`, the same as `last`.
   std::uint64_t stored = 0;
+  /// Size and speed of the disk; all 0 without a `directory`.
   disk_figures disk = {};
   /// The other members with which this replica has links.
   std::vector<peer_delay> delays = {};

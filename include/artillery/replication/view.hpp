@@ -12,15 +12,17 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
 
+/// @file
 /// Versions, replicas, and views: which replicas form a chain. All these types are plain values.
+
 namespace artillery::replication {
 
 /// Version of an object. A version identifies the write that created the value: the epoch of the write, and its
 /// sequence number in the chain's log. Epoch and sequence number are compared as a pair: if a write is lost with the
 /// head, the next epoch assigns its sequence number again.
 struct version {
-  std::uint64_t epoch = 0;
-  std::uint64_t seq = 0;
+  std::uint64_t epoch = 0;  ///< `view::epoch` in which the write was made
+  std::uint64_t seq = 0;    ///< rises with each write of the chain, of any object
 
   /// Returns true for the version of an absent object.
   [[nodiscard]] constexpr bool is_none() const noexcept { return epoch == 0 && seq == 0; }
@@ -34,8 +36,8 @@ struct version {
 /// Identifies one incarnation of a replica. A node that has lost its data returns with a new incarnation, which the old
 /// view does not list.
 struct replica_id {
-  node_id node;
-  std::uint64_t incarnation = 0;
+  node_id node;                   ///< stays the same across restarts
+  std::uint64_t incarnation = 0;  ///< higher each time that the node returns without its place
 
   friend constexpr bool operator==(const replica_id&, const replica_id&) noexcept = default;
   friend constexpr std::strong_ordering operator<=>(const replica_id&, const replica_id&) noexcept = default;
@@ -43,8 +45,8 @@ struct replica_id {
 
 /// A replica and its endpoint.
 struct member {
-  replica_id id;
-  endpoint at;
+  replica_id id;  ///< node and incarnation
+  endpoint at;    ///< where other nodes reach it
 
   friend bool operator==(const member&, const member&) noexcept = default;
 };
@@ -77,7 +79,7 @@ inline constexpr std::size_t view_replicas_max = 32;
 
 /// Lists the replicas of a chain, in order, for one epoch.
 struct view {
-  std::uint64_t chain = 0;
+  std::uint64_t chain = 0;          ///< `replica_config::chain`
   std::uint64_t epoch = 0;          ///< number of the epoch, from 1; 0 means that there is no view
   std::vector<member> replicas;     ///< all replicas, from head to tail
   std::vector<member> learners;     ///< nodes that the tail synchronises, and that are not replicas yet
@@ -86,9 +88,9 @@ struct view {
   std::vector<node_id> kept_out;  ///< nodes that an operator removed; they are not admitted until they are added again
   duration lease{};               ///< duration of a lease; 0 unless `leases` is `timed`
   std::uint32_t drift_ppm = 500;  ///< maximum clock drift, in parts per million
-  lease_mode leases = lease_mode::endless;
-  read_mode reads = read_mode::apportioned;
-  storage_mode storage = storage_mode::memory;
+  lease_mode leases = lease_mode::endless;      ///< what permits a strong read
+  read_mode reads = read_mode::apportioned;     ///< which replicas answer strong reads
+  storage_mode storage = storage_mode::memory;  ///< whether acknowledged writes are on disks
 
   friend bool operator==(const view&, const view&) = default;
 };

@@ -10,13 +10,15 @@
 #include "artillery/node_id.hpp"
 #include "artillery/replication/view.hpp"
 
+/// @file
 /// Value types of `quorum_authority`.
+
 namespace artillery::replication {
 
 /// Deprecated name of `voter_address`. The type keeps this name, because existing programs may forward-declare it.
 struct voter_place {
-  node_id node;
-  endpoint at;
+  node_id node;  ///< `quorum_config::node` of the voter
+  endpoint at;   ///< its UDP endpoint
 
   friend bool operator==(const voter_place&, const voter_place&) = default;
 };
@@ -26,8 +28,8 @@ using voter_address = voter_place;
 
 /// Snapshot of the state of a `quorum_authority`.
 struct quorum_status {
-  bool is_running = false;
-  bool votes = false;  ///< true if this node has a voter whose last write succeeded
+  bool is_running = false;  ///< `quorum_authority::async_run` has started, and has not ended
+  bool votes = false;       ///< true if this node has a voter whose last write succeeded
   /// Identifies the first view that the voters hold; 0 if there is none yet, or it is not known here.
   std::uint64_t genesis = 0;
   std::uint64_t epoch = 0;  ///< epoch of the newest view that this node's voter has accepted
@@ -48,6 +50,7 @@ struct quorum_status {
 /// A voter does not behave as configured. Each alarm is reported once for each voter and reason, and also logged as an
 /// error.
 struct quorum_alarm {
+  /// What is wrong with the voter.
   enum class reason : std::uint8_t {
     /// The voter holds another first view, or cannot accept this one any more. Either the chain was founded twice, or
     /// its founding was never completed.
@@ -62,12 +65,13 @@ struct quorum_alarm {
     disk_failed
   };
 
-  reason why{};
-  node_id voter;
+  reason why{};   ///< for programs; `explanation` is for people
+  node_id voter;  ///< the voter concerned, which may be this node
   /// Explains to operators what is wrong and what to do.
   std::string explanation;
 };
 
+/// Returns the name of an enumerator.
 [[nodiscard]] std::string_view to_string(quorum_alarm::reason reason) noexcept;
 
 /// Arguments of `quorum_authority::async_force_from_copy`: the copy with which a new chain begins.
@@ -81,6 +85,7 @@ struct surviving_copy {
 
   // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
   surviving_copy() = default;
+  /// Sets all members, in their order.
   surviving_copy(view known, const member& replica, bool passive, const endpoint& voter)
       : basis{std::move(known)}, survivor{replica}, is_passive{passive}, voter_at{voter} {}
 };
@@ -93,6 +98,7 @@ struct forced_register {
 
   // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
   forced_register() = default;
+  /// Sets `first` and `kept`.
   forced_register(view begun, std::string beside) : first{std::move(begun)}, kept{std::move(beside)} {}
 };
 
@@ -103,7 +109,9 @@ struct voter_change {
 
   /// Replaces the voter `gone`. If the node of `added` is the same, the node lost its directory and votes again.
   [[nodiscard]] static voter_change replace(const node_id& gone, const voter_address& added) { return {gone, added}; }
+  /// Adds a voter, and removes none.
   [[nodiscard]] static voter_change add(const voter_address& added) { return {{}, added}; }
+  /// Removes a voter, and adds none.
   [[nodiscard]] static voter_change remove(const node_id& gone) { return {gone, {}}; }
 
   friend bool operator==(const voter_change&, const voter_change&) = default;

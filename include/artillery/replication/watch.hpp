@@ -11,6 +11,7 @@
 namespace artillery::replication {
 
 class watch_binding;
+/// Signature of the completion handler of `watch::async_next`.
 using changes_signature = void(std::error_code, change_batch);
 
 /// Reports every committed change of a range of keys once, in the order of the chain's log. A watch continues by itself
@@ -22,9 +23,12 @@ class watch {
 public:
   /// An empty watch, which can only be assigned to.
   watch() noexcept {}
+  /// Only the library calls this constructor. Use `object_operations::async_watch`.
   explicit watch(std::shared_ptr<watch_binding> binding) noexcept : binding_{std::move(binding)} {}
   watch(watch&& other) noexcept = default;
+  /// Ends this watch as the destructor does, and takes over `other`.
   watch& operator=(watch&& other) noexcept;
+  /// Cancels a waiting call.
   ~watch();
 
   /// Returns the next changes, at least one, and waits for them without a time limit.
@@ -44,6 +48,7 @@ public:
 
   /// Returns the position up to which all changes were reported.
   [[nodiscard]] version position() const;
+  /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;
 
 private:

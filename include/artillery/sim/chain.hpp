@@ -14,13 +14,15 @@
 #include "artillery/replication/types.hpp"
 #include "artillery/sim/parts.hpp"
 
-// A chain of replicas and its clients in a simulated world. They run the same protocol code as `replication::replica`
-// and `replication::client`, whose header describes the calls and their errors. Link `artillery::sim_protocols`.
+/// @file
+/// A chain of replicas and its clients in a simulated world. They run the same protocol code as `replication::replica`
+/// and `replication::client`, whose header describes the calls and their errors. Link `artillery::sim_protocols`.
 
 namespace artillery::sim {
 
 class trial;
 
+/// Options of a `simulated_chain`.
 struct chain_options {
   std::size_t replicas = 3;  ///< from 1 to 32
   /// Endpoint of the first replica. The others have the same address and the following ports.
@@ -28,7 +30,7 @@ struct chain_options {
   /// True if the replicas keep their data on disks, which survive crashes. Otherwise a replica restarts empty, and the
   /// chain is lost for good when no replica of its view runs.
   bool is_durable = true;
-  duration lease = std::chrono::seconds{1};
+  duration lease = std::chrono::seconds{1};  ///< length of a replica's lease
   replication::replica_config replica = {};  ///< for all replicas; `self` and `replicas_wanted` are set for you
 };
 
@@ -43,6 +45,7 @@ public:
   explicit simulated_chain(world& in, const chain_options& options = {});
   /// Also lets the trial's drawn faults crash and restart the replicas.
   explicit simulated_chain(trial& in, const chain_options& options = {});
+  /// Do not run the world afterwards.
   ~simulated_chain();
   simulated_chain(const simulated_chain&) = delete;
   simulated_chain& operator=(const simulated_chain&) = delete;
@@ -74,13 +77,16 @@ public:
 
   /// `seed` determines the client's random numbers. Throws `std::logic_error` if the configuration is invalid.
   chain_client(const replication::client_config& config, std::uint64_t seed);
+  /// Open calls end without a call of their handlers.
   ~chain_client() override;
 
+  /// Reads an object, like `replication::client::async_read`.
   void read(const bytes& key, time_point now, network_effects& out, handler<replication::read_result> done,
             const replication::consistency& level = replication::strong, const replication::read_options& options = {});
   /// For example `write(replication::write::put(key, value, replication::condition::is(version)), …)`.
   void write(const replication::write& what, time_point now, network_effects& out,
              handler<replication::write_result> done, duration timeout = replication::default_timeout);
+  /// Applies a transaction, like `replication::object_operations::async_transact`.
   void execute(const replication::transaction& what, time_point now, network_effects& out,
                handler<replication::transaction_result> done, duration timeout = replication::default_timeout);
 

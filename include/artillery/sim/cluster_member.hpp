@@ -17,11 +17,14 @@ namespace artillery::sim {
 /// describes the calls and their errors. Link `artillery::sim_protocols`.
 ///
 /// As a part of your program, the member receives all streams that the host accepts, and all datagrams whose first byte
-/// is 0xA7.
+/// is 0xA7. If a call returns an error, it has changed nothing, and its handler is not called.
 class cluster_member final : public part {
 public:
+  /// Receives an event: see `on_event`.
   using event_handler = std::function<void(const membership::event&, time_point now, network_effects& out)>;
+  /// Receives the outcome of `send`.
   using send_handler = std::function<void(std::error_code, time_point now, network_effects& out)>;
+  /// Receives each answer to a `query`, and then its end.
   using query_handler = std::function<void(const membership::query_progress&, time_point now, network_effects& out)>;
 
   /// `at` is the endpoint of the host. The member joins through `seeds`, which may include `at`. `seed` determines its
@@ -29,6 +32,7 @@ public:
   /// `bind`, `advertise`, `snapshot` and `log` of the configuration are ignored. Throws `std::logic_error` if the
   /// configuration or an endpoint is invalid, or if `keys` or `group` is set.
   cluster_member(const endpoint& at, std::vector<endpoint> seeds, std::uint64_t seed, membership::config config = {});
+  /// Open calls end without a call of their handlers.
   ~cluster_member() override;
 
   /// Sets the function that receives all later events. Without one, events are dropped.
@@ -36,18 +40,22 @@ public:
 
   /// Returns all known members, this one first. Failed and left ones are included.
   [[nodiscard]] std::vector<membership::member> members() const;
+  /// Returns this member's own entry of `members`.
   [[nodiscard]] membership::member self() const;
+  /// Returns true once `leave` has finished.
   [[nodiscard]] bool has_left() const;
 
-  // If one of these calls returns an error, it has changed nothing, and its handler is not called.
-  /// Does not wait for room: returns `errc::would_overflow` instead.
+  /// Sends an event to all other members. Does not wait for room: returns `errc::would_overflow` instead.
   std::error_code broadcast(std::string topic, bytes payload, time_point now, network_effects& out);
+  /// Sends a message to one member, like `membership::cluster::async_send`.
   std::error_code send(const node_id& to, std::string topic, bytes payload, time_point now, network_effects& out,
                        send_handler done = {}, const membership::send_options& options = {});
-  /// `progress` receives each answer, and then `query_end`.
+  /// Sends a query. `progress` receives each answer, and then `query_end`.
   std::error_code query(std::string topic, bytes payload, time_point now, network_effects& out, query_handler progress,
                         const membership::query_options& options = {});
+  /// Answers a query that the handler of `on_event` has received.
   std::error_code answer(const membership::query& asked, bytes payload, time_point now, network_effects& out);
+  /// Replaces this member's tags. The other members then report `membership::updated`.
   std::error_code set_tags(membership::tag_map tags, time_point now, network_effects& out);
   /// Begins to leave the cluster: see `has_left`.
   std::error_code leave(time_point now, network_effects& out, std::string reason = {});

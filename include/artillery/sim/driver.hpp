@@ -15,6 +15,7 @@
 
 namespace artillery::sim {
 
+/// Configuration of a `driver`.
 struct driver_config {
   /// Address on which the program receives datagrams (UDP) and streams (TCP). If the port is 0, the driver chooses one
   /// that is free for both. Default: a free port on loopback.
@@ -22,7 +23,7 @@ struct driver_config {
   /// Directory for the records of `persist`. The driver creates and locks it. If it is empty (default), the program
   /// must not call `persist`.
   std::string directory = {};
-  stream_limits streams = {};
+  stream_limits streams = {};  ///< limits of each stream's send queue
   /// Receives the cause of every error in words. If no function is set (default), nothing is logged.
   log_sink log = {};
   /// Keys that encrypt and authenticate all messages: see docs/reference/security.md. By default, nothing is encrypted,
@@ -48,9 +49,13 @@ public:
   /// Creates a driver, which starts nothing before `async_run`. The executor's context must outlive the driver. The
   /// program is destroyed with the driver's last handler, which may be after the driver itself.
   driver(asio::any_io_executor executor, driver_config config, std::unique_ptr<program> what);
+  /// Stops the program, as a crash would.
   ~driver();
+  /// @{
+  /// Passes the driver on, with its operations. An assignment first ends the driver that it replaces.
   driver(driver&& other) noexcept;
   driver& operator=(driver&& other) noexcept;
+  /// @}
 
   /// Opens the sockets, reads the records, calls `recover` and `start`, and then runs the program.
   /// Completes: when the driver is cancelled, or cannot continue. The port and the directory are then free.

@@ -6,11 +6,12 @@
 
 #include "artillery/clock.hpp"
 
-// Faults of a simulated world. Fault rates are in thousandths (per mille). By default, there are no faults.
+/// @file
+/// Faults of a simulated world. Fault rates are in thousandths (per mille). By default, there are no faults.
 
 namespace artillery::sim {
 
-/// Behaviour of the link from one host to another, in one direction.
+/// Behaviour of the link from one host to another, in one direction. Rates are in thousandths.
 struct link_faults {
   duration delay_min = std::chrono::microseconds{100};  ///< minimum delay of each message
   /// Mean of the additional delay, which is distributed exponentially.
@@ -18,9 +19,9 @@ struct link_faults {
   std::uint32_t loss = 0;         ///< rate of lost datagrams
   std::uint32_t duplication = 0;  ///< rate of datagrams that arrive twice
   std::uint32_t reorder = 0;      ///< rate of datagrams with an additional delay of up to `reorder_delay`
-  duration reorder_delay = std::chrono::milliseconds{20};
-  std::uint32_t stream_reset = 0;     ///< rate of stream frames that break the stream
-  std::uint32_t corruption = 0;       ///< rate of datagrams in which one bit is flipped
+  duration reorder_delay = std::chrono::milliseconds{20};  ///< see `reorder`
+  std::uint32_t stream_reset = 0;                          ///< rate of stream frames that break the stream
+  std::uint32_t corruption = 0;                            ///< rate of datagrams in which one bit is flipped
   std::size_t datagram_max = 65'507;  ///< maximum size of a datagram in bytes; larger datagrams are dropped
   /// Rate of datagrams that are accompanied by garbage, which no host has sent: random bytes, or a real datagram that
   /// is truncated, has flipped bits, or is joined with part of the previous datagram.
@@ -42,14 +43,15 @@ struct link_faults {
 /// `queue_bytes_max` bytes, the link goes down, and the queued frames are lost. A frame longer than `frame_size_max`
 /// bytes also takes the link down.
 struct stream_limits {
-  std::size_t queue_bytes_high = std::size_t{1} << 20U;
-  std::size_t queue_bytes_low = std::size_t{256} << 10U;
-  std::size_t queue_bytes_max = std::size_t{64} << 20U;
-  std::size_t frame_size_max = std::size_t{16} << 20U;
+  std::size_t queue_bytes_high = std::size_t{1} << 20U;   ///< above it, the link is `congested`
+  std::size_t queue_bytes_low = std::size_t{256} << 10U;  ///< at or below it, the link is `writable` again
+  std::size_t queue_bytes_max = std::size_t{64} << 20U;   ///< above it, the link goes down
+  std::size_t frame_size_max = std::size_t{16} << 20U;    ///< longest frame, in bytes
 };
 
 /// Behaviour of a host's disk. A record survives every crash if its `persist` call completed without an error. Only bit
 /// rot can damage such a record. A crash leaves all other records complete, partly overwritten, or lost.
+/// Rates are in thousandths.
 struct disk_faults {
   /// Mean duration of a `persist` call; one in eight calls takes no time.
   duration delay_mean = std::chrono::milliseconds{1};
@@ -76,24 +78,24 @@ struct crash_point {
 
 /// Counters of a run, which show the faults and the load that the run has reached. The counters only increase.
 struct world_counters {
-  std::uint64_t events = 0;  ///< number of deliveries, timers, calls and faults
-  std::uint64_t datagrams_sent = 0;
-  std::uint64_t datagram_bytes_sent = 0;
+  std::uint64_t events = 0;               ///< number of deliveries, timers, calls and faults
+  std::uint64_t datagrams_sent = 0;       ///< including those that were lost later
+  std::uint64_t datagram_bytes_sent = 0;  ///< size of these datagrams
   std::uint64_t datagrams_lost = 0;  ///< datagrams lost because of link faults, a blocked link, a crash or their size
-  std::uint64_t datagrams_duplicated = 0;
-  std::uint64_t frames_sent = 0;
-  std::uint64_t frame_bytes_sent = 0;
-  std::uint64_t streams_opened = 0;
-  std::uint64_t streams_broken = 0;
-  std::uint64_t streams_congested = 0;
-  std::uint64_t garbage = 0;  ///< messages that no host has sent, including injected messages
-  std::uint64_t crashes = 0;
-  std::uint64_t pauses = 0;
-  std::uint64_t suspensions = 0;
-  std::uint64_t persists = 0;
-  std::uint64_t disk_errors = 0;   ///< `persist` calls that completed with an error
-  std::uint64_t records_torn = 0;  ///< records that a crash damaged or removed before they were durable
-  std::uint64_t bits_rotten = 0;
+  std::uint64_t datagrams_duplicated = 0;  ///< see `link_faults::duplication`
+  std::uint64_t frames_sent = 0;           ///< messages on streams
+  std::uint64_t frame_bytes_sent = 0;      ///< size of these frames
+  std::uint64_t streams_opened = 0;        ///< attempts to connect
+  std::uint64_t streams_broken = 0;        ///< streams that a fault or a limit ended
+  std::uint64_t streams_congested = 0;     ///< times that a send queue passed `stream_limits::queue_bytes_high`
+  std::uint64_t garbage = 0;               ///< messages that no host has sent, including injected messages
+  std::uint64_t crashes = 0;               ///< including power cuts
+  std::uint64_t pauses = 0;                ///< see `world::pause`
+  std::uint64_t suspensions = 0;           ///< see `world::suspend`
+  std::uint64_t persists = 0;              ///< `persist` calls
+  std::uint64_t disk_errors = 0;           ///< `persist` calls that completed with an error
+  std::uint64_t records_torn = 0;          ///< records that a crash damaged or removed before they were durable
+  std::uint64_t bits_rotten = 0;           ///< see `disk_faults::bit_rot`
 };
 
 }  // namespace artillery::sim

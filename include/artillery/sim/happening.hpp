@@ -19,6 +19,7 @@ using host = std::size_t;
 
 /// Deprecated name of `trace_event`. The type keeps this name, because existing programs may forward-declare it.
 struct happening {
+  /// What has happened. The comments name the members that are set.
   enum class kind : std::uint8_t {
     start,      ///< the program on `where` starts or restarts
     datagram,   ///< the datagram `message` from `other` arrives
@@ -26,39 +27,39 @@ struct happening {
     frame,      ///< the frame `message` from `other` arrives on the stream `on`
     link,       ///< the stream `on`, to or from `other`, changes to `state`
     completed,  ///< a `persist` call has completed
-    timer,
-    call,   ///< the user calls the program (`world::call`)
-    crash,  ///< the process on `where` is killed
-    power_off,
-    pause,
-    resume,
-    suspend,
-    wake,
-    cut,  ///< the link from `where` to `other` is blocked
-    uncut,
+    timer,      ///< the deadline of the program on `where` is reached
+    call,       ///< the user calls the program (`world::call`)
+    crash,      ///< the process on `where` is killed
+    power_off,  ///< the machine `where` loses its power
+    pause,      ///< the process on `where` is stopped
+    resume,     ///< that process continues
+    suspend,    ///< the machine `where` is suspended
+    wake,       ///< that suspension ends
+    cut,        ///< the link from `where` to `other` is blocked
+    uncut,      ///< that link is open again
     /// Deprecated name of `uncut`.
     mend = uncut,
     hold,  ///< traffic from `where` to `other` is delayed
     /// Deprecated name of `hold`.
     clog = hold,
-    release,
+    release,  ///< that traffic is let through
     /// Deprecated name of `release`.
     unclog = release,
     partition,  ///< all links between `side` and the other hosts are blocked, except those of the bridge `other`
-    heal,
-    note  ///< the user recorded `text` and `value` (`world::note`)
+    heal,       ///< all links are open again
+    note        ///< the user recorded `text` and `value` (`world::note`)
   };
 
-  kind what = kind::start;
-  time_point at = {};  ///< true time of the event
-  host where = 0;
-  std::optional<host> other = {};  ///< not set if no other host is involved, or if it is unknown
-  connection on = {};
-  link_state state = link_state::down;
-  bytes_view message = {};
-  std::span<const host> side = {};
-  std::string_view text = {};
-  std::uint64_t value = 0;
+  kind what = kind::start;              ///< selects the members that count
+  time_point at = {};                   ///< true time of the event
+  host where = 0;                       ///< the host that the event is about
+  std::optional<host> other = {};       ///< not set if no other host is involved, or if it is unknown
+  connection on = {};                   ///< the stream, for `frame` and `link`
+  link_state state = link_state::down;  ///< for `link`
+  bytes_view message = {};              ///< for `datagram` and `frame`
+  std::span<const host> side = {};      ///< for `partition`
+  std::string_view text = {};           ///< for `note`
+  std::uint64_t value = 0;              ///< for `note`
 };
 
 /// A trace event, as reported by `world::watch`. It describes an input that a program is about to receive, or an action
@@ -66,6 +67,7 @@ struct happening {
 /// only during the call.
 using trace_event = happening;
 
+/// Receives each trace event: see `world::watch`.
 using watcher = std::function<void(const trace_event&)>;
 
 /// Returns the name of an enumerator.

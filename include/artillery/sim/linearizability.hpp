@@ -16,9 +16,10 @@
 
 #include "artillery/detail/enum_names.hpp"
 
-// Checks whether the calls of concurrent clients are linearizable (Herlihy & Wing, 1990): is there one order of all
-// calls that respects real time, and in which a sequential model gives the same answers? The history may come from a
-// simulation or from real machines. Link `artillery::sim`. docs/reference/simulator.md has an example.
+/// @file
+/// Checks whether the calls of concurrent clients are linearizable (Herlihy & Wing, 1990): is there one order of all
+/// calls that respects real time, and in which a sequential model gives the same answers? The history may come from a
+/// simulation or from real machines. Link `artillery::sim`. docs/reference/simulator.md has an example.
 
 namespace artillery::sim {
 
@@ -26,11 +27,11 @@ namespace artillery::sim {
 /// touch count as concurrent.
 template <class Input, class Output>
 struct recorded_call {
-  Input input;
+  Input input;  ///< what the client asked for
   /// Not set if the outcome is unknown, for example after a timeout or a crash. Such a call may take effect at any time
   /// after `invoked`, or never.
   std::optional<Output> output = {};
-  std::uint64_t invoked = 0;
+  std::uint64_t invoked = 0;    ///< when the call began
   std::uint64_t completed = 0;  ///< ignored without `output`
   bool is_discarded = false;    ///< the call certainly had no effect, and the check ignores it
 };
@@ -52,6 +53,7 @@ public:
   /// Records that a call certainly had no effect, such as a read that failed. Throws like `complete`.
   void discard(std::size_t call) { open(call).is_discarded = true; }
 
+  /// Returns all calls. The number from `invoke` is the index.
   [[nodiscard]] const std::vector<recorded_call<Input, Output>>& calls() const noexcept { return calls_; }
 
 private:
@@ -66,13 +68,14 @@ private:
 
 /// Result of `check_linearizable`. Calls are named by their index in the history.
 struct linearizability {
+  /// Verdict of the check.
   enum class outcome : std::uint8_t {
-    holds,
-    violated,
+    holds,     ///< an order of all calls was found
+    violated,  ///< there is no such order
     undecided  ///< the search reached `steps_max`
   };
 
-  outcome what = outcome::holds;
+  outcome what = outcome::holds;  ///< `explanation` gives the details
   /// The longest valid order that was found; with `key_of`, that of one key after the other. If the check fails, it has
   /// only calls of the key that fails.
   std::vector<std::size_t> order = {};
@@ -188,6 +191,7 @@ template <class Model, class Input, class Output>
   return all;
 }
 
+/// Overload for a recorded history.
 template <class Model, class Input, class Output>
 [[nodiscard]] linearizability check_linearizable(const call_history<Input, Output>& recorded, const Model& initial,
                                                  std::uint64_t steps_max = linearizability_steps_max) {

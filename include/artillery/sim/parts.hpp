@@ -9,7 +9,8 @@
 
 #include "artillery/sim.hpp"
 
-// Lets your program use artillery's own protocols on its host. Link `artillery::sim_protocols`.
+/// @file
+/// Lets your program use artillery's own protocols on its host. Link `artillery::sim_protocols`.
 
 namespace artillery::sim {
 
@@ -33,6 +34,7 @@ public:
   }
 
 protected:
+  /// Work that `defer` postpones.
   using callback = std::function<void(time_point, network_effects&)>;
   class renumbered;
 
@@ -41,8 +43,11 @@ protected:
   [[nodiscard]] connection inner(connection which) const noexcept;
   /// Runs `what` at the end of the present input, or at the next `expire` if that input is a call.
   void defer(time_point now, callback what);
+  /// Runs what `defer` has collected. Call it at the end of each input.
   void run_deferred(time_point now, network_effects& out);
+  /// Returns the earlier of `deadline` and the time of deferred work, for `next_deadline`.
   [[nodiscard]] std::optional<time_point> with_deferred(std::optional<time_point> deadline) const noexcept;
+  /// Throws `std::logic_error`, which names the remedy, unless `has_started`.
   static void require_start(bool has_started);
 
 private:
@@ -65,12 +70,15 @@ class with_parts final : public Program {
 public:
   using Program::Program;
 
+  /// Starts the parts, and then the program.
   void start(time_point now, network_effects& out) override {
     std::size_t place = 0;
     for (part* const each : all_parts(*this)) each->set_place(++place);
     for (part* const each : all_parts(*this)) each->start(now, out);
     Program::start(now, out);
   }
+  /// @{
+  /// Passes the input to the part that owns the connection, or else to the program.
   void receive(const connection& from, const bytes& message, time_point now, network_effects& out) override {
     if (part* const owner = owner_of(from, message)) return owner->receive(from, message, now, out);
     Program::receive(from, message, now, out);
@@ -87,10 +95,13 @@ public:
     if (part* const owner = owner_of(which, {})) return owner->transfer(which, what, now, out);
     Program::transfer(which, what, now, out);
   }
+  /// @}
+  /// Lets each part expire, and the program if its deadline is reached.
   void expire(time_point now, network_effects& out) override {
     for (part* const each : all_parts(*this)) each->expire(now, out);
     if (const auto due = Program::next_deadline(); due && *due <= now) Program::expire(now, out);
   }
+  /// Returns the earliest deadline of the program and its parts.
   [[nodiscard]] std::optional<time_point> next_deadline() const override {
     std::optional<time_point> first = Program::next_deadline();
     for (const part* const each : all_parts(*this)) {

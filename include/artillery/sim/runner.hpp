@@ -11,10 +11,11 @@
 #include "artillery/clock.hpp"
 #include "artillery/sim/trial.hpp"
 
-// Runs a test with many seeds, and shrinks, replays and keeps those that fail. Link `artillery::sim`.
-//
-//     void test(sim::trial& trial) { … }
-//     int main(int argc, char** argv) { return sim::run_trials(test, argc, argv, std::cout); }
+/// @file
+/// Runs a test with many seeds, and shrinks, replays and keeps those that fail. Link `artillery::sim`.
+///
+///     void test(sim::trial& trial) { … }
+///     int main(int argc, char** argv) { return sim::run_trials(test, argc, argv, std::cout); }
 
 namespace artillery::sim {
 

@@ -39,12 +39,15 @@ public:
   using program_maker = std::function<std::unique_ptr<program>(std::uint64_t seed)>;
 
   struct state;
+  /// Only the runner creates a trial.
   explicit trial(state& of) noexcept : state_{of} {}
   trial(const trial&) = delete;
   trial& operator=(const trial&) = delete;
   ~trial() = default;
 
+  /// Returns the world of this run, for hosts and faults of your own.
   [[nodiscard]] sim::world& world() noexcept;
+  /// Returns the seed that determines this run.
   [[nodiscard]] std::uint64_t seed() const noexcept;
 
   // --- drawing ---
@@ -82,9 +85,11 @@ public:
   /// Runs the world for `length` under faults that the seed draws. Each seed uses only some of the families. Then ends
   /// these faults: heals all links, and resumes and restarts the hosts. Only the drift of the clocks remains.
   void run_with_faults(duration length, const fault_plan& plan = {});
+  /// @{
   /// Like the functions of the world, but they call the functions of `always`.
   void run_for(duration length);
   [[nodiscard]] bool run_until(const std::function<bool()>& done, duration deadline);
+  /// @}
 
   // --- checking ---
   /// Calls `invariant` after each event while one of the three functions above runs.
@@ -92,6 +97,7 @@ public:
   /// Ends the trial as failed, by an exception. Programs and callbacks may call it, too. When a failure is shrunk, it
   /// counts as the same one if `what` is the same up to the first ": ", apart from numbers. Put details after that.
   [[noreturn]] void fail(std::string_view what);
+  /// Calls `fail` unless `holds`.
   void check(bool holds, std::string_view what) {
     if (!holds) fail(what);
   }
