@@ -38,6 +38,7 @@ nav:
       - guides/rescue-data.md
       - guides/guarantees.md
       - guides/tuning.md
+  - C++ and C API: api/index.html
   - Library reference:
       - reference/building.md
       - The node: reference/node.md
@@ -84,4 +85,5 @@ nav:
   - Project:
       - Architecture: source/ARCHITECTURE.md
       - Contributing: source/CONTRIBUTING.md
+      - Security policy: source/SECURITY.md
       - Changelog: source/CHANGELOG.md

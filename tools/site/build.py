@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Builds the documents as a site, and checks it. Usage: build.py FOLDER
 
-The check fails for a warning of mkdocs, for a link to a missing file or anchor, for a resource from another site, and for
-Markdown that was not understood. Links to other sites are not followed. Exit code 77: mkdocs is missing.
+The check fails for a warning of mkdocs, for a link to a missing file or anchor, for a resource from another site, for
+Markdown that was not understood, and for a public name without a comment. Links to other sites are not followed.
+Exit code 77: mkdocs or Doxygen is missing.
 """
 
 import html.parser
@@ -10,6 +11,7 @@ import importlib.util
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import urllib.parse
@@ -50,7 +52,7 @@ def problems_of(site):
         for target in dict.fromkeys(page.links + page.resources):
             url = urllib.parse.urlparse(target)
             if url.scheme or url.netloc:
-                if target in page.resources:
+                if target in page.resources and url.scheme != "javascript":
                     yield f"{name} loads {target} from another site; put the file into docs/"
                 continue
             path = urllib.parse.unquote(url.path)
@@ -67,8 +69,8 @@ def problems_of(site):
 def main():
     if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
-    if not all(map(importlib.util.find_spec, ("mkdocs", "pymdownx"))):
-        print("skipped: this machine has no mkdocs (Debian: apt-get install mkdocs python3-pymdownx)")
+    if not all(map(importlib.util.find_spec, ("mkdocs", "pymdownx"))) or not shutil.which("doxygen"):
+        print("skipped: this machine lacks mkdocs or Doxygen (Debian: apt-get install mkdocs python3-pymdownx doxygen)")
         sys.exit(77)
     site = pathlib.Path(sys.argv[1]).resolve()
     if site.exists() and any(site.iterdir()) and not (site / "site.css").exists():

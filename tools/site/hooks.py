@@ -1,16 +1,22 @@
 """Hooks of mkdocs that make a site of pages which are written for reading in a checkout.
 
 README.md becomes the first page. The other Markdown files outside docs/, and each file or folder that a page links to,
-appear below source/. Anchors, lists and tables are treated as GitHub treats them.
+appear below source/. The folder include/ becomes the reference of the interface, in api/.
+Anchors, lists and tables are treated as GitHub treats them.
 """
 
 import logging
 import os
 import pathlib
 import re
+import sys
+import tempfile
 import urllib.parse
 
 from mkdocs.structure.files import File
+
+sys.path.insert(0, str(pathlib.Path(__file__).parent))  # mkdocs loads this file by its path
+import interface
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
@@ -21,12 +27,15 @@ ITEM = re.compile(r"([-*]|\d+\.) +")
 
 log = logging.getLogger("mkdocs.hooks")
 origins = {}  # the file or folder of each page
+generated = tempfile.TemporaryDirectory()  # what Doxygen writes, until mkdocs has copied it
 
 
 def place_of(path):
     """Returns the place of a file or folder in the site, as a path below docs/."""
     if path == ROOT / "README.md":
         return "index.md"
+    if path == ROOT / "include":
+        return "api/index.html"
     place = path.relative_to(DOCS).as_posix() if DOCS in path.parents else f"source/{path.relative_to(ROOT).as_posix()}"
     if path.is_dir():
         return f"{place}/files.md"
@@ -94,13 +103,17 @@ def on_files(files, config):
         files.append(file)
 
     add("site.css", ROOT / "tools/site/site.css")
+    for problem in interface.build(ROOT, pathlib.Path(generated.name)):
+        log.warning("%s", problem)
+    for path in pathlib.Path(generated.name).glob("api/**/*.*"):
+        add(path.relative_to(generated.name).as_posix(), path)
     origins.clear()
     folders = [each for each in ROOT.glob("[!.]*") if is_source(each) and not (each / "CMakeCache.txt").exists()]
     waiting = [*ROOT.glob("*.md"), *(page for folder in folders for page in folder.glob("**/*.md"))]
     while waiting:
         path = waiting.pop()
         place = place_of(path)
-        if place in origins:
+        if place in origins or place.startswith("api/"):
             continue
         origins[place] = path
         if not files.get_file_from_path(place):

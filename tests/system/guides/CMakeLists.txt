@@ -10,7 +10,9 @@ set(run /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/run.py")
 add_test(NAME "docs: the blocks of the guides are marked, and their excerpts match" COMMAND ${run})
 set(site "docs: the site builds without warnings, and all its links work")
 add_test(NAME "${site}" COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/site/build.py" "${CMAKE_CURRENT_BINARY_DIR}/site")
-set_tests_properties("${site}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+set(planted "docs: a public name without a comment is reported")
+add_test(NAME "${planted}" COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/interface_test.py")
+set_tests_properties("${site}" "${planted}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
 
 # The guides use keys, and two examples.
 if(NOT TARGET artillery OR NOT TARGET artillery_tls OR NOT ARTILLERY_EXAMPLES)
