@@ -30,6 +30,8 @@ std::string_view without_template(std::string_view head) {
 scope kind_of(std::string_view head, scope outer) {
   std::vector<std::string> words = words_of(declarator_of(head));
   if (outer == scope::of_function) return scope::of_function;
+  // The definition of a macro has no semicolon, so its rest may precede the namespace.
+  if (head.substr(head.rfind('\n') + 1).starts_with("namespace ")) return scope::of_namespace;
   if (has(words, "namespace") || (has(words, "extern") && outer == scope::of_namespace)) return scope::of_namespace;
   std::vector<std::string> after_template = words_of(without_template(head));
   for (std::string_view type : {"class", "struct", "union", "enum"}) {
