@@ -38,7 +38,7 @@ nav:
       - guides/rescue-data.md
       - guides/guarantees.md
       - guides/tuning.md
-  - C++ and C API: api/index.html
+  - API: api/index.html
   - Library reference:
       - reference/building.md
       - The node: reference/node.md
