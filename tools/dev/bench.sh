@@ -21,6 +21,12 @@ bench_help() {
 
 bench_names() { find bench -maxdepth 1 \( -name '*.cpp' -o -name '*.py' \) -printf '%f\n' | sed 's/\..*//' | sort | xargs; }
 
+# The benchmarks look on the path, and then in this folder.
+need_valkey() {
+  command -v valkey-server >/dev/null || [[ -x build/valkey/bin/valkey-server ]] ||
+    { conda_program >/dev/null && (conda_install "$PWD/build/valkey" valkey-server); }
+}
+
 command_bench() {
   local names=() targets=() name program
   while (($#)) && [[ "$1" != -* ]]; do
@@ -41,7 +47,11 @@ command_bench() {
           need "$packages_namespaces"
           need_avahi || fail "Avahi and python-zeroconf are missing; see above"
           ;;
-        failover | replication | storage) need_storage_peers || fail "Redis and etcd are missing; see above" ;;
+        failover) need_storage_peers || fail "Redis and etcd are missing; see above" ;;
+        replication | storage)
+          need_storage_peers || fail "Redis and etcd are missing; see above"
+          need_valkey || say "dev: Valkey is missing, so the peer is Debian's Redis"
+          ;;
       esac
     done
   fi

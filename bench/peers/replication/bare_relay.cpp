@@ -1,12 +1,9 @@
 #include "bare_relay.hpp"
 
-#include <pthread.h>
-
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/read.hpp>
 #include <asio/write.hpp>
-#include <deque>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -25,15 +22,6 @@ void relay(tcp::socket from, tcp::socket to, std::size_t received, std::size_t s
     asio::read(from, asio::buffer(value), error);
     if (!error) asio::write(to, asio::buffer(value, sent), error);
   }
-}
-
-double processor_seconds_of(std::vector<std::jthread>& threads) {
-  double sum = 0;
-  for (std::jthread& each : threads) {
-    if (clockid_t its_clock{}; ::pthread_getcpuclockid(each.native_handle(), &its_clock) == 0)
-      sum += storage::seconds_on(its_clock);
-  }
-  return sum;
 }
 
 }  // namespace
@@ -57,27 +45,18 @@ storage::measurement measure_relay(std::size_t value_size, std::size_t depth, ar
   tcp::socket answers = acceptor.accept();
 
   const std::vector<char> value(value_size, 'v');
-  const double load_before = storage::seconds_on(CLOCK_THREAD_CPUTIME_ID);
-  const artillery::time_point began = artillery::clock::now();
-  std::deque<artillery::time_point> in_flight;
-  std::vector<double> latencies;
-  for (char answer = 0; artillery::clock::now() - began < length; in_flight.pop_front()) {
-    while (in_flight.size() < depth) {
-      in_flight.push_back(artillery::clock::now());
+  const auto pass_values = [&](artillery::duration at_least) {
+    const artillery::time_point began = artillery::clock::now();
+    double count = 0;
+    for (char answer = 0; artillery::clock::now() - began < at_least; ++count) {
       asio::write(values, asio::buffer(value));
+      asio::read(answers, asio::buffer(&answer, 1));
     }
-    asio::read(answers, asio::buffer(&answer, 1));
-    latencies.push_back(storage::microseconds_per_second *
-                        storage::seconds(artillery::clock::now() - in_flight.front()));
-  }
-  const double counted = storage::seconds(artillery::clock::now() - began);
-  const auto count = static_cast<double>(latencies.size());
-  return {.operations = count,
-          .per_second = count / counted,
-          .median = storage::percentile(latencies, 0.5),
-          .slowest = storage::percentile(latencies, 0.99),
-          .processor = storage::microseconds_per_second * processor_seconds_of(relays) / count,
-          .load_share = (storage::seconds_on(CLOCK_THREAD_CPUTIME_ID) - load_before) / counted};
+    return storage::measurement{count, count / storage::seconds(artillery::clock::now() - began)};
+  };
+  for (std::size_t i = 1; i < depth; ++i) asio::write(values, asio::buffer(value));
+  (void)pass_values(length / 4);  // until the buffers of the new connections have grown
+  return pass_values(length);
 }
 
 }  // namespace peers::replication

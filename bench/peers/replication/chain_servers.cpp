@@ -11,15 +11,20 @@ namespace peers::replication {
 
 using tool::output::field_text;
 
-chain_servers::chain_servers(const storage::place& at, const std::string& name, std::size_t count,
+chain_servers::chain_servers(const storage::place& at, const storage::program& build, std::size_t count,
                              const std::vector<std::string>& options)
-    : agents_{ARTILLERY_COMMAND, at.directory, at.interrupt}, cluster_{name} {
-  // With the preset for loopback, agents that lack processor time would soon count as failed.
-  std::vector<std::string> words{"--cluster", name,          "--expect", std::to_string(count), "--preset",
-                                 "lan",       "--in-memory", "--redis",  "127.0.0.1:0"};
-  words.insert(words.end(), options.begin(), options.end());
-  for (std::size_t i = 0; i < count; ++i)
-    all_.processes.push_back(agents_.start(name + '-' + std::to_string(i), words).process->pid());
+    : agents_{build.path, at.below(build.name).directory, at.interrupt}, cluster_{build.name} {
+  const auto address_of = [first = storage::unused_ports(count)](std::size_t i) {
+    return "127.0.0.1:" + std::to_string(first + i);
+  };
+  for (std::size_t i = 0; i < count; ++i) {
+    // With the preset for loopback, agents that lack processor time would soon count as failed.
+    std::vector<std::string> words{"--cluster", cluster_,      "--expect", std::to_string(count), "--preset",
+                                   "lan",       "--in-memory", "--redis",  "127.0.0.1:0",         "--no-discovery",
+                                   "--bind",    address_of(i), "--seed",   address_of(0)};
+    words.insert(words.end(), options.begin(), options.end());
+    all_.processes.push_back(agents_.start("agent" + std::to_string(i), words).process->pid());
+  }
   const auto& all = agents_.all();
   agents_.wait_until(
       [&] {

@@ -16,8 +16,8 @@ namespace peers::replication {
 /// A chain of agents that keep their objects in memory, and also speak the protocol of Redis.
 class chain_servers {
 public:
-  /// `name`: of the cluster, unique in a run. `options`: further options of each agent.
-  chain_servers(const storage::place& at, const std::string& name, std::size_t count,
+  /// `build`: its name is that of the cluster. `options`: further options of each agent.
+  chain_servers(const storage::place& at, const storage::program& build, std::size_t count,
                 const std::vector<std::string>& options = {});
 
   /// The ports are those for clients of Redis, from head to tail.

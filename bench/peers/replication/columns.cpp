@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <ostream>
 
+#include "report.hpp"
+
 namespace peers::replication {
 
 void write_columns(std::ostream& into, const std::vector<storage::comparison>& all, const std::vector<point>& points) {
@@ -18,10 +20,12 @@ void write_columns(std::ostream& into, const std::vector<storage::comparison>& a
     into << '\n';
   }
   for (const storage::comparison& each : all) {
-    if (!each.least && !each.most) continue;
-    const auto [lowest, highest] = each.ratio_range();
-    into << "ratio\t" << each.measure << " / " << each.beside << '\t' << each.ratio() << '\t' << lowest << '\t'
-         << highest << '\t' << each.floor_ratio() << '\n';
+    if (!each.wanted.is_set()) continue;
+    const std::vector<double> attained = each.attainments();
+    const bool has_floor = !each.floor_samples.empty() && each.share_of_floor() > 0;
+    into << "target\t" << each.measure << " / " << each.beside << '\t' << each.attainment() << '\t'
+         << storage::percentile(attained, 0) << '\t' << storage::percentile(attained, 1) << '\t'
+         << (has_floor ? each.attainment() / each.share_of_floor() : 0) << '\t' << storage::summary_of(each) << '\n';
   }
 }
 

@@ -7,6 +7,7 @@
 #include "exit_code.hpp"
 #include "line.hpp"
 #include "model_clients.hpp"
+#include "redis_writer.hpp"
 
 namespace peers::replication {
 namespace {
@@ -14,13 +15,9 @@ namespace {
 /// `SCAN` visits a whole database, so scans have one without the keys of the other groups. An agent has only the first.
 constexpr std::string_view scanned_database = "1";
 
-void append_bulk(std::string& to, std::string_view word) {
-  to.append("$").append(std::to_string(word.size())).append("\r\n").append(word).append("\r\n");
-}
-
 void append_command(std::string& to, std::initializer_list<std::string_view> words) {
   to.append("*").append(std::to_string(words.size())).append("\r\n");
-  for (const std::string_view each : words) append_bulk(to, each);
+  for (const std::string_view each : words) storage::append_bulk_string(to, each);
 }
 
 /// Removes one reply from `rest`, and appends its texts and numbers to `parts`. Returns false if it is incomplete.
@@ -145,7 +142,7 @@ private:
     cursor_ = parts.at(0);
     get_values_.clear();
     if (parts.size() > 1) get_values_.append("*").append(std::to_string(parts.size())).append("\r\n$4\r\nMGET\r\n");
-    for (std::size_t i = 1; i < parts.size(); ++i) append_bulk(get_values_, parts[i]);
+    for (std::size_t i = 1; i < parts.size(); ++i) storage::append_bulk_string(get_values_, parts[i]);
     done_(began_, std::exchange(values_, values_ % objects_per_scan) / objects_per_scan);
   }
 

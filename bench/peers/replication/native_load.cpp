@@ -43,8 +43,8 @@ void add_time_between(storage::measurement& into, const server_readings& reading
 storage::measurement run_native_load(const storage::place& at, const chain_servers& chain,
                                      const std::vector<std::string>& options, artillery::duration length) {
   const std::string duration = std::to_string(std::llround(1000 * storage::seconds(length))) + "ms";
-  std::vector<std::string> words{ARTILLERY_COMMAND, "bench",  "--socket", chain.socket(),
-                                 "--duration",      duration, "-o",       "jsonl"};
+  std::vector<std::string> words{at.builds.front().path, "bench",  "--socket", chain.socket(),
+                                 "--duration",           duration, "-o",       "jsonl"};
   words.insert(words.end(), options.begin(), options.end());
   demo::child load{words, at.directory + "/native.log"};
   server_readings readings;

@@ -10,7 +10,6 @@
 #include "exit_code.hpp"
 #include "line.hpp"
 #include "processor_time.hpp"
-#include "redis_writer.hpp"
 
 namespace peers::replication {
 namespace {
@@ -117,16 +116,10 @@ private:
 
 }  // namespace
 
-storage::writer_maker writers_at(std::uint16_t port, unsigned replicas) {
-  return [port, replicas](asio::io_context& io, storage::writer::acknowledged done) {
-    return std::make_unique<storage::redis_writer>(io, port, storage::payload{}, replicas, std::move(done));
-  };
-}
-
 storage::writer_maker readers_at(std::vector<std::uint16_t> ports, const storage::payload& what) {
-  return [ports = std::move(ports), what, made = std::size_t{0}](asio::io_context& io,
-                                                                 storage::writer::acknowledged done) mutable {
-    return std::make_unique<redis_reader>(io, ports[made++ % ports.size()], what, std::move(done));
+  return [ports = std::move(ports), what = what, made = std::size_t{0}](asio::io_context& io,
+                                                                        storage::writer::acknowledged done) mutable {
+    return std::make_unique<redis_reader>(io, ports[made++ % ports.size()], what.for_next_client(), std::move(done));
   };
 }
 

@@ -9,9 +9,6 @@
 /// Clients for `storage::measure` that speak the protocol of Redis.
 namespace peers::replication {
 
-/// Clients whose writes are each followed by `WAIT`, for this many further replicas.
-[[nodiscard]] storage::writer_maker writers_at(std::uint16_t port, unsigned replicas);
-
 /// Clients that send GET, to these ports in turn. They throw tool::failure if an object is absent.
 [[nodiscard]] storage::writer_maker readers_at(std::vector<std::uint16_t> ports, const storage::payload& what = {});
 

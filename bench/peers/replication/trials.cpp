@@ -1,17 +1,17 @@
 #include "trials.hpp"
 
-#include <utility>
-
 #include <array>
 #include <cstdio>
 #include <deque>
 #include <numeric>
-#include "bare_relay.hpp"
+#include <utility>
+
 #include "cpu_quota.hpp"
 #include "load.hpp"
 #include "model_clients.hpp"
 #include "native_load.hpp"
 #include "redis_clients.hpp"
+#include "redis_writer.hpp"
 #include "turns.hpp"
 
 namespace peers::replication {
@@ -20,40 +20,37 @@ using storage::measurement;
 
 namespace {
 
-constexpr std::uint16_t master_port = 6379;
+void fill_chain(const chain_servers& chain, int interrupt) {
+  storage::fill(storage::redis_writers(chain.all().ports.front(), {}), interrupt, storage::payload{}.keys);
+}
 
 }  // namespace
 
 trials::trials(settings wanted, const storage::place& at)
-    : wanted_{std::move(wanted)},
+    : wanted_{wanted},
       at_{at},
-      chain_{at, "chain", replicas},
+      chain_{at, named("chain"), replicas},
       redis_servers_{at, replicas, {}, /*is_durable=*/false},
-      redis_{std::vector<std::uint16_t>(replicas, master_port), redis_servers_.processes()},
+      redis_{std::vector<std::uint16_t>(replicas, redis_servers_.port()), redis_servers_.processes()},
       bare_{at, replicas} {
   for (const addresses& each : {chain_.all(), redis_}) {
     // This also waits until the replicas of Redis are connected.
-    storage::fill(writers_at(each.ports.front(), replicas - 1), at.interrupt, storage::payload{}.keys);
-    fill_for_redis_benchmark(at, each);
+    storage::fill(storage::redis_writers(each.ports.front(), replicas - 1), at.interrupt, storage::payload{}.keys);
   }
 }
 
 std::vector<std::string> trials::groups() {
-  return {"reads",      "spread", "batches", "writes",       "polling", "etcd",    "threads", "capacity",
-          "contention", "large",  "mixes",   "transactions", "scans",   "watches", "expiry"};
+  return {"spread", "polling",      "etcd",  "threads", "capacity", "contention",
+          "mixes",  "transactions", "scans", "watches", "expiry"};
 }
 
 void trials::run(const std::string& group) {
-  if (group == "reads") reads_at_one_replica();
   if (group == "spread") reads_at_all_replicas();
-  if (group == "batches") requests_in_batches();
-  if (group == "writes") writes();
   if (group == "polling") busy_polling();
   if (group == "etcd") beside_etcd();
   if (group == "threads") threads();
   if (group == "capacity") read_capacity();
   if (group == "contention") reads_beside_writes();
-  if (group == "large") large_values();
   if (group == "mixes") mixes();
   if (group == "transactions") transactions();
   if (group == "scans") scans();
@@ -65,7 +62,7 @@ storage::trial trials::interleave(const std::string& load, const std::vector<con
   storage::trial found{load};
   for (const contender& each : contenders) found.sides.push_back({each.name});
   const storage::other_programs others;
-  for (std::size_t round = 0; round < wanted_.rounds; ++round) {
+  for (std::size_t round = 0; round < wanted_.plan.rounds; ++round) {
     for (std::size_t i = 0; i < contenders.size(); ++i) {
       storage::pause(at_.interrupt, {});
       const std::size_t next = (round + i) % contenders.size();
@@ -76,28 +73,28 @@ storage::trial trials::interleave(const std::string& load, const std::vector<con
   return found;
 }
 
-trials::run_once trials::by_redis_benchmark(const addresses& to, const request_load& wanted) const {
-  return [this, program = redis_benchmark{at_, to, wanted}]() mutable { return program.send_for(wanted_.length); };
-}
-
-trials::run_once trials::by_own_clients(const storage::writer_maker& make, std::size_t clients,
+trials::run_once trials::by_own_clients(const storage::writer_maker& make, const storage::load& clients,
                                         const std::vector<pid_t>& servers) const {
-  return [=, this] { return storage::measure(make, {clients, 1, warm_up}, servers, at_.interrupt, wanted_.length); };
+  return [=, this] {
+    return storage::measure(make, {clients.clients, clients.depth, warm_up}, servers, at_.interrupt,
+                            wanted_.plan.round);
+  };
 }
 
 trials::run_once trials::by_native_load(const chain_servers& chain, const std::vector<std::string>& options) const {
-  return [this, &chain, options] { return run_native_load(at_, chain, options, wanted_.length); };
+  return [this, &chain, options] { return run_native_load(at_, chain, options, wanted_.plan.round); };
 }
 
 void trials::compare_rates(const storage::trial& found, std::optional<double> least) {
   const auto rates = [&found](std::size_t of) { return found.sides[of].samples(&measurement::per_second); };
-  results_.push_back({found.load, "/s", rates(0), found.sides[1].name, rates(1), least, {}, found});
+  results_.push_back({found.load, "/s", rates(0), found.sides[1].name, rates(1), {.least = least}, found});
   if (found.sides.size() > 2) results_.back().floor_samples = rates(2);
 }
 
 void trials::compare_server_times(const storage::trial& found, double most) {
   const auto times = [&found](std::size_t of) { return found.sides[of].samples(&measurement::processor); };
-  results_.push_back({found.load + ": server time", "us", times(0), found.sides[1].name, times(1), {}, most, found});
+  results_.push_back(
+      {found.load + ": server time", "us", times(0), found.sides[1].name, times(1), {.most = most}, found});
 }
 
 void trials::compare_with_tail(const storage::trial& found, const std::string& plot, const std::string& x) {
@@ -105,67 +102,35 @@ void trials::compare_with_tail(const storage::trial& found, const std::string& p
   points_.push_back({plot, x, found.sides[0], found.sides[1]});
 }
 
-std::string trials::clients_text(std::size_t count) {
-  return std::to_string(count) + (count == 1 ? " client" : " clients");
-}
-
-void trials::reads_at_one_replica() {
-  for (const std::size_t clients : {1U, 16U, 64U}) {
-    const auto at = [&](const addresses& of) { return by_redis_benchmark(of.head(), {"get", clients}); };
-    compare_rates(interleave("reads at one replica, " + clients_text(clients),
-                             {{"ours", at(chain_.all())}, {"Redis", at(redis_)}, {"bare server", at(bare_.all())}}),
-                  1.2);
-  }
+storage::program trials::named(const std::string& cluster) const {
+  return {cluster, at_.builds.front().path};
 }
 
 void trials::reads_at_all_replicas() {
-  for (const std::size_t clients : {3U, 15U, 63U}) {
-    const auto at = [&](const addresses& of) { return by_redis_benchmark(of, {"get", clients / replicas}); };
-    compare_rates(interleave("reads at all replicas, " + clients_text(clients),
-                             {{"ours", at(chain_.all())}, {"Redis", at(redis_)}, {"bare servers", at(bare_.all())}}),
+  for (const std::size_t count : {3U, 15U, 63U}) {
+    const storage::load clients{count};
+    const auto at = [](const std::string& name, const addresses& of) {
+      return storage::contender{name, readers_at(of.ports), of.processes};
+    };
+    const std::vector all{at("ours", chain_.all()), at(at_.redis.name, redis_), at("constant servers", bare_.all())};
+    compare_rates(take_turns("reads at all replicas, " + clients.text(), all, clients, wanted_.plan, at_.interrupt),
                   1.0);
   }
 }
 
-void trials::requests_in_batches() {
-  constexpr double write_microseconds = 3.5;  // a fixed mark, from Redis on a quiet machine
-  const auto at = [&](const addresses& of, const char* command) {
-    return by_redis_benchmark(of.head(), {command, 1, batch});
-  };
-  compare_server_times(interleave("reads, 64 deep", {{"ours", at(chain_.all(), "get")}, {"Redis", at(redis_, "get")}}),
-                       1.0);
-  compare_server_times(
-      interleave("writes, 64 deep", {{"ours", at(chain_.all(), "set")}, {"Redis, no wait", at(redis_, "set")}}), 1.0);
-  storage::comparison absolute = results_.back();
-  absolute.beside = "fixed mark";
-  absolute.their_samples = {write_microseconds};
-  absolute.most.reset();
-  results_.push_back(absolute);
-}
-
-void trials::writes() {
-  for (const std::size_t clients : {1U, 16U, 64U}) {
-    const auto at = [&](const addresses& of) {
-      return by_own_clients(writers_at(of.ports.front(), replicas - 1), clients, of.processes);
-    };
-    compare_rates(interleave("writes at all replicas, " + clients_text(clients),
-                             {{"ours", at(chain_.all())}, {"Redis", at(redis_)}, {"bare server", at(bare_.all())}}),
-                  1.3);
-  }
-}
-
 void trials::busy_polling() {
-  const chain_servers polling{at_, "polling", replicas, {"--busy-poll"}};
-  fill_for_redis_benchmark(at_, polling.all());
+  const chain_servers polling{at_, named("polling"), replicas, {"--busy-poll"}};
+  fill_chain(polling, at_.interrupt);
   for (const bool is_write : {false, true}) {
-    for (const std::size_t clients : {1U, 16U, 64U}) {
+    for (const std::size_t count : {1U, 16U, 64U}) {
+      const storage::load clients{count};
       const auto at = [&](const addresses& of) {
-        return is_write ? by_own_clients(writers_at(of.ports.front(), replicas - 1), clients, of.processes)
-                        : by_redis_benchmark(of.head(), {"get", clients});
+        const std::uint16_t head = of.ports.front();
+        return by_own_clients(is_write ? storage::redis_writers(head, replicas - 1) : readers_at({head}), clients,
+                              of.processes);
       };
-      const std::string load =
-          (is_write ? "writes with --busy-poll, " : "reads with --busy-poll, ") + clients_text(clients);
-      compare_rates(interleave(load, {{"ours", at(polling.all())}, {"Redis", at(redis_)}}), {});
+      const std::string load = (is_write ? "writes with --busy-poll, " : "reads with --busy-poll, ") + clients.text();
+      compare_rates(interleave(load, {{"ours", at(polling.all())}, {at_.redis.name, at(redis_)}}), {});
     }
   }
 }
@@ -175,31 +140,22 @@ void trials::beside_etcd() {
   const storage::etcd_servers etcd{at_, replicas, what, /*is_durable=*/false};
   storage::fill(etcd.clients(), at_.interrupt, what.keys);
   for (const bool is_write : {true, false}) {
-    for (const std::size_t clients : {16U, 64U}) {
+    for (const std::size_t count : {16U, 64U}) {
+      const storage::load clients{count};
       const auto at = [&](const addresses& of) {
         const std::uint16_t head = of.ports.front();
-        return by_own_clients(is_write ? writers_at(head, replicas - 1) : readers_at({head}), clients, of.processes);
+        return by_own_clients(is_write ? storage::redis_writers(head, replicas - 1) : readers_at({head}), clients,
+                              of.processes);
       };
       // The leader may change, so each round looks for it.
       const auto at_etcd = [&] {
         return by_own_clients(is_write ? etcd.clients() : etcd.readers(), clients, etcd.processes())();
       };
-      compare_rates(interleave((is_write ? "writes, " : "strong reads, ") + clients_text(clients),
-                               {{"ours", at(chain_.all())}, {"etcd", at_etcd}, {"bare server", at(bare_.all())}}),
+      compare_rates(interleave((is_write ? "writes, " : "strong reads, ") + clients.text(),
+                               {{"ours", at(chain_.all())}, {"etcd", at_etcd}, {"constant server", at(bare_.all())}}),
                     10);
     }
   }
-}
-
-void trials::large_values() {
-  constexpr std::size_t size = std::size_t{1} << 20U;
-  constexpr std::size_t depth = 4;
-  const std::vector<std::string> options{
-      "--workload=update=100", "--distribution=sequential",        "--objects=16",
-      "--clients=1",           "--depth=" + std::to_string(depth), "--value-size=" + std::to_string(size)};
-  const auto at_relay = [&] { return measure_relay(size, depth, wanted_.length); };
-  compare_rates(interleave("writes of 1 MiB", {{"ours", by_native_load(chain_, options)}, {"bare relay", at_relay}}),
-                0.7);
 }
 
 void trials::compare_products(const std::string& name, const storage::etcd_servers& etcd, const model_load& wanted) {
@@ -212,7 +168,7 @@ void trials::compare_products(const std::string& name, const storage::etcd_serve
                       const model_product* watched_by = nullptr) {
     const storage::measurement found =
         storage::measure(model_clients(of, watched_by == nullptr ? of : *watched_by, wanted), clients, servers,
-                         at_.interrupt, 2 * wanted_.length);
+                         at_.interrupt, 2 * wanted_.plan.round);
     storage::pause(at_.interrupt, expires ? until_expired : 200ms);
     return found;
   };
@@ -223,7 +179,7 @@ void trials::compare_products(const std::string& name, const storage::etcd_serve
   // The leader of etcd may change, so each round looks for it.
   std::vector<contender> all{
       {"ours", [&] { return at(*ours, chain_.all().processes); }},
-      {"Redis", [&] { return at(*redis, redis_.processes); }},
+      {at_.redis.name, [&] { return at(*redis, redis_.processes); }},
       {"etcd", [&] { return at(*etcd_product(etcd.leader(), etcd.ports()), etcd.processes()); }}};
   // A notification of Redis promises less than a watch. The agents' own notifications promise the same.
   const bool notifies = wanted.work == model_work::changes;
@@ -233,26 +189,34 @@ void trials::compare_products(const std::string& name, const storage::etcd_serve
   if (notifies) all.push_back({"ours, RESP", notify});
   const storage::trial found = interleave(name, all);
   const auto rates = [&found](std::size_t of) { return found.sides[of].samples(&storage::measurement::per_second); };
-  const std::optional<double> parity = 1.0;
-  results_.push_back({name, "/s", rates(0), "etcd", rates(2), parity, {}, found});
-  if (notifies) results_.push_back({name, "/s", rates(0), "Redis", rates(1), std::nullopt, {}, found});
+  constexpr double parity = 1.0;
+  results_.push_back({name, "/s", rates(0), "etcd", rates(2), {.least = parity}, found});
+  if (notifies) results_.push_back({name, "/s", rates(0), at_.redis.name, rates(1), {}, found});
   // Redis is about as fast, so this comparison needs a method with less noise.
   const auto agents = notifies ? redis_product(chain_.all().ports, wanted.work) : nullptr;
   // Redis puts off erasing expired keys. A tenth of its work would fall into the turn of ours.
-  const std::array<product_in_turns, 2> pair{
-      {{model_clients(*ours, notifies ? *agents : *ours, wanted)},
-       {model_clients(*redis, *redis, wanted), expires ? redis_.processes : std::vector<pid_t>{}}}};
-  const auto in_turns = rates_in_turns(pair, clients, wanted_.rounds, at_.interrupt);
+  const std::vector<storage::contender> pair{
+      {"ours", model_clients(*ours, notifies ? *agents : *ours, wanted)},
+      {at_.redis.name, model_clients(*redis, *redis, wanted), redis_.processes, expires}};
+  // Without pauses between the turns, our objects expire during our own turns.
+  const storage::turn_plan plan{wanted_.plan.rounds, 5s, 200ms, /*lets_servers_finish=*/false};
+  const storage::trial in_turns = take_turns(name, pair, clients, plan, at_.interrupt);
   storage::pause(at_.interrupt, expires ? until_expired : 200ms);
-  results_.push_back(
-      {name + (notifies ? ", notifications" : ""), "/s", in_turns[0], "Redis", in_turns[1], parity, {}, found});
+  results_.push_back({name + (notifies ? ", notifications" : ""),
+                      "/s",
+                      in_turns.samples("ours"),
+                      at_.redis.name,
+                      in_turns.samples(at_.redis.name),
+                      {.least = parity},
+                      found});
 }
 
 void trials::transactions() {
   const storage::etcd_servers etcd{at_, replicas, {}, /*is_durable=*/false};
   storage::fill(etcd.clients(), at_.interrupt, storage::payload{}.keys);
   for (const std::size_t clients : {16U, 64U})
-    compare_products("transactions of 4 objects, " + clients_text(clients), etcd, {model_work::transactions, clients});
+    compare_products("transactions of 4 objects, " + storage::load{clients}.text(), etcd,
+                     {model_work::transactions, clients});
 }
 
 void trials::scans() {
@@ -273,8 +237,6 @@ void trials::expiry() {
   compare_products("expiring objects, 64 clients", etcd, {model_work::expiring, 64});
 }
 
-using storage::measurement;
-
 namespace {
 
 /// With few objects, a write in flight soon affects the reads.
@@ -287,7 +249,7 @@ bool can_limit(const char* group) {
 }
 
 void fill_and_limit(chain_servers& chain, int interrupt, unsigned percent) {
-  storage::fill(writers_at(chain.all().ports.front(), 0), interrupt, hot_objects.keys);
+  storage::fill(storage::redis_writers(chain.all().ports.front(), 0), interrupt, hot_objects.keys);
   chain.limit(percent);
 }
 
@@ -300,19 +262,21 @@ std::vector<double> multiplied(std::vector<double> samples, std::size_t factor) 
 
 void trials::threads() {
   constexpr double busier_percent_max = 60;
-  const chain_servers one{at_, "threads1", 1, {"--threads=1"}};
-  const chain_servers two{at_, "threads2", 1, {"--threads=2"}};
-  fill_for_redis_benchmark(at_, one.all());
-  fill_for_redis_benchmark(at_, two.all());
+  const chain_servers one{at_, named("threads1"), 1, {"--threads=1"}};
+  const chain_servers two{at_, named("threads2"), 1, {"--threads=2"}};
+  fill_chain(one, at_.interrupt);
+  fill_chain(two, at_.interrupt);
   const auto compare = [&](const std::string& load, const run_once& at_two, const run_once& at_one) {
     const storage::trial found = interleave("2 threads, " + load, {{"2 threads", at_two}, {"1 thread", at_one}});
     compare_server_times(found, 1.18);
     const auto percent = multiplied(found.sides[0].samples(&measurement::thread_share), 100);
-    results_.push_back({found.load + ": busier thread", "%", percent, "allowed", {busier_percent_max}, {}, 1.0, found});
+    results_.push_back(
+        {found.load + ": busier thread", "%", percent, "allowed", {busier_percent_max}, {.most = 1.0}, found});
   };
-  for (const request_load& wanted : {request_load{"get", 16, 1}, request_load{"get", 4, batch}}) {
-    const std::string shape = wanted.depth == 1 ? clients_text(wanted.clients) : "64 deep";
-    compare("RESP, " + shape, by_redis_benchmark(two.all(), wanted), by_redis_benchmark(one.all(), wanted));
+  for (const storage::load& wanted : {storage::load{16, 1}, storage::load{4, batch}}) {
+    const std::string shape = wanted.text();
+    const auto at = [&](const addresses& of) { return by_own_clients(readers_at(of.ports), wanted, of.processes); };
+    compare("RESP, " + shape, at(two.all()), at(one.all()));
     const std::vector<std::string> options{"--workload=c", "--clients=" + std::to_string(wanted.clients),
                                            "--depth=" + std::to_string(wanted.depth)};
     compare("native, " + shape, by_native_load(two, options), by_native_load(one, options));
@@ -326,8 +290,9 @@ trials::run_once trials::by_saturation(const chain_servers& chain, const address
     paced_writes paced{chain.all().ports.front(), hot_objects, static_cast<double>(writes)};
     const storage::writer_maker readers = readers_at(to.ports, hot_objects);
     const std::size_t clients = clients_per_port * to.ports.size() + (writes == 0 ? 0 : paced_writes::connections);
-    measurement found = storage::measure(writes == 0 ? readers : with_writers(paced, readers),
-                                         {clients, batch, warm_up}, to.processes, at_.interrupt, 2 * wanted_.length);
+    measurement found =
+        storage::measure(writes == 0 ? readers : with_writers(paced, readers), {clients, batch, warm_up}, to.processes,
+                         at_.interrupt, 2 * wanted_.plan.round);
     found.writes_per_second = paced.reached_per_second;
     return found;
   };
@@ -341,7 +306,7 @@ void trials::read_capacity() {
   std::deque<chain_servers> chains;
   std::vector<contender> contenders;
   for (const std::size_t length : lengths) {
-    chain_servers& chain = chains.emplace_back(at_, "capacity" + std::to_string(length), length);
+    chain_servers& chain = chains.emplace_back(at_, named("capacity" + std::to_string(length)), length);
     fill_and_limit(chain, at_.interrupt, wanted_.share);
     const std::string name = "chain of " + std::to_string(length);
     contenders.push_back({name, by_saturation(chain, chain.all(), 0)});
@@ -354,14 +319,16 @@ void trials::read_capacity() {
     points_.push_back({"capacity", std::to_string(lengths[i]), found.sides[2 * i], found.sides[2 * i + 1]});
     if (i == 0) continue;
     const auto name = [&found](std::size_t of) { return "read capacity, " + found.sides[of].name; };
-    results_.push_back({name(2 * i), "/s", rates(2 * i), "linear", multiplied(rates(0), lengths[i]), 0.85, {}, found});
-    results_.push_back({name(2 * i + 1), "/s", rates(2 * i + 1), "chain of 1", rates(1), 0.85, 1.15, found});
+    results_.push_back(
+        {name(2 * i), "/s", rates(2 * i), "linear", multiplied(rates(0), lengths[i]), {.least = 0.85}, found});
+    results_.push_back(
+        {name(2 * i + 1), "/s", rates(2 * i + 1), "chain of 1", rates(1), {.least = 0.85, .most = 1.15}, found});
   }
 }
 
 void trials::reads_beside_writes() {
   if (!can_limit("contention")) return;
-  chain_servers chain{at_, "contention", replicas};
+  chain_servers chain{at_, named("contention"), replicas};
   fill_and_limit(chain, at_.interrupt, wanted_.share);
   for (const unsigned rate : {0U, 250U, 500U, 1000U, 2000U, 4000U}) {
     const storage::trial found = interleave("read capacity beside " + std::to_string(rate) + " writes/s",

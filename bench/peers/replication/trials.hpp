@@ -12,20 +12,12 @@
 #include "comparison.hpp"
 #include "constant_servers.hpp"
 #include "model_clients.hpp"
-#include "redis_benchmark.hpp"
 #include "servers.hpp"
+#include "settings.hpp"
 
 namespace peers::replication {
 
-struct settings {
-  std::vector<std::string> groups;
-  std::size_t rounds = 5;
-  artillery::duration length = std::chrono::milliseconds{700};  ///< of one measurement
-  unsigned share = 10;   ///< percent of one processor for each agent with a limit
-  std::size_t busy = 0;  ///< threads that compete for the processors
-};
-
-/// Measures a chain of three agents beside Redis, etcd and floors. README.md describes it.
+/// Measures a chain of three agents in the groups of README.md that are no rows of the table of targets.
 class trials {
 public:
   trials(settings wanted, const storage::place& at);
@@ -37,7 +29,7 @@ public:
   [[nodiscard]] const std::vector<point>& points() const noexcept { return points_; }
 
 private:
-  static constexpr std::size_t replicas = 3;
+  static constexpr std::size_t replicas = storage::replicas;
   static constexpr std::size_t batch = 64;
   static constexpr std::chrono::milliseconds warm_up{150};
 
@@ -51,8 +43,7 @@ private:
   // ways to measure
   /// Measures each contender once in each round. Each round begins with another one.
   [[nodiscard]] storage::trial interleave(const std::string& load, const std::vector<contender>& contenders) const;
-  [[nodiscard]] run_once by_redis_benchmark(const addresses& to, const request_load& wanted) const;
-  [[nodiscard]] run_once by_own_clients(const storage::writer_maker& make, std::size_t clients,
+  [[nodiscard]] run_once by_own_clients(const storage::writer_maker& make, const storage::load& clients,
                                         const std::vector<pid_t>& servers) const;
   [[nodiscard]] run_once by_native_load(const chain_servers& chain, const std::vector<std::string>& options) const;
   /// Adds a result: the throughput of the first side beside that of the second. A third side is the floor.
@@ -61,16 +52,13 @@ private:
   void compare_server_times(const storage::trial& found, double most);
   /// Adds a result and a point of a plot. The first side has read at all replicas, the second one at the tail.
   void compare_with_tail(const storage::trial& found, const std::string& plot, const std::string& x);
-  [[nodiscard]] static std::string clients_text(std::size_t count);
+  /// Our build, for a cluster with this name.
+  [[nodiscard]] storage::program named(const std::string& cluster) const;
 
   // beside other servers
-  void reads_at_one_replica();
   void reads_at_all_replicas();
-  void requests_in_batches();
-  void writes();
   void busy_polling();
   void beside_etcd();
-  void large_values();
 
   // the data model beside Redis and etcd
   /// Compares one load at the three products, each with the same number of clients.

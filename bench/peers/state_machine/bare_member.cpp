@@ -1,7 +1,6 @@
 // The floor: a member of a chain of three that only sends the messages of a durable write, and syncs. It has one
 // thread, or like a node also one for the disk and one for the machine.
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "../ring_file.hpp"
 #include "member_load.hpp"
 
 namespace {
@@ -33,30 +33,6 @@ tcp::endpoint endpoint_of(const std::string& text) {
   const std::size_t colon = text.find(':');
   return {asio::ip::make_address(text.substr(0, colon)), static_cast<std::uint16_t>(std::stoi(text.substr(colon + 1)))};
 }
-
-/// A file whose blocks exist already, so that a sync writes only data.
-class ring_file {
-public:
-  explicit ring_file(const std::string& path) : file_{::open(path.c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600)} {
-    const std::vector<char> zeroes(std::size_t{16} << 10U);
-    for (std::size_t size = 0; size < size_max; size += zeroes.size()) write(zeroes);
-    sync();
-  }
-  void write(std::span<const char> data) {
-    if (end_ + data.size() > size_max) end_ = 0;
-    if (::pwrite(file_, data.data(), data.size(), static_cast<off_t>(end_)) != std::ssize(data))
-      peers::fail_member("pwrite", "check the disk");
-    end_ += data.size();
-  }
-  void sync() const {
-    if (::fdatasync(file_) != 0) peers::fail_member("fdatasync", "check the disk");
-  }
-
-private:
-  static constexpr std::size_t size_max = std::size_t{16} << 20U;
-  int file_;
-  std::size_t end_ = 0;
-};
 
 /// The members form a ring. Entries go from the head to the tail. The notice that they are synced follows them, and
 /// continues to the head. Acknowledgements go from the tail back to the head.
@@ -175,7 +151,7 @@ private:
 
   const std::size_t place_;
   const bool has_threads_;
-  ring_file file_;
+  peers::ring_file file_;
   peers::member_load load_;
   asio::io_context context_{1};
   asio::posix::stream_descriptor commands_{context_, STDIN_FILENO};

@@ -23,7 +23,7 @@ std::string url(std::size_t port) {
 }  // namespace
 
 etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& what, bool is_durable)
-    : interrupt_{at.interrupt}, programs_{at.programs}, remarks_{at.directory + "/etcd.log"}, what_{what} {
+    : interrupt_{at.interrupt}, program_{find_etcd()}, remarks_{at.directory + "/etcd.log"}, what_{what} {
   std::string members;
   for (std::size_t i = 0; i < count; ++i)
     members += (i == 0 ? "" : ",") + ("m" + std::to_string(i)) + "=" + url(first_peer_port + i);
@@ -31,7 +31,7 @@ etcd_servers::etcd_servers(const place& at, std::size_t count, const payload& wh
     directories_.push_back(at.directory + "/etcd" + std::to_string(i));
     std::filesystem::remove_all(directories_.back());  // of an earlier cluster in this run
     processes_.push_back(std::make_unique<demo::child>(
-        std::vector<std::string>{programs_ + "/etcd",
+        std::vector<std::string>{program_,
                                  "--name",
                                  "m" + std::to_string(i),
                                  "--data-dir",
@@ -67,7 +67,7 @@ std::uint16_t etcd_servers::leader() const {
   for (std::size_t i = 0; i < processes_.size(); ++i) endpoints += (i == 0 ? "" : ",") + url(first_client_port + i);
   const artillery::time_point deadline = artillery::clock::now() + start_limit;
   while (artillery::clock::now() < deadline) {
-    demo::child asked{{programs_ + "/etcdctl", "--endpoints", endpoints, "endpoint", "status", "-w", "json"}, remarks_};
+    demo::child asked{{program_ + "ctl", "--endpoints", endpoints, "endpoint", "status", "-w", "json"}, remarks_};
     (void)asked.wait();
     const auto all = nlohmann::json::parse(asked.take_line().value_or(""), nullptr, /*allow_exceptions=*/false);
     for (std::size_t i = 0; all.is_array() && all.size() == processes_.size() && i < all.size(); ++i) {
@@ -81,14 +81,14 @@ std::uint16_t etcd_servers::leader() const {
 }
 
 writer_maker etcd_servers::clients() const {
-  return [port = leader(), what = what_](asio::io_context& io, writer::acknowledged done) {
-    return std::make_unique<etcd_writer>(io, port, etcd_writer::method::put, what, std::move(done));
+  return [port = leader(), what = what_](asio::io_context& io, writer::acknowledged done) mutable {
+    return std::make_unique<etcd_writer>(io, port, etcd_writer::method::put, what.for_next_client(), std::move(done));
   };
 }
 
 writer_maker etcd_servers::readers() const {
-  return [port = leader(), what = what_](asio::io_context& io, writer::acknowledged done) {
-    return std::make_unique<etcd_writer>(io, port, etcd_writer::method::get, what, std::move(done));
+  return [port = leader(), what = what_](asio::io_context& io, writer::acknowledged done) mutable {
+    return std::make_unique<etcd_writer>(io, port, etcd_writer::method::get, what.for_next_client(), std::move(done));
   };
 }
 

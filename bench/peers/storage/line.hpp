@@ -22,6 +22,7 @@ protected:
   /// Bytes to be sent. What is appended while answers are taken leaves together.
   std::string out;
   void flush();
+  [[nodiscard]] std::uint16_t local_port() const { return socket_.local_endpoint().port(); }
   /// Handles complete answers at the beginning of the text. Returns how many bytes they have.
   virtual std::size_t take(std::string_view answers) = 0;
 

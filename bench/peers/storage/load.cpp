@@ -29,6 +29,11 @@ constexpr duration look_every = 5ms;
 
 }  // namespace
 
+std::string load::text() const {
+  return std::to_string(clients) + (clients == 1 ? " client" : " clients") +
+         (depth == 1 ? "" : ", " + std::to_string(depth) + " deep");
+}
+
 void pause(int interrupt, duration length) {
   pollfd watched{interrupt, POLLIN, 0};
   ::poll(&watched, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(length).count()));
@@ -93,16 +98,19 @@ measurement measure(const writer_maker& make, const load& wanted, const std::vec
   return found;
 }
 
-double floor_per_second(const std::string& directory, std::size_t group, std::size_t record_size, duration length) {
+measurement append_and_sync(const std::string& directory, std::size_t group, std::size_t record_size, duration length) {
   constexpr std::size_t files = 3;
   const std::string written(group * record_size, 'v');
-  const time_point began = clock::now();
+  std::optional<time_point> began;  // after the first group, which also creates the files
+  time_point ended;
   std::size_t groups = 0;
   bool is_over = false;
   std::atomic<bool> has_failed = false;
   std::barrier all_synced{static_cast<std::ptrdiff_t>(files), [&]() noexcept {
-                            ++groups;
-                            is_over = has_failed || clock::now() - began > length;
+                            ended = clock::now();
+                            if (began) ++groups;
+                            if (!began) began = ended;
+                            is_over = has_failed || ended - *began > length;
                           }};
   {
     std::array<std::jthread, files> threads;
@@ -119,7 +127,8 @@ double floor_per_second(const std::string& directory, std::size_t group, std::si
     }
   }
   if (has_failed) demo::throw_system_error("cannot write to " + directory);
-  return static_cast<double>(groups * group) / seconds(clock::now() - began);
+  const auto records = static_cast<double>(groups * group);
+  return {.operations = records, .per_second = records / seconds(ended - began.value_or(ended))};
 }
 
 }  // namespace peers::storage

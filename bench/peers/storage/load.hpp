@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "artillery/clock.hpp"
@@ -21,6 +22,9 @@ struct load {
   std::size_t depth = 1;
   /// Time after the first answer that `measure` does not count, since it has the first sessions and elections.
   artillery::duration warm_up = std::chrono::milliseconds{300};
+
+  /// Such as "1 client, 64 deep".
+  [[nodiscard]] std::string text() const;
 };
 
 /// Called for each acknowledged write or batch.
@@ -38,8 +42,8 @@ void fill(const writer_maker& make, int interrupt, std::size_t count);
                                   int interrupt, artillery::duration length);
 
 /// What the disk allows three replicas: each appends the bytes of a group to a file of its own and syncs it, all at the
-/// same time. The next group begins when all three have finished. Returns records per second.
-[[nodiscard]] double floor_per_second(const std::string& directory, std::size_t group, std::size_t record_size,
-                                      artillery::duration length);
+/// same time. The next group begins when all three have finished.
+[[nodiscard]] measurement append_and_sync(const std::string& directory, std::size_t group, std::size_t record_size,
+                                          artillery::duration length);
 
 }  // namespace peers::storage

@@ -56,11 +56,18 @@ double seconds_on(clockid_t which) {
   return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / nanoseconds_per_second;
 }
 
-server_time time_of(const std::vector<pid_t>& servers) {
-  server_time found;
-  for (const pid_t each : servers) {
+double processor_seconds(const std::vector<pid_t>& processes) {
+  double sum = 0;
+  for (const pid_t each : processes) {
     // The clock of a process also counts threads that have ended.
-    if (clockid_t its_clock{}; ::clock_getcpuclockid(each, &its_clock) == 0) found.total += seconds_on(its_clock);
+    if (clockid_t its_clock{}; ::clock_getcpuclockid(each, &its_clock) == 0) sum += seconds_on(its_clock);
+  }
+  return sum;
+}
+
+server_time time_of(const std::vector<pid_t>& servers) {
+  server_time found{processor_seconds(servers), {}};
+  for (const pid_t each : servers) {
     for (const auto& task : std::filesystem::directory_iterator{"/proc/" + std::to_string(each) + "/task"}) {
       std::ifstream file{task.path() / "schedstat"};
       if (double running = 0; file >> running)

@@ -19,6 +19,9 @@ namespace peers::storage {
 /// Reads a clock such as CLOCK_THREAD_CPUTIME_ID.
 [[nodiscard]] double seconds_on(clockid_t which);
 
+/// Processor time that these processes have used together.
+[[nodiscard]] double processor_seconds(const std::vector<pid_t>& processes);
+
 /// Processor time that servers have used, in seconds.
 struct server_time {
   double total = 0;

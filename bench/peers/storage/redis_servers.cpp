@@ -4,7 +4,6 @@
 #include <asio/write.hpp>
 #include <chrono>
 #include <csignal>
-#include <filesystem>
 
 #include "exit_code.hpp"
 #include "load.hpp"
@@ -17,15 +16,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::uint16_t master_port = 6379;
-
-std::string answer_to_ping(std::uint16_t port) {
+/// Returns an empty text if the server does not answer.
+std::string answer_of(std::uint16_t port, std::string_view request) {
   asio::io_context io;
   asio::ip::tcp::socket socket{io};
   std::error_code error;
   socket.connect({asio::ip::address_v4::loopback(), port}, error);
-  std::string answer(64, '\0');
-  if (!error) asio::write(socket, asio::buffer(std::string_view{"PING\r\n"}), error);
+  std::string answer(4096, '\0');
+  if (!error) asio::write(socket, asio::buffer(request), error);
   if (!error) answer.resize(socket.read_some(asio::buffer(answer), error));
   return error ? std::string{} : answer;
 }
@@ -33,15 +31,14 @@ std::string answer_to_ping(std::uint16_t port) {
 }  // namespace
 
 redis_servers::redis_servers(const place& at, std::size_t count, const payload& what, bool is_durable)
-    : interrupt_{at.interrupt}, remarks_{at.directory + "/redis.log"}, what_{what} {
+    : port_{unused_ports(count)}, interrupt_{at.interrupt}, remarks_{at.directory + "/redis.log"}, what_{what} {
   for (std::size_t i = 0; i < count; ++i) {
-    const std::string port = std::to_string(master_port + i);
-    directories_.push_back(at.directory + "/redis" + std::to_string(i));
-    std::filesystem::create_directory(directories_.back());
-    words_.push_back({at.programs + "/redis-server", "--port", port, "--bind", "127.0.0.1", "--dir",
-                      directories_.back(), "--appendonly", is_durable ? "yes" : "no", "--appendfsync", "always",
-                      "--save", "", "--repl-diskless-sync-delay", "0", "--loglevel", "warning"});
-    if (i != 0) words_.back().insert(words_.back().end(), {"--replicaof", "127.0.0.1 " + std::to_string(master_port)});
+    const std::string port = std::to_string(port_ + i);
+    directories_.push_back(at.below("redis").directory);
+    words_.push_back({at.redis.path, "--port", port, "--bind", "127.0.0.1", "--dir", directories_.back(),
+                      "--appendonly", is_durable ? "yes" : "no", "--appendfsync", "always", "--save", "",
+                      "--repl-diskless-sync-delay", "0", "--loglevel", "warning"});
+    if (i != 0) words_.back().insert(words_.back().end(), {"--replicaof", "127.0.0.1 " + std::to_string(port_)});
   }
   start();
 }
@@ -55,9 +52,9 @@ void redis_servers::start() {
 void redis_servers::wait_until_loaded() const {
   const artillery::time_point deadline = artillery::clock::now() + start_limit;
   for (std::size_t i = 0; i < processes_.size(); ++i) {
-    while (!answer_to_ping(static_cast<std::uint16_t>(master_port + i)).starts_with("+PONG")) {
+    while (!answer_of(static_cast<std::uint16_t>(port_ + i), "PING\r\n").starts_with("+PONG")) {
       if (!processes_[i]->running() || artillery::clock::now() > deadline)
-        throw tool::failure{tool::exit_code::failed, "Redis did not start"};
+        throw tool::failure{tool::exit_code::failed, words_[i].front() + " did not start"};
       pause(interrupt_, 2ms);
     }
   }
@@ -65,10 +62,7 @@ void redis_servers::wait_until_loaded() const {
 
 /// The first `WAIT` of a client ends when the replicas are connected.
 writer_maker redis_servers::clients() const {
-  const auto replicas = static_cast<unsigned>(processes_.size() - 1);
-  return [replicas, what = what_](asio::io_context& io, writer::acknowledged done) {
-    return std::make_unique<redis_writer>(io, master_port, what, replicas, std::move(done));
-  };
+  return redis_writers(port_, processes_.size() - 1, what_);
 }
 
 std::vector<pid_t> redis_servers::processes() const {
@@ -79,6 +73,14 @@ std::vector<pid_t> redis_servers::processes() const {
 
 std::vector<std::string> redis_servers::directories() const {
   return directories_;
+}
+
+void redis_servers::wait_until_at_rest() const {
+  const artillery::time_point deadline = artillery::clock::now() + start_limit;
+  do {
+    if (artillery::clock::now() > deadline) throw tool::failure{tool::exit_code::failed, "a rewrite does not end"};
+    pause(interrupt_, 150ms);  // a server looks every 100 ms whether a rewrite is due
+  } while (answer_of(port_, "INFO persistence\r\n").find("aof_rewrite_in_progress:0") == std::string::npos);
 }
 
 artillery::duration redis_servers::restart() {

@@ -1,35 +1,21 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
 
-#include "line.hpp"
+#include "writer.hpp"
 
 namespace peers::storage {
 
-/// A client of Redis. Writes that begin together are sent in one pipeline, and followed by one `WAIT`, since `WAIT`
-/// blocks the connection.
-class redis_writer final : public line_writer {
-public:
-  redis_writer(asio::io_context& io, std::uint16_t port, const payload& what, unsigned replicas, acknowledged done);
-  void write(std::size_t count) override;
+/// Appends a word of a request in the protocol of Redis.
+void append_bulk_string(std::string& to, std::string_view word);
+[[nodiscard]] std::string bulk_string(std::string_view word);
 
-private:
-  struct batch {
-    artillery::time_point began;
-    std::size_t count;
-  };
-
-  std::size_t take(std::string_view answers) override;
-
-  payload what_;
-  unsigned replicas_;
-  acknowledged done_;
-  std::string value_;
-  std::string wait_;
-  std::size_t written_ = 0;
-  std::deque<batch> under_way_;
-  std::size_t stored_ = 0;  // of the first batch
-};
+/// Clients that send SET. Writes that begin together are sent in one pipeline, and reported together. If `waits_for`
+/// is set, the pipeline ends with one `WAIT` for this many further replicas.
+[[nodiscard]] writer_maker redis_writers(std::uint16_t port, std::optional<std::size_t> waits_for,
+                                         const payload& what = {});
 
 }  // namespace peers::storage

@@ -1,10 +1,11 @@
 #include "report.hpp"
 
 #include <algorithm>
-#include <cmath>
+#include <array>
 #include <cstdio>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "report_json.hpp"
 
@@ -43,26 +44,67 @@ void print_trials(const std::vector<comparison>& all) {
   if (!printed.empty()) std::printf("\n");
 }
 
-void print_ratio(const comparison& one, int width) {
+std::string fixed(double value, int digits) {
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.*f", digits, value);
+  return text.data();
+}
+
+std::string target_text(const comparison& one) {
+  std::string text;
+  if (one.wanted.least) text += " >= " + fixed(*one.wanted.least, 2);
+  if (one.wanted.most) text += " <= " + fixed(*one.wanted.most, 2);
+  if (one.wanted.in_every_round) text += " in every round";
+  if (one.is_given_up()) text += ", given up:";
+  if (const auto share = one.wanted_of_floor()) text += ' ' + fixed(*share, 2) + " of floor";
+  return text.empty() ? text : text.substr(1);
+}
+
+using table_row = std::vector<std::string>;
+
+table_row cells_of(const comparison& one) {
   const int digits = one.ours() < 100 ? 2 : 0;
   const auto [lowest, highest] = one.ratio_range();
-  std::printf("%-*s  ours %9.*f %-3s  %-14s %9.*f  ratio %5.2f (%5.2f to %5.2f)  others %3.0f %%", width,
-              one.measure.c_str(), digits, one.ours(), one.unit.c_str(), one.beside.c_str(), digits, one.theirs(),
-              one.ratio(), lowest, highest, 100 * one.source.other_programs);
-  if (one.least || one.most) std::printf("  target");
-  if (one.least) std::printf(" >= %.2f", *one.least);
-  if (one.most) std::printf(" <= %.2f", *one.most);
-  if (one.least || one.most) std::printf(" %s", one.met() ? "met" : "MISSED");
-  if (!one.floor_samples.empty()) std::printf("  bare server %.2f", one.floor_ratio());
-  std::printf("\n");
+  const auto if_floor = [&one](double value, int with) { return one.floor_samples.empty() ? "" : fixed(value, with); };
+  const char* const result = one.met() ? "met" : "MISSED";
+  return {one.measure,
+          one.unit,
+          fixed(one.ours(), digits),
+          one.beside,
+          fixed(one.theirs(), digits),
+          if_floor(one.floor(), digits),
+          fixed(one.ratio(), 2),
+          fixed(lowest, 2) + " to " + fixed(highest, 2),
+          if_floor(one.floor_ratio(), 2),
+          if_floor(one.share_of_floor(), 2),
+          fixed(100 * one.source.other_programs, 0) + " %",
+          target_text(one),
+          one.wanted.is_set() ? result : ""};
+}
+
+void print_ratios(const std::vector<comparison>& all) {
+  constexpr std::string_view alignments = "llrlrrrrrrrll";
+  std::vector<table_row> rows{
+      {"", "", "ours", "beside", "theirs", "floor", "ratio", "rounds", "floor's", "of floor", "others", "target", ""}};
+  for (const comparison& one : all) rows.push_back(cells_of(one));
+  std::vector<std::size_t> widths(alignments.size());
+  for (const table_row& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  for (const table_row& row : rows) {
+    std::string line;
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      const std::string padding(widths[i] - row[i].size(), ' ');
+      line.append(alignments[i] == 'l' ? row[i] + padding : padding + row[i]).append("  ");
+    }
+    std::printf("%s\n", line.substr(0, line.find_last_not_of(' ') + 1).c_str());
+  }
 }
 
 void print_tables(const std::vector<comparison>& all, std::size_t busy) {
   if (busy != 0) std::printf("Busy threads beside all measurements: %zu\n\n", busy);
   print_trials(all);
-  std::size_t width = 0;
-  for (const comparison& one : all) width = std::max(width, one.measure.size());
-  for (const comparison& one : all) print_ratio(one, static_cast<int>(width));
+  print_ratios(all);
 }
 
 void warn_of_other_programs(const std::vector<comparison>& all) {
@@ -80,16 +122,16 @@ void warn_of_other_programs(const std::vector<comparison>& all) {
 }
 
 void print_missed(const comparison& one) {
-  const bool is_low = one.least && one.ratio() < *one.least;
-  const double target = is_low ? *one.least : *one.most;
-  std::fprintf(stderr, "missed: %s, beside %s: ratio %.2f, wanted at %s %.2f: %.1f %% too %s", one.measure.c_str(),
-               one.beside.c_str(), one.ratio(), is_low ? "least" : "most", target,
-               100 * std::abs(one.ratio() / target - 1), is_low ? "low" : "high");
-  if (!one.floor_samples.empty()) std::fprintf(stderr, "; the bare server reaches %.2f", one.floor_ratio());
-  std::fprintf(stderr, "\n");
+  std::fprintf(stderr, "missed by %.1f %%: %s, beside %s\n", 100 * (1 - one.attainment()), one.measure.c_str(),
+               one.beside.c_str());
 }
 
 }  // namespace
+
+std::string summary_of(const comparison& one) {
+  const std::string near_floor = one.wanted_of_floor() ? ", " + fixed(one.share_of_floor(), 2) + " of floor" : "";
+  return fixed(one.ratio(), 2) + near_floor + " (" + target_text(one) + ')';
+}
 
 bool print(const std::vector<comparison>& all, std::size_t busy, bool as_json) {
   if (as_json) {

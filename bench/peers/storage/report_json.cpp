@@ -34,12 +34,19 @@ nlohmann::json row_json(const comparison& one, std::size_t busy) {
   made["theirs"] = one.theirs();
   made["ratio"] = one.ratio();
   made["met"] = one.met();
-  if (one.least) made["at_least"] = *one.least;
-  if (one.most) made["at_most"] = *one.most;
+  if (one.wanted.least) made["at_least"] = *one.wanted.least;
+  if (one.wanted.most) made["at_most"] = *one.wanted.most;
+  if (const auto share = one.wanted_of_floor()) made["at_least_of_floor"] = *share;
+  if (one.wanted.is_set()) {
+    made["given_up"] = one.is_given_up();
+    made["in_every_round"] = one.wanted.in_every_round;
+  }
   made["samples"]["ours"] = bench::distribution_of(one.our_samples);
   made["samples"]["theirs"] = bench::distribution_of(one.their_samples);
   made["samples"]["ratio"] = bench::distribution_of(one.ratios());
   if (!one.floor_samples.empty()) {
+    made["floor"] = one.floor();
+    made["share_of_floor"] = one.share_of_floor();
     made["floor_ratio"] = one.floor_ratio();
     made["samples"]["floor"] = bench::distribution_of(one.floor_samples);
   }

@@ -9,6 +9,7 @@
 #include "agents.hpp"
 #include "artillery/clock.hpp"
 #include "child.hpp"
+#include "place.hpp"
 #include "writer.hpp"
 
 namespace peers::storage {
@@ -35,34 +36,33 @@ class restartable_servers : public servers {
 public:
   /// Kills the servers, starts them again, and returns the time until they serve.
   [[nodiscard]] virtual artillery::duration restart() = 0;
-};
-
-/// Where servers run.
-struct place {
-  std::string programs;   ///< directory with the programs of the peers
-  std::string directory;  ///< for data and logs
-  int interrupt = -1;     ///< descriptor that becomes readable to end the run
+  /// Waits until no server rewrites its log.
+  virtual void wait_until_at_rest() const = 0;
 };
 
 /// A chain of agents that keep their data on disk.
 class artillery_servers final : public restartable_servers {
 public:
-  artillery_servers(const place& at, std::size_t count, const payload& what);
+  artillery_servers(const place& at, const program& build, std::size_t count, const payload& what);
   [[nodiscard]] writer_maker clients() const override;
   [[nodiscard]] std::vector<pid_t> processes() const override;
   [[nodiscard]] std::vector<std::string> directories() const override;
   [[nodiscard]] artillery::duration restart() override;
+  void wait_until_at_rest() const override;
+  /// Whether a replica is copying its objects to its log.
+  [[nodiscard]] bool is_copying() const;
 
 private:
   void wait_for_chain(artillery::time_point since);
 
+  int interrupt_;
   std::string cluster_;
   std::string directory_;
   payload what_;
   mutable demo::agents agents_;
 };
 
-/// A master and its replicas. If they are durable, each of them syncs each write.
+/// A master and its replicas, of Valkey or Redis. If they are durable, each of them syncs each write.
 class redis_servers final : public restartable_servers {
 public:
   redis_servers(const place& at, std::size_t count, const payload& what, bool is_durable = true);
@@ -70,11 +70,15 @@ public:
   [[nodiscard]] std::vector<pid_t> processes() const override;
   [[nodiscard]] std::vector<std::string> directories() const override;
   [[nodiscard]] artillery::duration restart() override;
+  void wait_until_at_rest() const override;
+  /// The port of the master. Those of the replicas follow it.
+  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
 
 private:
   void start();
   void wait_until_loaded() const;
 
+  std::uint16_t port_;
   int interrupt_;
   std::string remarks_;
   std::vector<std::string> directories_;
@@ -99,7 +103,7 @@ public:
 
 private:
   int interrupt_;
-  std::string programs_;
+  std::string program_;
   std::string remarks_;
   std::vector<std::string> directories_;
   payload what_;

@@ -32,15 +32,24 @@ using writer_maker = std::function<std::unique_ptr<writer>(asio::io_context&, wr
 struct payload {
   std::size_t keys = 10'000;
   std::size_t value_size = 100;
+  std::size_t first = 0;  ///< the key with which a client begins
 
   static constexpr std::size_t key_size = 10;
   [[nodiscard]] std::size_t object_size() const noexcept { return key_size + value_size; }
   [[nodiscard]] static std::string key(std::size_t number) {
-    const std::string digits = std::to_string(number);
-    return "key-" + std::string(digits.size() < 6 ? 6 - digits.size() : 0, '0') + digits;
+    if (number > 999'999) return "key-" + std::to_string(number);
+    std::string made = "key-000000";
+    for (auto digit = made.rbegin(); number != 0; number /= 10) *digit++ = static_cast<char>('0' + number % 10);
+    return made;
   }
   /// The next key of a client that has written `written` objects.
-  [[nodiscard]] std::string next_key(std::size_t& written) const { return key(written++ % keys); }
+  [[nodiscard]] std::string next_key(std::size_t& written) const { return key((first + written++) % keys); }
+  /// Returns the payload of another client. Clients begin far apart, so that they do not write the same key together.
+  [[nodiscard]] payload for_next_client() {
+    const payload made = *this;
+    first += 157;
+    return made;
+  }
 };
 
 }  // namespace peers::storage
