@@ -76,6 +76,7 @@ public:
         times("other" + way));
   }
 
+  [[nodiscard]] const storage::trial& found() const noexcept { return found_; }
   [[nodiscard]] const rows& results() const noexcept { return rows_; }
 
 private:
@@ -106,7 +107,8 @@ rows writes_held_by_all(const place& at, const settings& wanted, std::size_t cli
   all.add({"bare chain", redis_writers(bare.port(), other_replicas), bare.processes()});
   const storage::load with{clients};
   all.run("writes, " + with.text(), with, wanted.plan);
-  all.compare(own_client, at.redis.name, "bare chain, tail answers", {.least = least});
+  all.compare(own_client, at.redis.name, all.found().faster("bare chain, tail answers", "bare chain"),
+              {.least = least});
   all.compare(redis_port, at.redis.name, "bare chain",
               clients == 1 ? storage::target{.of_floor = 0.9} : storage::target{.least = least});
   return all.results();

@@ -43,15 +43,15 @@ private:
   }
 
   void get(artillery::time_point now) {
-    client_.async_get(what_.next_key(sent_), replication::strong,
-                      [this, now](std::error_code error, const replication::read_result& read) {
-                        if (error == asio::error::operation_aborted) return;
-                        if (error || !read.found()) {
-                          throw tool::failure{tool::exit_code::failed,
-                                              "a read of artillery failed: " + (error ? error.message() : "no object")};
-                        }
-                        done_(now, 1);
-                      });
+    client_.async_read(what_.next_key(sent_), replication::strong,
+                       [this, now](std::error_code error, const replication::read_result& read) {
+                         if (error == asio::error::operation_aborted) return;
+                         if (error || !read.found()) {
+                           throw tool::failure{tool::exit_code::failed, "a read of artillery failed: " +
+                                                                            (error ? error.message() : "no object")};
+                         }
+                         done_(now, 1);
+                       });
   }
 
   call calls_;

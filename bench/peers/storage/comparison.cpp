@@ -26,6 +26,10 @@ std::vector<double> trial::samples(const std::string& name, double measurement::
   return found == sides.end() ? std::vector<double>{} : found->samples(figure);
 }
 
+std::string trial::faster(const std::string& one, const std::string& other) const {
+  return percentile(quotients(samples(one), samples(other)), 0.5) >= 1 ? one : other;
+}
+
 std::vector<double> comparison::ratios() const {
   return quotients(our_samples, their_samples);
 }

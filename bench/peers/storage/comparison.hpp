@@ -18,6 +18,8 @@ struct trial {
   /// Returns a figure of the side with this name, for each round; nothing if there is no such side.
   [[nodiscard]] std::vector<double> samples(const std::string& name,
                                             double measurement::* figure = &measurement::per_second) const;
+  /// Returns the name of the side with the higher rate.
+  [[nodiscard]] std::string faster(const std::string& one, const std::string& other) const;
 };
 
 /// What artillery must reach. A target has `least`, `most` or both, or else `of_floor`.

@@ -9,6 +9,7 @@
 #include "data_directory.hpp"
 #include "exit_code.hpp"
 #include "process_usage.hpp"
+#include "redis_writer.hpp"
 #include "servers.hpp"
 
 namespace peers::storage {
@@ -29,10 +30,13 @@ target target_beside_bare_sync(const load& with) {
   return with.clients >= 64 ? target{.least = 0.5} : target{};
 }
 
+/// Answers by the tail save a message. With several writes in flight, the second connection costs more.
+writer_maker fastest_clients(const bare_chain& of, const load& with) {
+  return with.clients * with.depth == 1 ? of.clients_of_tail() : redis_writers(of.port(), {});
+}
+
 void add_durable_rows(std::vector<comparison>& to, const trial& found, const load& with, const std::string& redis) {
-  const std::vector<double> alone = found.samples(bare_with_one_thread);
-  const std::vector<double> threaded = found.samples(bare_with_two_threads);
-  const std::vector<double>& floor = percentile(alone, 0.5) > percentile(threaded, 0.5) ? alone : threaded;
+  const std::vector<double> floor = found.samples(found.faster(bare_with_one_thread, bare_with_two_threads));
   const auto row = [&](const std::string& name, const target& wanted) {
     return comparison{found.load, "/s", found.samples("ours"), name, found.samples(name), wanted, found, floor};
   };
@@ -91,8 +95,8 @@ std::vector<comparison> durable_writes(const place& at, const std::vector<load>&
   for (const load& with : loads) {
     std::vector<contender> all;
     for (const auto& [name, product] : products) all.push_back({name, product->clients(), product->processes()});
-    all.push_back({bare_with_one_thread, alone.clients_of_tail(), alone.processes()});
-    all.push_back({bare_with_two_threads, threaded.clients_of_tail(), threaded.processes()});
+    all.push_back({bare_with_one_thread, fastest_clients(alone, with), alone.processes()});
+    all.push_back({bare_with_two_threads, fastest_clients(threaded, with), threaded.processes()});
     all.push_back({.name = bare_sync, .by_itself = [&](duration length) {
                      return append_and_sync(at.directory, with.clients * with.depth, what.object_size(), length);
                    }});
