@@ -60,9 +60,11 @@ void conversation::end_input() {
   put_run whole = run_;  // a copy, since `run_` keeps its memory
   run_.clear();
   start(number, [&to = service_, whole = std::move(whole)](const finish& then) mutable {
-    write_run(to, std::move(whole), [then](const std::string& replies, bool was_together) {
+    write_run(to, std::move(whole), [then](const std::vector<std::error_code>& outcomes, bool was_together) {
       if (const auto in = then.owner()) in->forms_runs_ = was_together;
-      then([&](reply_writer out) { out.encoded(replies); });
+      then([&](reply_writer out) {
+        for (const std::error_code& each : outcomes) reply_to_put(each, out);
+      });
     });
   });
 }
@@ -234,6 +236,10 @@ void explain(std::error_code why, reply_writer to, std::string_view problem) {
         to.error("CLUSTERDOWN the chain does not answer, and nothing was changed: see `artillery "
                  "status`"));
   to.error("ERR " + why.message());
+}
+
+void reply_to_put(std::error_code outcome, reply_writer to) {
+  outcome ? explain(outcome, to) : static_cast<void>(to.encoded("+OK\r\n"));
 }
 
 void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased) {

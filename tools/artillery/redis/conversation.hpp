@@ -254,7 +254,9 @@ private:
 
 /// Replies with the reason why a call of the service failed. `problem`: the cause in the words of the library.
 void explain(std::error_code why, reply_writer to, std::string_view problem = {});
-/// Likewise, for a call that has erased some objects before it failed.
+/// Replies to a SET without options.
+void reply_to_put(std::error_code outcome, reply_writer to);
+/// Like `explain`, for a call that has erased some objects before it failed.
 void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased);
 
 }  // namespace tool::redis

@@ -55,10 +55,9 @@ artillery::replication::write put_of(const key_value& object) {
 }
 
 /// Writes with a plain write of the library, which is faster than a transaction.
-void write_object(conversation& in, const key_value& object, artillery::replication::condition when,
-                  void (*reply)(reply_writer, bool is_applied)) {
+void write_if_absent(conversation& in, const key_value& object, void (*reply)(reply_writer, bool is_applied)) {
   auto put = put_of(object);
-  put.when = when;
+  put.when = artillery::replication::condition::absent();
   in.run(conversation::effect::writes, object.key,
          [&of = in.chain(), put = std::move(put), reply](conversation::finish finish) mutable {
            of.write(std::move(put), [finish = std::move(finish), reply](std::error_code error, const auto& done) {
@@ -109,19 +108,24 @@ void exists(conversation& in, const arguments& request) {
 }
 
 void set_object(conversation& in, const key_value& object) {
-  write_object(in, object, {}, [](reply_writer to, bool /*is_applied*/) { to.simple("OK"); });
+  in.run(conversation::effect::writes, object.key,
+         [&of = in.chain(), put = put_of(object)](conversation::finish finish) mutable {
+           of.put(std::move(put), [finish = std::move(finish)](std::error_code error) {
+             finish([&](reply_writer to) { reply_to_put(error, to); });
+           });
+         });
 }
 
 void set(conversation& in, const arguments& request) {
   if (request.size() == 3) return set_object(in, {request[1], request[2]});
   if (request.size() > 4 || !is_word(request[3], "nx")) return perform(in, set_step(request));
-  write_object(in, {request[1], request[2]}, artillery::replication::condition::absent(),
-               [](reply_writer to, bool is_applied) { is_applied ? to.simple("OK") : to.none(); });
+  write_if_absent(in, {request[1], request[2]},
+                  [](reply_writer to, bool is_applied) { is_applied ? to.simple("OK") : to.none(); });
 }
 
 void set_if_absent(conversation& in, const arguments& request) {
-  write_object(in, {request[1], request[2]}, artillery::replication::condition::absent(),
-               [](reply_writer to, bool is_applied) { to.number(is_applied ? 1 : 0); });
+  write_if_absent(in, {request[1], request[2]},
+                  [](reply_writer to, bool is_applied) { to.number(is_applied ? 1 : 0); });
 }
 
 void erase(conversation& in, const arguments& request) {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "artillery/error.hpp"
-#include "redis/conversation.hpp"
 
 namespace tool::redis {
 namespace {
@@ -22,30 +21,28 @@ bool concerns_one_put(std::error_code error) noexcept {
 class run_writer : public std::enable_shared_from_this<run_writer> {
 public:
   run_writer(service& to, put_run run, run_done done)
-      : to_{to}, run_{std::move(run)}, puts_{run_.puts()}, done_{std::move(done)} {}
+      : to_{to}, run_{std::move(run)}, puts_{run_.puts()}, done_{std::move(done)} {
+    outcomes_.reserve(puts_.size());
+  }
 
   void go_on() {
-    if (next_ == puts_.size()) return done_(replies_, is_together_);
-    if (is_together_) {
-      return to_.put_some(std::span{puts_}.subspan(next_),
-                          [self = shared_from_this()](std::error_code error, std::size_t count) {
-                            if (error != artillery::errc::unsupported_version) return self->ended(error, count);
-                            self->is_together_ = false;
-                            self->go_on();
-                          });
+    const auto rest = std::span{puts_}.subspan(outcomes_.size());
+    if (rest.empty()) return done_(outcomes_, is_together_);
+    if (is_together_ && rest.size() > 1) {
+      return to_.put_some(rest, [self = shared_from_this()](std::error_code error, std::size_t count) {
+        if (error != artillery::errc::unsupported_version) return self->ended(error, count);
+        self->is_together_ = false;
+        self->go_on();
+      });
     }
-    to_.write(artillery::replication::write::put(puts_[next_].key, puts_[next_].value),
+    to_.write(artillery::replication::write::put(rest.front().key, rest.front().value),
               [self = shared_from_this()](std::error_code error, const auto& /*result*/) { self->ended(error, 1); });
   }
 
 private:
   void ended(std::error_code error, std::size_t count) {
-    if (error) count = concerns_one_put(error) ? 1 : puts_.size() - next_;
-    std::string reply;
-    reply_writer to{reply, protocol::resp2};  // these replies are the same in RESP3
-    error ? explain(error, to) : static_cast<void>(to.simple("OK"));
-    for (std::size_t i = 0; i < count; ++i) replies_ += reply;
-    next_ += count;
+    if (error) count = concerns_one_put(error) ? 1 : puts_.size() - outcomes_.size();
+    outcomes_.insert(outcomes_.end(), count, error);
     go_on();
   }
 
@@ -53,8 +50,7 @@ private:
   put_run run_;
   std::vector<key_value> puts_;
   run_done done_;
-  std::size_t next_ = 0;
-  std::string replies_;
+  std::vector<std::error_code> outcomes_;
   bool is_together_ = true;
 };
 

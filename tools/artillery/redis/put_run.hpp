@@ -4,13 +4,14 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
 #include "redis/service.hpp"
 
 namespace tool::redis {
 
-/// Plain SETs that a client has sent in a row. They go to the chain as one request, which keeps their order.
+/// Plain SETs that have arrived together. They go to the chain as one request, which keeps their order.
 class put_run {
 public:
   /// A larger value is written alone, which copies it less often.
@@ -48,9 +49,9 @@ private:
   std::vector<put_size> sizes_;
 };
 
-/// Receives the replies to all puts of a run. `was_together`: false if the chain takes no series, since its head runs
+/// Receives the outcome of each put of a run. `was_together`: false if the chain takes no series, since its head runs
 /// an older release.
-using run_done = std::function<void(const std::string& replies, bool was_together)>;
+using run_done = std::function<void(const std::vector<std::error_code>& outcomes, bool was_together)>;
 
 /// Writes all puts in their order. One that is refused gets its error, and the others go on.
 void write_run(service& to, put_run run, run_done done);
