@@ -34,6 +34,52 @@ function(artillery_library room)
   set_property(GLOBAL PROPERTY ARTILLERY_COMPONENT_${room}_LINKS "${arg_LINKS}")
 endfunction()
 
+# artillery_optional_parts(<module> PARTS <regex>... [EXCEPT <regex>])
+#
+# Keeps the parts of a library that many programs do not use out of these programs. The linker takes whole translation
+# units, so in a unity build such a part must not share one with the rest. A source belongs to the first part that it
+# matches, unless it matches EXCEPT. No source of the rest may refer to a part: tests/system/consumer/symbols.sh checks it.
+function(artillery_optional_parts room)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "EXCEPT" "PARTS")
+  if(ARTILLERY_LINT_SOURCES)
+    return()
+  endif()
+  get_target_property(rest artillery_${room} SOURCES)
+  get_target_property(batch_size artillery_${room} UNITY_BUILD_BATCH_SIZE)
+  set_target_properties(artillery_${room} PROPERTIES UNITY_BUILD_MODE GROUP)
+  set(unit 0)
+  foreach(regex IN LISTS arg_PARTS)
+    set(part ${rest})
+    list(FILTER part INCLUDE REGEX "${regex}")
+    if(arg_EXCEPT)
+      list(FILTER part EXCLUDE REGEX "${arg_EXCEPT}")
+    endif()
+    if(NOT part)
+      message(FATAL_ERROR "artillery_optional_parts(${room}): no source matches ${regex}")
+    endif()
+    list(REMOVE_ITEM rest ${part})
+    set_source_files_properties(${part} PROPERTIES UNITY_GROUP part_${unit})
+    if(batch_size)  # the shortest build has one unit for all parts
+      math(EXPR unit "${unit} + 1")
+    endif()
+  endforeach()
+
+  # CMake makes either groups or batches. So the batches of the rest are groups, too.
+  set(count 0)
+  set(unit 0)
+  foreach(source IN LISTS rest)
+    get_source_file_property(group "${source}" UNITY_GROUP)
+    if(group)
+      continue()
+    endif()
+    if(batch_size)
+      math(EXPR unit "${count} / ${batch_size}")
+    endif()
+    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${unit})
+    math(EXPR count "${count} + 1")
+  endforeach()
+endfunction()
+
 # Finds the sources that contain fail points. Each compiles alone, so that a test can link a variant of it with fail
 # points (tests/system/crashes): the linker then takes nothing from the library's variant.
 function(artillery_separate_fail_points)

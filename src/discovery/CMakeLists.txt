@@ -11,3 +11,5 @@ artillery_library(discovery
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   set_target_properties(artillery_discovery PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
 endif()
+artillery_optional_parts(discovery PARTS "^mdns/" "^dns/" "^(record|io/directory_provider|io/periodic_provider)\\.cpp"
+  "^io/own_addresses")

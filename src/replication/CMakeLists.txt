@@ -44,7 +44,7 @@ artillery_library(replication
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/embedding.cpp io/engine_writer.cpp io/read_front.cpp
     io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp
     machines/io/chain_requests.cpp machines/io/log_driver.cpp machines/io/log_port.cpp machines/io/log_threads.cpp
-    machines/io/replicated_log.cpp
+    machines/io/log_inbox.cpp machines/io/replicated_log.cpp storage/io/log_owner.cpp
     register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
@@ -53,3 +53,12 @@ artillery_library(replication
   LINKS base net)
 # This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+artillery_optional_parts(replication
+  PARTS
+    "^machines/(disk_worker|journal|io/folder_files)"  # the files of a replicated log, which backups need, too
+    "^machines/"
+    "^storage/io/(backup_reader|backup_restore|stored_log)"
+    "^(client/io/(download|lock|session|upload|watch)|model/(lock_holder|lock_waiter|session_keeper))"
+    "^store/check_"
+  # Every replica passes on the entries of a log, and makes backups.
+  EXCEPT "^machines/(batch|file_format|io/log_port|log_backup|snapshot_file)")

@@ -14,7 +14,6 @@
 #include "node/procedures/key_changes.hpp"
 #include "node/root_tags.hpp"
 #include "replication/io/embedding.hpp"
-#include "replication/machines/io/log_host.hpp"
 
 namespace artillery {
 
@@ -54,16 +53,6 @@ std::shared_ptr<replication::replica> replica_of_all_objects(const detail::node_
 cluster_keys& needed_keys(const node_config& config) {
   if (!config.keys) throw key_error{"this node has no keys that could change: set `node_config::keys` at all nodes"};
   return *config.keys;
-}
-
-replication::log_host host_of_node(const detail::node_modules& modules) {
-  std::string problem = "a replicated_log needs a node with a replica: set `node_config::expect` to at least 1";
-  if (!modules.role_warning.empty()) problem = "a replicated_log needs a node with a replica: " + modules.role_warning;
-  if (!modules.problem.empty()) problem = "the node's configuration is invalid: " + modules.problem;
-  if (modules.chains == nullptr)
-    return {modules.executor, modules.config.log, modules.replica.get(), modules.calls, std::move(problem)};
-  return {modules.executor, modules.config.log, nullptr, nullptr,
-          "a replicated_log needs one chain with its own voters: leave `node_config::chains` unset"};
 }
 
 }  // namespace
@@ -299,12 +288,6 @@ void node::start_backup_file(detail::node_impl& impl, std::string path,
   if (replica == nullptr) return done(has_many_chains(impl) ? errc::cross_slot : errc::not_serving, {});
   replication::async_back_up(*replica, std::move(path), forwarding(std::move(done)));
 }
-
-replication::replicated_log::replicated_log(node& at, state_machine& machine, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), &machine, config)} {}
-
-replication::replicated_log::replicated_log(node& at, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), nullptr, config)} {}
 
 // --- the chain ---
 

@@ -18,7 +18,7 @@
 #include "replication/register/io/voter_directory.hpp"
 #include "replication/register/voter_state.hpp"
 #include "replication/storage/io/chain_disk.hpp"
-#include "replication/storage/io/stored_log.hpp"
+#include "replication/storage/io/log_owner.hpp"
 
 namespace artillery::detail {
 

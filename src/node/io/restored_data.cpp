@@ -5,14 +5,10 @@
 #include <system_error>
 #include <vector>
 
-#include "artillery/node/backup.hpp"
-#include "artillery/replication/slots.hpp"
 #include "net/file/durable_file.hpp"
 #include "net/file/locked_directory.hpp"
 #include "node/io/node_directory.hpp"
 #include "node/io/part_configs.hpp"
-#include "replication/storage/io/backup_reader.hpp"
-#include "replication/storage/io/backup_restore.hpp"
 
 namespace artillery {
 
@@ -20,7 +16,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr const char* restored_name = "/restored";
 /// Exists while a backup is restored, and after that was interrupted.
 constexpr const char* restoring_name = "/restoring";
 
@@ -31,27 +26,10 @@ bool exists(const std::string& path) {
 
 /// Returns what a node has stored in this directory. Empty: nothing that a chain depends on.
 std::string data_in(const std::string& directory) {
-  for (const char* each : {"/register", "/chain", "/chains/layout", "/alone", restored_name}) {
+  for (const char* each : {"/register", "/chain", "/chains/layout", "/alone", detail::restored_name}) {
     if (exists(directory + each)) return directory + each;
   }
   return {};
-}
-
-replication::disk_problem refusal_of(const std::string& directory) {
-  const std::string data = data_in(directory);
-  if (data.empty()) return {};
-  return {errc::directory_in_use,
-          "the directory " + directory + " already holds data of a node (" + data +
-              "); nothing was changed. Restore into a new directory. If nobody needs the data, remove the "
-              "directory first"};
-}
-
-replication::disk_problem refusal_of_part(std::uint64_t chain, const std::string& path) {
-  const std::size_t count = replication::chain_share::of_number(chain).value_or(replication::chain_share{}).count;
-  if (count == 1 && chain != replication::root_chain) return {};
-  return {errc::invalid_argument, path +
-                                      " is the backup of one among many chains; nothing was changed. Restore the "
-                                      "folder with the files of all data chains"};
 }
 
 /// Moves the files of a directory to another one. If that is interrupted, the next call moves the rest.
@@ -107,7 +85,7 @@ replication::disk_problem restore(const std::string& directory, const std::strin
   }
   if (!problem) {
     error = node.keep_id();
-    problem = refusal_of(directory);  // a node may have used it meanwhile
+    problem = detail::refusal_to_restore(directory);  // a node may have used it meanwhile
     if (!error && !problem) error = move_directory(work + name, directory + name);
     if (error && !problem) problem = failed(error);
   }
@@ -118,26 +96,20 @@ replication::disk_problem restore(const std::string& directory, const std::strin
 
 }  // namespace
 
-replication::backup_result restore_backup(const std::string& path, const std::string& directory,
-                                          const replication::backup_progress& on_progress) {
-  replication::backup_reader backup{path, on_progress};
-  const auto result = [&backup](replication::disk_problem problem) {
-    return replication::backup_result{problem.code, std::move(problem.explanation), backup.info()};
-  };
-  if (replication::disk_problem problem = refusal_of(directory)) return result(std::move(problem));
-  if (replication::disk_problem problem = backup.open()) return result(std::move(problem));
-  if (replication::disk_problem problem = refusal_of_part(backup.info().chain, path)) return result(std::move(problem));
-  return result(detail::restore_folder(directory, restored_name, [&](const std::string& work, const node_id& node) {
-    return replication::restore_log(backup, work + restored_name, {detail::chain_of_nodes, node},
-                                    detail::draw_incarnation());
-  }));
-}
-
 namespace detail {
+
+replication::disk_problem refusal_to_restore(const std::string& directory) {
+  const std::string data = data_in(directory);
+  if (data.empty()) return {};
+  return {errc::directory_in_use,
+          "the directory " + directory + " already holds data of a node (" + data +
+              "); nothing was changed. Restore into a new directory. If nobody needs the data, remove the "
+              "directory first"};
+}
 
 replication::disk_problem restore_folder(const std::string& directory, const std::string& name,
                                          const folder_writer& write) {
-  if (replication::disk_problem problem = refusal_of(directory)) return problem;
+  if (replication::disk_problem problem = refusal_to_restore(directory)) return problem;
   const bool is_new = !exists(directory);
   replication::disk_problem problem = restore(directory, name, write);
   std::error_code ignored;

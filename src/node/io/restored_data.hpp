@@ -10,6 +10,12 @@
 
 namespace artillery::detail {
 
+/// The folder with the restored data, in a node's directory.
+inline constexpr const char* restored_name = "/restored";
+
+/// Returns a problem if the directory already holds data of a node.
+[[nodiscard]] replication::disk_problem refusal_to_restore(const std::string& directory);
+
 /// Writes a folder with the logs of this node into the directory `work`.
 using folder_writer = std::function<replication::disk_problem(const std::string& work, const node_id& node)>;
 /// Adds the folder that `write` makes to a directory without data, whole or not at all. `name` begins with a slash.

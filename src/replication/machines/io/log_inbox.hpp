@@ -8,6 +8,7 @@
 
 #include "net/mailbox.hpp"
 #include "replication/io/inbox.hpp"
+#include "replication/machines/io/log_listener.hpp"
 
 namespace artillery::replication::machines {
 
@@ -16,7 +17,7 @@ struct log_context;
 
 /// Passes the inputs of a log's core from any thread to its strand, in order. All that arrive together share one flush.
 /// It does not own the driver, and may outlive the execution context. The senders limit the number of inputs.
-class log_inbox {
+class log_inbox final : public log_listener {
 public:
   using input = std::function<void(log_core&, const log_context&)>;
 
@@ -27,12 +28,15 @@ public:
   void put(input next) {
     if (inputs_.put(next) == inbox<input>::taken::first) mailbox_->post(wake_);
   }
-  /// Causes a step without an input.
-  void wake() {
-    put([](log_core& /*core*/, const log_context& /*at*/) {});
-  }
   void take(std::vector<input>& into) { inputs_.take(into); }
   void close() noexcept { mailbox_->close(); }
+
+  void committed(const window_bounds& bounds, const std::optional<batch>& appended) override;
+  void called(std::uint64_t caller, const bytes& request) override;
+  void call_ended(ticket which, std::error_code error, const bytes& answer) override;
+  void ask_backup(std::uint64_t request, const std::optional<backup_window>& window) override;
+  void end_backup() override;
+  void wake() override;
 
 private:
   const std::shared_ptr<net::mailbox> mailbox_;

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "replication/machines/io/log_inbox.hpp"
-#include "replication/machines/log_core.hpp"
+#include "replication/machines/io/log_listener.hpp"
 #include "replication/model/log_window.hpp"
 
 namespace artillery::replication::machines {
@@ -25,16 +24,16 @@ void log_port::publish(const view& in_force, const member& self, const endpoint&
 void log_port::committed(const window_bounds& bounds, const std::optional<batch>& appended) {
   const std::lock_guard guard{mutex_};
   if (inputs_ == nullptr) return;
-  inputs_->put([bounds, appended](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
+  inputs_->committed(bounds, appended);
 }
 
 void log_port::called(std::uint64_t caller, const bytes& request) {
   const std::lock_guard guard{mutex_};
   if (inputs_ == nullptr) return;
-  inputs_->put([caller, request](log_core& to, const log_context& at) { to.called(caller, request, at); });
+  inputs_->called(caller, request);
 }
 
-request_id log_port::begin_call(std::shared_ptr<log_inbox> from, ticket which) {
+request_id log_port::begin_call(std::shared_ptr<log_listener> from, ticket which) {
   calls_.try_emplace(++last_call_, std::move(from), which);
   return last_call_;
 }
@@ -42,9 +41,7 @@ request_id log_port::begin_call(std::shared_ptr<log_inbox> from, ticket which) {
 void log_port::call_ended(request_id request, std::error_code error, const bytes& answer) {
   const auto ended = calls_.extract(request);
   if (ended.empty()) return;
-  ended.mapped().first->put([which = ended.mapped().second, error, answer](log_core& to, const log_context& at) {
-    to.call_ended(which, error, answer, at);
-  });
+  ended.mapped().first->call_ended(ended.mapped().second, error, answer);
 }
 
 void log_port::ask_backup(const std::optional<backup_window>& window, std::function<void(const backup_group&)> done) {
@@ -52,17 +49,13 @@ void log_port::ask_backup(const std::optional<backup_window>& window, std::funct
   if (!window) holds_files_ = takes_backups_;
   if (!holds_files_) return done(refuse_backup(window ? "its log has ended" : "it runs no replicated_log"));
   backup_done_ = std::move(done);
-  inputs_->put([request = ++backup_request_, window](log_core& to, const log_context& /*at*/) {
-    if (!window) to.hold_files(true);
-    to.backup().ask(request, window);
-  });
+  inputs_->ask_backup(++backup_request_, window);
 }
 
 void log_port::end_backup() {
   const std::lock_guard guard{mutex_};
   backup_done_ = nullptr;
-  if (std::exchange(holds_files_, false))
-    inputs_->put([](log_core& to, const log_context& /*at*/) { to.hold_files(false); });
+  if (std::exchange(holds_files_, false)) inputs_->end_backup();
 }
 
 void log_port::answer_backup(const backup_answer& answer) {
@@ -99,7 +92,7 @@ void log_port::note_change() {
   if (inputs_ != nullptr) inputs_->wake();
 }
 
-bool log_port::claim(std::shared_ptr<log_inbox> inputs) {
+bool log_port::claim(std::shared_ptr<log_listener> inputs) {
   const std::lock_guard guard{mutex_};
   if (inputs_ != nullptr) return false;
   inputs_ = std::move(inputs);

@@ -20,7 +20,7 @@
 
 namespace artillery::replication::machines {
 
-class log_inbox;
+class log_listener;
 
 /// What a replica publishes for its log.
 struct host_state {
@@ -44,8 +44,8 @@ public:
   }
   void committed(const window_bounds& bounds, const std::optional<batch>& appended);
   void called(std::uint64_t caller, const bytes& request);
-  /// Returns the number for `core::call`. The answer goes to this inbox, and never to a later log.
-  [[nodiscard]] request_id begin_call(std::shared_ptr<log_inbox> from, ticket which);
+  /// Returns the number for `core::call`. The answer goes to this listener, and never to a later log.
+  [[nodiscard]] request_id begin_call(std::shared_ptr<log_listener> from, ticket which);
   void call_ended(request_id request, std::error_code error, const bytes& answer);
   /// See `backup_source`. `done` is called on any thread, also if there is no log. It must not call this object.
   void ask_backup(const std::optional<backup_window>& window, std::function<void(const backup_group&)> done);
@@ -58,7 +58,7 @@ public:
 
   // --- the log, on any thread ---
   /// Returns false if another log has the port.
-  [[nodiscard]] bool claim(std::shared_ptr<log_inbox> inputs);
+  [[nodiscard]] bool claim(std::shared_ptr<log_listener> inputs);
   void release();
   void answer_backup(const backup_answer& answer);
   /// The log has ended.
@@ -82,7 +82,7 @@ private:
   std::mutex mutex_;
   host_state state_;
   bool has_changed_ = false;
-  std::shared_ptr<log_inbox> inputs_;
+  std::shared_ptr<log_listener> inputs_;
   bool takes_backups_ = false;
   bool holds_files_ = false;  // of the log that runs now
   std::uint64_t backup_request_ = 0;
@@ -92,7 +92,7 @@ private:
   std::optional<std::uint64_t> epoch_;
   member self_;
   request_id last_call_ = 0;
-  std::map<request_id, std::pair<std::shared_ptr<log_inbox>, ticket>> calls_;
+  std::map<request_id, std::pair<std::shared_ptr<log_listener>, ticket>> calls_;
 };
 
 }  // namespace artillery::replication::machines

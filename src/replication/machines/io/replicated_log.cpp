@@ -1,4 +1,4 @@
-// The handle. Its constructors for a node are in src/node/io/node.cpp.
+// The handle. Its constructors for a node are in src/node/io/replicated_log.cpp.
 #include "artillery/replication/replicated_log.hpp"
 
 #include <utility>

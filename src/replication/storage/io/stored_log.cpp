@@ -1,7 +1,6 @@
 #include "replication/storage/io/stored_log.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <filesystem>
 #include <limits>
@@ -21,7 +20,6 @@
 #include "replication/storage/backup_codec.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/io/saved_data.hpp"
-#include "replication/storage/segment.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -88,20 +86,6 @@ machines::backup_group export_stored_files(const std::string& path, const machin
 }
 
 }  // namespace
-
-node_id owner_of_log(const std::string& path) {
-  std::unique_ptr<net::log_files> files;
-  std::vector<net::log_files::file> all;
-  if (net::open_log_files_to_read(path, files) || files->list(all)) return {};
-  for (const net::log_files::file& each : all) {
-    std::array<std::byte, segment_header_size> start{};
-    std::size_t count = 0;
-    if (!segment_number(each.name) || files->read(each.name, 0, start, count)) continue;
-    segment_header header;
-    if (decode_segment_header(start, header) == segment_fault::none) return header.node;
-  }
-  return {};
-}
 
 disk_problem cannot_back_up(const std::string& path, std::error_code error) {
   if (error == std::errc::device_or_resource_busy) {

@@ -33,9 +33,6 @@ private:
   std::uint64_t chain_ = 0;
 };
 
-/// Returns the node that has written the log in the directory at `path`. None if no header of a segment can be read.
-[[nodiscard]] node_id owner_of_log(const std::string& path);
-
 /// Explains why the directory at `path` cannot be opened for a backup.
 [[nodiscard]] disk_problem cannot_back_up(const std::string& path, std::error_code error);
 

@@ -1,0 +1,34 @@
+#include "replication/machines/io/log_inbox.hpp"
+
+#include "replication/machines/log_core.hpp"
+
+namespace artillery::replication::machines {
+
+void log_inbox::committed(const window_bounds& bounds, const std::optional<batch>& appended) {
+  put([bounds, appended](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
+}
+
+void log_inbox::called(std::uint64_t caller, const bytes& request) {
+  put([caller, request](log_core& to, const log_context& at) { to.called(caller, request, at); });
+}
+
+void log_inbox::call_ended(ticket which, std::error_code error, const bytes& answer) {
+  put([which, error, answer](log_core& to, const log_context& at) { to.call_ended(which, error, answer, at); });
+}
+
+void log_inbox::ask_backup(std::uint64_t request, const std::optional<backup_window>& window) {
+  put([request, window](log_core& to, const log_context& /*at*/) {
+    if (!window) to.hold_files(true);
+    to.backup().ask(request, window);
+  });
+}
+
+void log_inbox::end_backup() {
+  put([](log_core& to, const log_context& /*at*/) { to.hold_files(false); });
+}
+
+void log_inbox::wake() {
+  put([](log_core& /*core*/, const log_context& /*at*/) {});
+}
+
+}  // namespace artillery::replication::machines

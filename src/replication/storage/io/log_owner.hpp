@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string>
+
+#include "artillery/node_id.hpp"
+
+namespace artillery::replication {
+
+/// Returns the node that has written the log in the directory at `path`. None if no header of a segment can be read.
+[[nodiscard]] node_id owner_of_log(const std::string& path);
+
+}  // namespace artillery::replication
