@@ -20,6 +20,7 @@ dependencies:
   - mold
   - catch2 >=2.13
   - cpp-httplib >=0.11
+  - libboost-headers >=1.74
   - libcurl >=7.87
   - liburing >=2.0
   - libsqlite >=3.35

@@ -129,6 +129,16 @@ if(ARTILLERY_EXAMPLES)
   artillery_check_dependency(sqlite TITLE SQLite TARGET artillery::sqlite VERSIONS 3.35 3.40 DEBIAN libsqlite3-dev
     PROBE "#include <sqlite3.h>\nint main() { return sqlite3_threadsafe() == 0; }"
     WITHOUT "the example sqlite is left out")
+
+  find_path(ARTILLERY_BOOST_HEADERS boost/asio/io_context.hpp)  # Boost.Asio needs only headers
+  if(ARTILLERY_BOOST_HEADERS)
+    set(Boost_FOUND TRUE)
+    add_library(artillery::boost INTERFACE IMPORTED)
+    set_target_properties(artillery::boost PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "${ARTILLERY_BOOST_HEADERS}")
+  endif()
+  artillery_check_dependency(Boost TITLE Boost TARGET artillery::boost VERSIONS 1.74 1.81 DEBIAN libboost-dev
+    PROBE "#include <boost/asio/post.hpp>\nint main() {}"
+    WITHOUT "the example boost_asio is left out")
 endif()
 
 if(ARTILLERY_BENCH)

@@ -5,19 +5,24 @@ include(ArtilleryPkgConfig)
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME development)
 set(artillery_package_dir "${CMAKE_INSTALL_LIBDIR}/cmake/artillery")
-get_property(components GLOBAL PROPERTY ARTILLERY_COMPONENTS)
+set(components ${artillery_chosen_components})
+get_property(left_out GLOBAL PROPERTY ARTILLERY_COMPONENT_artillery_LINKS)
+list(REMOVE_ITEM left_out ${components})
+if(NOT left_out)
+  list(APPEND components artillery)
+endif()
 
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/include/artillery" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
   FILES_MATCHING PATTERN "*.hpp")
 install(FILES "${PROJECT_BINARY_DIR}/include/artillery/detail/asio_of_library.hpp"
   DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/artillery/detail")
-if(TARGET artillery_c)
+if("c" IN_LIST components)
   install(FILES "${PROJECT_SOURCE_DIR}/include/artillery.h" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 endif()
 
 # Writes the dependencies of each component into the package file, where the loader reads them.
 set(ARTILLERY_COMPONENT_TABLE "")
-foreach(component IN LISTS components ITEMS artillery)
+foreach(component IN LISTS components)
   get_property(built_on GLOBAL PROPERTY ARTILLERY_COMPONENT_${component}_LINKS)
   string(APPEND ARTILLERY_COMPONENT_TABLE "set(artillery_${component}_built_on ${built_on})\n")
   install(TARGETS artillery_${component} EXPORT artillery_${component}_targets
@@ -41,7 +46,7 @@ install(FILES
   "${PROJECT_SOURCE_DIR}/cmake/FindLibtorrent.cmake"
   "${PROJECT_SOURCE_DIR}/cmake/FindRocksdb.cmake"
   DESTINATION "${artillery_package_dir}")
-install(FILES LICENSE LICENSE-MIT LICENSE-APACHE DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT licences)
+install(FILES LICENSE LICENSE-MIT LICENSE-APACHE THIRD-PARTY-NOTICES DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT licences)
 
 if(TARGET artillery)
   set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME command)

@@ -1,6 +1,9 @@
 # Debian packages, which `cpack` makes in a build tree: `artillery` with the command, `libartillery-dev` with the library.
 set(CPACK_GENERATOR DEB)
-set(CPACK_COMPONENTS_ALL command development)
+set(CPACK_COMPONENTS_ALL development)
+if(TARGET artillery)
+  list(PREPEND CPACK_COMPONENTS_ALL command)
+endif()
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING IGNORE)
 set(CPACK_STRIP_FILES ON)

@@ -49,6 +49,10 @@ set_tests_properties("example: lease_election on real sockets" PROPERTIES TIMEOU
 if(artillery_has_json)
   artillery_example(events_json LINKS membership nlohmann_json::nlohmann_json)
 endif()
+if(artillery_has_Boost)
+  artillery_example(boost_asio SOURCES boost_asio/main.cpp boost_asio/settings.cpp LINKS node artillery::boost)
+  set_source_files_properties(boost_asio/main.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)  # they contain standalone Asio
+endif()
 if(artillery_has_lmdb)
   artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
 endif()

@@ -19,3 +19,7 @@ if(ARTILLERY_FAIL_POINTS)
   target_sources(artillery_base PRIVATE fail_plan.cpp fail_point.cpp)
   target_compile_definitions(artillery_base PUBLIC ARTILLERY_FAIL_POINTS)
 endif()
+
+# Errors are equal only if their category has one address. If several shared libraries of a process contain artillery, the
+# dynamic linker must therefore see this file's functions, and all calls of them.
+set_source_files_properties(error.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -fvisibility=default)

@@ -12,6 +12,7 @@ function(dependency_test title script)
 endfunction()
 
 dependency_test("a bad optional library is left out, and a bad required one stops the configuration" bad-libraries.sh)
+dependency_test("only the chosen components are built, and never as shared libraries" chosen-components.sh)
 dependency_test("without a package manager, ./dev names all that is missing" nothing-installed.sh)
 dependency_test("./dev recovers from a failed configuration, and keeps its tree under another path" odd-orders.sh)
 if(ARTILLERY_CONSUMER_TESTS AND ARTILLERY_INSTALL)

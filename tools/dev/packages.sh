@@ -4,7 +4,7 @@
 # Packages of Debian and Ubuntu. Of the names in "a|b", the first one that the system offers is installed.
 packages_demo="g++ cmake ninja-build ccache libasio-dev libcereal-dev libcli11-dev nlohmann-json3-dev"
 packages_test="$packages_demo mold pkgconf libcatch2-dev|catch2 libssl-dev libcpp-httplib-dev liburing-dev liblmdb-dev"
-packages_test+=" libsqlite3-dev librocksdb-dev libtorrent-rasterbar-dev libcurl4-openssl-dev python3 iproute2"
+packages_test+=" libsqlite3-dev librocksdb-dev libtorrent-rasterbar-dev libcurl4-openssl-dev libboost-dev python3 iproute2"
 packages_bench="$packages_test libbenchmark-dev"
 packages_clang="clang-19 libclang-rt-19-dev"
 packages_aarch64="g++-aarch64-linux-gnu qemu-user"
@@ -22,7 +22,7 @@ packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml"
 packages_browser="python3 chromium"
 packages_confinement="systemd libseccomp2"
-packages_debian="dpkg-dev"
+packages_debian="dpkg-dev file"
 packages_clean_root="mmdebstrap debian-archive-keyring systemd-container"
 packages_peers="golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev $packages_namespaces"
 

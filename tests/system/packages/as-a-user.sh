@@ -16,6 +16,7 @@ apt() {
 
 step "the command installs, with what it needs"
 apt install /packages/artillery_*.deb
+grep -q 'University of Cincinnati' /usr/share/doc/artillery/copyright || wrong "the notice of CLI11 is missing"
 ! systemctl --quiet is-active artillery || wrong "the service runs without being asked"
 
 step "the service starts, and its agent keeps an object"

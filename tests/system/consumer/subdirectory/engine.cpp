@@ -1,0 +1,8 @@
+// A shared library that contains artillery.
+#include "engine.hpp"
+
+#include <artillery/error.hpp>
+
+std::error_code start_engine() {
+  return artillery::errc::not_running;
+}
