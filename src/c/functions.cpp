@@ -9,7 +9,7 @@
 #include "artillery.h"
 #include "artillery/version.hpp"
 #include "c/arguments.hpp"
-#include "c/node_host.hpp"
+#include "c/io/node_host.hpp"
 
 // The functions of artillery.h.
 

@@ -1,4 +1,4 @@
-#include "c/node_host.hpp"
+#include "c/io/node_host.hpp"
 
 #include <unistd.h>
 
