@@ -1,4 +1,5 @@
-/* The C interface of artillery (C99). Link `artillery::c` in CMake, or `artillery-c` with pkg-config.
+/** @file
+ * The C interface of artillery (C99). Link `artillery::c` in CMake, or `artillery-c` with pkg-config.
  * docs/reference/other-languages.md is the guide.
  *
  * Calls: a function that returns `artillery_call` starts an operation and returns at once. A positive number names the
@@ -28,39 +29,39 @@ extern "C" {
 
 /** Outcome of a function or call. After an error nothing has changed, unless its comment says otherwise. */
 enum artillery_status {
-  ARTILLERY_OK = 0,
-  ARTILLERY_INVALID_ARGUMENT = -1,
-  ARTILLERY_INVALID_CONFIGURATION = -2,
-  ARTILLERY_TOO_LARGE = -3,
-  ARTILLERY_BUSY = -4,            /**< too many calls are open; try again later */
-  ARTILLERY_TIMED_OUT = -5,       /**< a message of `artillery_send` may still arrive */
-  ARTILLERY_OUTCOME_UNKNOWN = -6, /**< the write or message may or may not have taken effect */
-  ARTILLERY_CANCELLED = -7,       /**< by `artillery_cancel` or the node's end; a write may still take effect */
-  ARTILLERY_NOT_RUNNING = -8,     /**< the node has stopped, has left, or could not start */
-  ARTILLERY_NOT_SERVING = -9,     /**< the chain cannot be formed because of a conflict */
-  ARTILLERY_UNKNOWN_MEMBER = -10,
-  ARTILLERY_LAST_COPY = -11,    /**< the node did not leave, since no other node has the data */
-  ARTILLERY_COMPACTED = -12,    /**< the changes for a watch are no longer kept; scan again */
-  ARTILLERY_NOT_A_NUMBER = -13, /**< a counter or its sum is not a signed 64-bit number */
-  ARTILLERY_SYSTEM_ERROR = -14, /**< for example, a port is in use; a write may have taken effect */
-  ARTILLERY_NO_MEMORY = -15,    /**< a write may have taken effect */
-  ARTILLERY_FORKED = -16,       /**< the node belongs to the parent of this process */
-  ARTILLERY_OTHER_ERROR = -17,  /**< see the message; a write may have taken effect */
-  ARTILLERY_NO_SPACE = -18,     /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
-  ARTILLERY_MAP_FULL = -19      /**< this node's map would exceed 2 MiB or 32,768 keys */
+  ARTILLERY_OK = 0,                     /**< success */
+  ARTILLERY_INVALID_ARGUMENT = -1,      /**< for example, an empty key */
+  ARTILLERY_INVALID_CONFIGURATION = -2, /**< a setting is unknown, or out of range */
+  ARTILLERY_TOO_LARGE = -3,             /**< a value or payload is above its limit */
+  ARTILLERY_BUSY = -4,                  /**< too many calls are open; try again later */
+  ARTILLERY_TIMED_OUT = -5,             /**< a message of `artillery_send` may still arrive */
+  ARTILLERY_OUTCOME_UNKNOWN = -6,       /**< the write or message may or may not have taken effect */
+  ARTILLERY_CANCELLED = -7,             /**< by `artillery_cancel` or the node's end; a write may still take effect */
+  ARTILLERY_NOT_RUNNING = -8,           /**< the node has stopped, has left, or could not start */
+  ARTILLERY_NOT_SERVING = -9,           /**< the chain cannot be formed because of a conflict */
+  ARTILLERY_UNKNOWN_MEMBER = -10,       /**< no member with this id is present */
+  ARTILLERY_LAST_COPY = -11,            /**< the node did not leave, since no other node has the data */
+  ARTILLERY_COMPACTED = -12,            /**< the changes for a watch are no longer kept; scan again */
+  ARTILLERY_NOT_A_NUMBER = -13,         /**< a counter or its sum is not a signed 64-bit number */
+  ARTILLERY_SYSTEM_ERROR = -14,         /**< for example, a port is in use; a write may have taken effect */
+  ARTILLERY_NO_MEMORY = -15,            /**< a write may have taken effect */
+  ARTILLERY_FORKED = -16,               /**< the node belongs to the parent of this process */
+  ARTILLERY_OTHER_ERROR = -17,          /**< see the message; a write may have taken effect */
+  ARTILLERY_NO_SPACE = -18,             /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
+  ARTILLERY_MAP_FULL = -19              /**< this node's map would exceed 2 MiB or 32,768 keys */
 };
 
 /** Any bytes. `data` may be NULL if `size` is 0. In a result, `data` is never NULL, and a zero byte follows the data.
  */
 typedef struct artillery_bytes {
-  const char* data;
-  size_t size;
+  const char* data; /**< may contain zero bytes */
+  size_t size;      /**< in bytes */
 } artillery_bytes;
 
 /** Version of an object, or a position in the chain's log. Both numbers are 0 for an absent object. */
 typedef struct artillery_version {
-  uint64_t epoch;
-  uint64_t seq;
+  uint64_t epoch; /**< of the chain when the write was made; compared first */
+  uint64_t seq;   /**< rises with each write of the chain, of any object */
 } artillery_version;
 
 /** Returns the bytes of a C string, without its end and without a copy. NULL gives no bytes. */
@@ -72,44 +73,48 @@ const char* artillery_library_version(void);
 
 /* ---- results ---- */
 
+/** What has happened to an `artillery_object`. */
 enum artillery_change {
-  ARTILLERY_CHANGE_NONE = 0, /**< the object is from a scan, or from a read of maps */
-  ARTILLERY_CHANGE_WRITTEN = 1,
-  ARTILLERY_CHANGE_ERASED = 2,
-  ARTILLERY_CHANGE_EXPIRED = 3
+  ARTILLERY_CHANGE_NONE = 0,    /**< the object is from a scan, or from a read of maps */
+  ARTILLERY_CHANGE_WRITTEN = 1, /**< `value` is the whole new value */
+  ARTILLERY_CHANGE_ERASED = 2,  /**< a client erased the object */
+  ARTILLERY_CHANGE_EXPIRED = 3  /**< the chain erased it, since its lifetime was over */
 };
 
 /** An object of a scan, a change of a watch, or an entry of a map. Can grow. */
 typedef struct artillery_object {
-  artillery_bytes key;
-  artillery_bytes value;
-  artillery_version version;
-  int change; /**< an `artillery_change` */
+  artillery_bytes key;       /**< any bytes */
+  artillery_bytes value;     /**< empty if the object was erased, and with `keys_only` */
+  artillery_version version; /**< of the write that made this value or change */
+  int change;                /**< an `artillery_change` */
 } artillery_object;
 
+/** State of a member, as this node sees it. */
 enum artillery_member_state {
-  ARTILLERY_MEMBER_ALIVE = 0,
-  ARTILLERY_MEMBER_SUSPECT = 1,
-  ARTILLERY_MEMBER_FAILED = 2,
-  ARTILLERY_MEMBER_LEFT = 3
+  ARTILLERY_MEMBER_ALIVE = 0,   /**< it answers probes */
+  ARTILLERY_MEMBER_SUSPECT = 1, /**< it missed a probe, and can still refute the suspicion */
+  ARTILLERY_MEMBER_FAILED = 2,  /**< it did not refute a suspicion in time */
+  ARTILLERY_MEMBER_LEFT = 3     /**< it left at its own request */
 };
 
+/** A short fact that a member publishes about itself. */
 typedef struct artillery_tag {
-  artillery_bytes key;
-  artillery_bytes value;
+  artillery_bytes key;   /**< such as "zone" */
+  artillery_bytes value; /**< any bytes */
 } artillery_tag;
 
 /** A member of the cluster. Can grow. */
 typedef struct artillery_member {
-  const char* id;      /**< 32 hexadecimal digits */
-  const char* address; /**< for example "192.0.2.1:7946"; other nodes can use it as a seed */
-  artillery_bytes name;
-  const artillery_tag* tags;
-  size_t tag_count;
-  int state;   /**< an `artillery_member_state` */
-  int is_self; /**< 1 for this node */
+  const char* id;            /**< 32 hexadecimal digits */
+  const char* address;       /**< for example "192.0.2.1:7946"; other nodes can use it as a seed */
+  artillery_bytes name;      /**< for display */
+  const artillery_tag* tags; /**< sorted by key */
+  size_t tag_count;          /**< length of `tags` */
+  int state;                 /**< an `artillery_member_state` */
+  int is_self;               /**< 1 for this node */
 } artillery_member;
 
+/** Whether a copy follows the map of its owner. */
 enum artillery_map_status {
   ARTILLERY_MAP_COMPLETE = 0,   /**< the newest version that has reached this node */
   ARTILLERY_MAP_INCOMPLETE = 1, /**< older or empty, since a newer version does not fit into `maps_bytes_max` */
@@ -121,12 +126,12 @@ typedef struct artillery_map {
   const char* owner;                      /**< id of the member */
   artillery_bytes name;                   /**< of the member */
   const artillery_object* const* entries; /**< sorted by key; their `version` is 0 */
-  size_t entry_count;
-  uint64_t generation; /**< changes when the owner starts without its earlier map */
-  uint64_t version;    /**< number of writes that have changed the map in this generation */
-  int state;           /**< the `artillery_member_state` of the process that wrote the map */
-  int status;          /**< an `artillery_map_status` */
-  int is_self;         /**< 1 for this node */
+  size_t entry_count;                     /**< length of `entries` */
+  uint64_t generation;                    /**< changes when the owner starts without its earlier map */
+  uint64_t version;                       /**< number of writes that have changed the map in this generation */
+  int state;                              /**< the `artillery_member_state` of the process that wrote the map */
+  int status;                             /**< an `artillery_map_status` */
+  int is_self;                            /**< 1 for this node */
 } artillery_map;
 
 /** The comments name the members of `artillery_event` that are set. */
@@ -149,10 +154,10 @@ enum artillery_event_kind {
 typedef struct artillery_event {
   const artillery_member* member; /**< or NULL */
   const char* origin;             /**< id of the sender, or "" */
-  artillery_bytes topic;
-  artillery_bytes payload;
-  uint64_t number;
-  int kind; /**< an `artillery_event_kind` */
+  artillery_bytes topic;          /**< see `artillery_event_kind` */
+  artillery_bytes payload;        /**< see `artillery_event_kind` */
+  uint64_t number;                /**< see `artillery_event_kind` */
+  int kind;                       /**< an `artillery_event_kind` */
 } artillery_event;
 
 /** The number of a call (positive), or an `artillery_status` (negative). */
@@ -161,23 +166,23 @@ typedef int64_t artillery_call;
 /** Result of a call. The comment of each function names the members that it sets. The others are 0 or empty. Can grow.
  */
 typedef struct artillery_result {
-  int status;          /**< an `artillery_status` */
-  int found;           /**< 1 if the object exists; its value may be empty */
-  int applied;         /**< 1 if the conditions of the write held */
-  const char* message; /**< cause and remedy of an error, or "" */
-  artillery_call call;
-  void* user_data; /**< from the call's options */
-  artillery_bytes value;
-  artillery_version version;
-  artillery_version as_of; /**< position in the chain's log, after which a watch can begin */
-  artillery_bytes cursor;
-  size_t count; /**< length of the one array that is set: `objects`, `members`, `numbers` or `maps` */
-  const artillery_object* const* objects;
-  const artillery_member* const* members;
-  const int64_t* numbers;
-  const artillery_event* event;
-  const artillery_map* const* maps;
-  uint64_t revision;
+  int status;                /**< an `artillery_status` */
+  int found;                 /**< 1 if the object exists; its value may be empty */
+  int applied;               /**< 1 if the conditions of the write held */
+  const char* message;       /**< cause and remedy of an error, or "" */
+  artillery_call call;       /**< as the starting function returned it */
+  void* user_data;           /**< from the call's options */
+  artillery_bytes value;     /**< of the object that was read */
+  artillery_version version; /**< of the object that was read or written */
+  artillery_version as_of;   /**< position in the chain's log, after which a watch can begin */
+  artillery_bytes cursor;    /**< for the next page of a scan; empty after the last one */
+  size_t count;              /**< length of the one array that is set: `objects`, `members`, `numbers` or `maps` */
+  const artillery_object* const* objects; /**< `count` objects or changes */
+  const artillery_member* const* members; /**< `count` members */
+  const int64_t* numbers;                 /**< `count` results of steps: see `artillery_step_kind` */
+  const artillery_event* event;           /**< or NULL */
+  const artillery_map* const* maps;       /**< `count` maps */
+  uint64_t revision;                      /**< for the next call of `artillery_owners_changed` */
 } artillery_result;
 
 /** Frees a result. NULL is allowed. */
@@ -190,6 +195,7 @@ void artillery_result_free(const artillery_result* result);
  * normally: no exception, no `longjmp`. It may run before the function that started the call has returned. */
 typedef void (*artillery_callback)(const artillery_result* result);
 
+/** How new the result of a read must be. */
 enum artillery_consistency {
   ARTILLERY_STRONG = 0,          /**< linearizable */
   ARTILLERY_BOUNDED_TIME = 1,    /**< a committed value that was the newest within the last `bound` milliseconds */
@@ -197,9 +203,10 @@ enum artillery_consistency {
   ARTILLERY_EVENTUAL = 3         /**< the newest value of one replica, which may be uncommitted */
 };
 
+/** What a put or an erase requires of the object. */
 enum artillery_condition {
-  ARTILLERY_ALWAYS = 0,
-  ARTILLERY_IF_ABSENT = 1,
+  ARTILLERY_ALWAYS = 0,    /**< no condition */
+  ARTILLERY_IF_ABSENT = 1, /**< the object does not exist */
   ARTILLERY_IF_VERSION = 2 /**< the object has `version`; with a version of 0, it is absent */
 };
 
@@ -208,9 +215,9 @@ enum artillery_condition {
  * The result goes to `callback` if that is set, to `artillery_poll` if `poll` is 1, and otherwise to `artillery_wait`.
  */
 typedef struct artillery_options {
-  size_t size; /**< `sizeof(artillery_options)` */
-  artillery_callback callback;
-  void* user_data;
+  size_t size;                 /**< `sizeof(artillery_options)` */
+  artillery_callback callback; /**< receives the result; may be NULL */
+  void* user_data;             /**< copied into the result */
   /** Time limit of a read, write, scan or transaction (0: 5 s), of `artillery_send` (0: 10 s), or of the wait for
    * another copy in `artillery_leave` (0: 60 s). Other calls, including writes to a map, have no limit. */
   int64_t timeout_ms;
@@ -218,14 +225,15 @@ typedef struct artillery_options {
   uint64_t bound;            /**< get, scan: see `artillery_consistency` */
   artillery_version version; /**< put, erase: see `artillery_condition` */
   artillery_bytes cursor;    /**< scan: the `cursor` of the page before */
-  int poll;
-  int consistency; /**< get, scan: an `artillery_consistency` */
-  int condition;   /**< put, erase: an `artillery_condition` */
-  int limit;       /**< scan: maximum number of objects in the page, up to 10,000 (0: 1,000) */
-  int reverse;     /**< scan: 1 begins with the last key */
-  int keys_only;   /**< scan: 1 leaves out the values */
+  int poll;                  /**< 1 sends the result to `artillery_poll` */
+  int consistency;           /**< get, scan: an `artillery_consistency` */
+  int condition;             /**< put, erase: an `artillery_condition` */
+  int limit;                 /**< scan: maximum number of objects in the page, up to 10,000 (0: 1,000) */
+  int reverse;               /**< scan: 1 begins with the last key */
+  int keys_only;             /**< scan: 1 leaves out the values */
 } artillery_options;
 
+/** Initializer of an `artillery_options`, with its `size` and all defaults. */
 #define ARTILLERY_OPTIONS_INIT {sizeof(artillery_options), 0, 0, 0, 0, 0, {0, 0}, {0, 0}, 0, 0, 0, 0, 0, 0}
 
 /* ---- the node ---- */
@@ -297,21 +305,22 @@ artillery_call artillery_erase(artillery_node* node, artillery_bytes key, const 
 /** The comments name the members of `artillery_step` that count besides `key`, and the entry in `numbers`. */
 enum artillery_step_kind {
   ARTILLERY_STEP_IF_VERSION = 1, /**< version */
-  ARTILLERY_STEP_IF_ABSENT = 2,
-  ARTILLERY_STEP_IF_PRESENT = 3,
-  ARTILLERY_STEP_PUT = 4,      /**< value, and number: the lifetime in milliseconds, or 0; gives 0 */
-  ARTILLERY_STEP_ERASE = 5,    /**< gives 1 if the object existed */
-  ARTILLERY_STEP_ADD = 6,      /**< number, which is added to a counter in decimal digits; gives the sum */
-  ARTILLERY_STEP_APPEND = 7,   /**< value; gives the new size */
-  ARTILLERY_STEP_OTHERWISE = 8 /**< the following operations are applied if a condition does not hold */
+  ARTILLERY_STEP_IF_ABSENT = 2,  /**< the object must not exist */
+  ARTILLERY_STEP_IF_PRESENT = 3, /**< the object must exist */
+  ARTILLERY_STEP_PUT = 4,        /**< value, and number: the lifetime in milliseconds, or 0; gives 0 */
+  ARTILLERY_STEP_ERASE = 5,      /**< gives 1 if the object existed */
+  ARTILLERY_STEP_ADD = 6,        /**< number, which is added to a counter in decimal digits; gives the sum */
+  ARTILLERY_STEP_APPEND = 7,     /**< value; gives the new size */
+  ARTILLERY_STEP_OTHERWISE = 8   /**< the following operations are applied if a condition does not hold */
 };
 
+/** One condition or operation of `artillery_transact` or `artillery_state_write`. */
 typedef struct artillery_step {
-  int kind; /**< an `artillery_step_kind` */
-  artillery_bytes key;
-  artillery_bytes value;
-  artillery_version version;
-  int64_t number;
+  int kind;                  /**< an `artillery_step_kind` */
+  artillery_bytes key;       /**< of the object */
+  artillery_bytes value;     /**< for a put or an append */
+  artillery_version version; /**< for `ARTILLERY_STEP_IF_VERSION` */
+  int64_t number;            /**< a lifetime in milliseconds, or the amount to add */
 } artillery_step;
 
 /** Changes several objects together: all or nothing, exactly once. There may be 10,000 conditions, and as many
@@ -323,9 +332,9 @@ artillery_call artillery_transact(artillery_node* node, const artillery_step* st
 /** The keys that begin with `prefix`, or the keys from `from` up to `to`, without `to` itself. An empty `from` or `to`
  * is no limit. A NULL pointer means all keys. */
 typedef struct artillery_range {
-  artillery_bytes prefix;
-  artillery_bytes from;
-  artillery_bytes to;
+  artillery_bytes prefix; /**< start of all keys of the range */
+  artillery_bytes from;   /**< first key of the range */
+  artillery_bytes to;     /**< first key after the range */
 } artillery_range;
 
 /** Reads one page of objects, in the order of their keys. Sets `objects`, `as_of`, and `cursor` if more pages follow.
@@ -416,9 +425,9 @@ int artillery_state_unsubscribe(artillery_node* node, artillery_subscription sub
 /** Use the same options at every node. A NULL pointer, or all zeros, means the defaults. */
 typedef struct artillery_owner_options {
   const artillery_tag* tags; /**< only members with all of these tags own keys */
-  size_t tag_count;
-  const char* weight_tag; /**< name of the tag with a member's weight (NULL: "weight"; "": equal weights) */
-  const char* zone_tag;   /**< name of the tag with a member's zone (NULL: "zone"; "": no zones) */
+  size_t tag_count;          /**< length of `tags` */
+  const char* weight_tag;    /**< name of the tag with a member's weight (NULL: "weight"; "": equal weights) */
+  const char* zone_tag;      /**< name of the tag with a member's zone (NULL: "zone"; "": no zones) */
 } artillery_owner_options;
 
 /** Returns a result with `members`: the first `count` owners of a key among the present members. There are fewer, or
