@@ -48,7 +48,8 @@ enum artillery_status {
   ARTILLERY_FORKED = -16,               /**< the node belongs to the parent of this process */
   ARTILLERY_OTHER_ERROR = -17,          /**< see the message; a write may have taken effect */
   ARTILLERY_NO_SPACE = -18,             /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
-  ARTILLERY_MAP_FULL = -19              /**< this node's map would exceed 2 MiB or 32,768 keys */
+  ARTILLERY_MAP_FULL = -19,             /**< this node's map would exceed 2 MiB or 32,768 keys */
+  ARTILLERY_SESSION_ENDED = -20         /**< the session with which an object should end has already ended */
 };
 
 /** Any bytes. `data` may be NULL if `size` is 0. In a result, `data` is never NULL, and a zero byte follows the data.
@@ -163,6 +164,16 @@ typedef struct artillery_event {
 /** The number of a call (positive), or an `artillery_status` (negative). */
 typedef int64_t artillery_call;
 
+/** The number of a session or lock (positive). It is that of the call that opened it, and valid only at that node. */
+typedef int64_t artillery_session;
+
+/** Why the work that depends on a session or lock must stop. */
+enum artillery_loss {
+  ARTILLERY_LOSS_NOT_RENEWED = 1,   /**< the chain did not answer, and only the lock's grace is left */
+  ARTILLERY_LOSS_SESSION_ENDED = 2, /**< the session was closed or has expired */
+  ARTILLERY_LOSS_OBJECT_CHANGED = 3 /**< the lock's object was erased or written */
+};
+
 /** Result of a call. The comment of each function names the members that it sets. The others are 0 or empty. Can grow.
  */
 typedef struct artillery_result {
@@ -183,6 +194,8 @@ typedef struct artillery_result {
   const artillery_event* event;           /**< or NULL */
   const artillery_map* const* maps;       /**< `count` maps */
   uint64_t revision;                      /**< for the next call of `artillery_owners_changed` */
+  artillery_session session;              /**< the session or lock that was opened */
+  int loss;                               /**< an `artillery_loss` */
 } artillery_result;
 
 /** Frees a result. NULL is allowed. */
@@ -218,10 +231,13 @@ typedef struct artillery_options {
   size_t size;                 /**< `sizeof(artillery_options)` */
   artillery_callback callback; /**< receives the result; may be NULL */
   void* user_data;             /**< copied into the result */
-  /** Time limit of a read, write, scan or transaction (0: 5 s), of `artillery_send` (0: 10 s), or of the wait for
-   * another copy in `artillery_leave` (0: 60 s). Other calls, including writes to a map, have no limit. */
+  /** Time limit of a read, write, scan, transaction, `artillery_session_open` or `artillery_try_lock` (0: 5 s), of
+   * `artillery_lock` (0: none), of `artillery_send` (0: 10 s), or of the wait for another copy in `artillery_leave`
+   * (0: 60 s). Other calls, including writes to a map, ignore it. */
   int64_t timeout_ms;
-  int64_t ttl_ms;            /**< put: the chain erases the object after this time (0: never) */
+  /** put: the chain erases the object after this time (0: never). Session, lock: the chain ends it if it is not renewed
+   * for this time (0: 10 s; at least 100 ms). Choose a time well above the duration of a failover. */
+  int64_t ttl_ms;
   uint64_t bound;            /**< get, scan: see `artillery_consistency` */
   artillery_version version; /**< put, erase: see `artillery_condition` */
   artillery_bytes cursor;    /**< scan: the `cursor` of the page before */
@@ -231,10 +247,15 @@ typedef struct artillery_options {
   int limit;                 /**< scan: maximum number of objects in the page, up to 10,000 (0: 1,000) */
   int reverse;               /**< scan: 1 begins with the last key */
   int keys_only;             /**< scan: 1 leaves out the values */
+  artillery_session session; /**< put: the chain erases the object when this session or lock ends (0: none) */
+  int grace_ms;              /**< lock: the time that the work needs to stop, up to half of the time to live */
+  /** Session, lock: 1 also ends it as soon as membership reports that this node has failed. Membership can be wrong,
+   * so that may happen before `artillery_session_left_ms` has passed. */
+  int ends_with_node;
 } artillery_options;
 
 /** Initializer of an `artillery_options`, with its `size` and all defaults. */
-#define ARTILLERY_OPTIONS_INIT {sizeof(artillery_options), 0, 0, 0, 0, 0, {0, 0}, {0, 0}, 0, 0, 0, 0, 0, 0}
+#define ARTILLERY_OPTIONS_INIT {sizeof(artillery_options), 0, 0, 0, 0, 0, {0, 0}, {0, 0}, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* ---- the node ---- */
 
@@ -249,7 +270,8 @@ int artillery_node_create(const char* const* settings, artillery_node** node, ch
 
 /** Ends the node, and waits until its ports and its directory are free. Each open call gets `ARTILLERY_CANCELLED`, so
  * this function wakes threads in `artillery_wait`. Results can still be fetched. The node does not leave the cluster:
- * call `artillery_leave` first. NULL and repeated calls are allowed. */
+ * call `artillery_leave` first. It closes its sessions and locks, and waits up to a second for that. NULL and repeated
+ * calls are allowed. */
 void artillery_node_stop(artillery_node* node);
 
 /** Stops the node, runs the remaining callbacks, and frees the node and the results that were not fetched. No callback
@@ -262,7 +284,8 @@ void artillery_node_destroy(artillery_node* node);
 artillery_call artillery_started(artillery_node* node, const artillery_options* options);
 
 /** Leaves the cluster and ends the node. A node with the last copy of the data first waits until another node has one,
- * if such a node exists. `reason` has at most 64 bytes. Cancellation ends only the wait. */
+ * if such a node exists. Before that, it closes its sessions and locks. `reason` has at most 64 bytes. Cancellation
+ * ends only the wait. */
 artillery_call artillery_leave(artillery_node* node, artillery_bytes reason, const artillery_options* options);
 
 /* ---- fetching results ---- */
@@ -311,7 +334,9 @@ enum artillery_step_kind {
   ARTILLERY_STEP_ERASE = 5,      /**< gives 1 if the object existed */
   ARTILLERY_STEP_ADD = 6,        /**< number, which is added to a counter in decimal digits; gives the sum */
   ARTILLERY_STEP_APPEND = 7,     /**< value; gives the new size */
-  ARTILLERY_STEP_OTHERWISE = 8   /**< the following operations are applied if a condition does not hold */
+  ARTILLERY_STEP_OTHERWISE = 8,  /**< the following operations are applied if a condition does not hold */
+  ARTILLERY_STEP_PUT_IN_SESSION =
+      9 /**< value, and number: the `artillery_session` with which the object ends; gives 0 */
 };
 
 /** One condition or operation of `artillery_transact` or `artillery_state_write`. */
@@ -347,6 +372,46 @@ artillery_call artillery_scan(artillery_node* node, const artillery_range* range
  * If `after` is NULL, the call returns no changes, and the present position. */
 artillery_call artillery_watch(artillery_node* node, const artillery_range* range, const artillery_version* after,
                                const artillery_options* options);
+
+/* ---- sessions and locks ---- */
+/* The node renews a session until it is closed. Objects can end with it: see `artillery_options.session`. A lock is an
+ * object with a session of its own. So two calls for one lock exclude each other even in one thread, and the functions
+ * for sessions also take locks. Close each session and lock, also a lost one: a node has at most 16,384.
+ *
+ * With the setting "chains", an object that ends with a session needs the same tag as the key of that session. */
+
+/** Opens a session. Sets `session`. `key` matters only with the setting "chains", and may be empty without it. */
+artillery_call artillery_session_open(artillery_node* node, artillery_bytes key, const artillery_options* options);
+
+/** Waits until the object `key` is absent, and writes it with `value`. Callers get the lock in the order of their
+ * arrival. The call waits for the chain, too, and continues through failovers. Sets `session`, `applied` (1) and
+ * `version`, which is a fencing token: each later holder gets a higher one. After any error, including
+ * `ARTILLERY_TIMED_OUT` and `ARTILLERY_CANCELLED`, the caller neither waits for the lock nor holds it. */
+artillery_call artillery_lock(artillery_node* node, artillery_bytes key, artillery_bytes value,
+                              const artillery_options* options);
+
+/** Like `artillery_lock`, but takes only a free lock, ahead of any waiters. If the object exists, the call succeeds
+ * with `applied` and `session` of 0. */
+artillery_call artillery_try_lock(artillery_node* node, artillery_bytes key, artillery_bytes value,
+                                  const artillery_options* options);
+
+/** Waits until a session or lock is lost or closed. Sets `loss`. If a lock cannot be renewed, the call completes
+ * `grace_ms` before another can hold it. Stop the work, also after an error, and only then close the lock.
+ * Cancellation ends only the wait. */
+artillery_call artillery_session_lost(artillery_node* node, artillery_session session,
+                                      const artillery_options* options);
+
+/** Returns the time for which the chain does not let the session expire, or a negative status. Each renewal extends
+ * it. It is 0 once the session has ended. It does not show whether a lock's object was changed. Does not wait. */
+int64_t artillery_session_left_ms(artillery_node* node, artillery_session session);
+
+/** Closes a session, which erases its objects, or releases a lock. It never releases the lock of a later holder. Sets
+ * `applied`: 0 if the session or lock is known to have been lost or closed before. After `ARTILLERY_OUTCOME_UNKNOWN`,
+ * it ends with its time to live. Cancellation has no effect.
+ *
+ * To abandon a call that opens a session or lock, pass the call's number. Whatever its result, nothing stays open. */
+artillery_call artillery_session_close(artillery_node* node, artillery_session session,
+                                       const artillery_options* options);
 
 /* ---- members and events ---- */
 

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "c/io/session_table.hpp"
 #include "c/results.hpp"
 
 namespace artillery::c_api {
@@ -35,7 +36,8 @@ void check_list(const void* list, std::size_t count, const std::string& what, st
                                            std::to_string(count_max)};
 }
 
-void add_step(replication::transaction& all, const artillery_step& step, std::size_t value_size_max) {
+void add_step(replication::transaction& all, const artillery_step& step, std::size_t value_size_max,
+              const session_table& sessions) {
   const auto value = [&] { return bytes_from(step.value, "value", value_size_max); };
   switch (step.kind) {
     case ARTILLERY_STEP_IF_VERSION: all.if_version(key_from(step.key), {step.version.epoch, step.version.seq}); break;
@@ -46,6 +48,11 @@ void add_step(replication::transaction& all, const artillery_step& step, std::si
     case ARTILLERY_STEP_ADD: all.add(key_from(step.key), step.number); break;
     case ARTILLERY_STEP_APPEND: all.append(key_from(step.key), value()); break;
     case ARTILLERY_STEP_OTHERWISE: all.otherwise(); break;
+    case ARTILLERY_STEP_PUT_IN_SESSION: {
+      const bytes key = key_from(step.key);
+      all.put(key, value(), sessions.lifetime_in(session_from(step.number), key.text()));
+      break;
+    }
     default: refuse("the kind is " + std::to_string(step.kind) + ": expected an artillery_step_kind");
   }
 }
@@ -116,7 +123,8 @@ replication::key_range range_from(const artillery_range* given) {
   return replication::key_range::prefix(bytes_from(given->prefix, "prefix", replication::key_size_max));
 }
 
-replication::transaction transaction_from(const artillery_step* steps, std::size_t count, std::size_t value_size_max) {
+replication::transaction transaction_from(const artillery_step* steps, std::size_t count, std::size_t value_size_max,
+                                          const session_table& sessions) {
   using replication::transaction;
   constexpr std::size_t steps_max = transaction::conditions_max + (2 * transaction::operations_max) + 1;
   if (steps == nullptr && count != 0) refuse("the steps are NULL, but their count is not 0");
@@ -127,12 +135,41 @@ replication::transaction transaction_from(const artillery_step* steps, std::size
   transaction all;
   for (std::size_t i = 0; i < count; ++i) {
     try {
-      add_step(all, steps[i], value_size_max);
+      add_step(all, steps[i], value_size_max, sessions);
     } catch (const refusal& why) {
       throw refusal{why.status(), "step " + std::to_string(i) + ": " + why.what()};
     }
   }
   return all;
+}
+
+artillery_session session_from(artillery_session given) {
+  if (given <= 0)
+    refuse("the session is " + std::to_string(given) + ": expected the positive number of a session or lock");
+  return given;
+}
+
+session_request request_from(session_request::kind what, artillery_bytes key, const artillery_options& options) {
+  using replication::session_options;
+  if (condition_from(options) != replication::condition{} || options.session != 0)
+    refuse("the options have a condition or a session: remove it, since each lock has a session of its own");
+  session_request request{
+      .what = what, .grace = milliseconds{options.grace_ms}, .ends_with_node = options.ends_with_node != 0};
+  if (what != session_request::kind::session) check_size(key, "lock's key", replication::expiring_key_size_max);
+  if (key.size != 0) request.key = key_from(key);
+  if (what != session_request::kind::lock || options.timeout_ms != 0) request.timeout = timeout_from(options);
+
+  request.time_to_live = options.ttl_ms == 0 ? session_options{}.time_to_live() : lifetime_from(options.ttl_ms).time();
+  if (request.time_to_live < session_options::time_to_live_min)
+    refuse("the time to live is " + std::to_string(options.ttl_ms) + " ms: expected at least 100 ms");
+  if (what == session_request::kind::session && options.grace_ms != 0) refuse("only a lock has a grace: set it to 0");
+  if (options.grace_ms < 0 || request.grace > request.time_to_live / 2)
+    refuse("the grace is " + std::to_string(options.grace_ms) + " ms: expected 0 to half of the time to live");
+  return request;
+}
+
+bool has_terms_of_put(const artillery_options& options) {
+  return condition_from(options) != replication::condition{} || options.ttl_ms != 0 || options.session != 0;
 }
 
 std::string map_key_from(artillery_bytes given) {
@@ -213,6 +250,12 @@ replication::lifetime lifetime_from(std::int64_t time) {
   if (time < 0 || time > milliseconds_max)
     refuse("the lifetime is " + std::to_string(time) + " ms: expected up to 100 years, or 0 for no end");
   return time == 0 ? replication::lifetime{} : replication::expires_after(milliseconds{time});
+}
+
+replication::lifetime lifetime_from(const artillery_options& options, const bytes& key, const session_table& sessions) {
+  if (options.session == 0) return lifetime_from(options.ttl_ms);
+  if (options.ttl_ms != 0) refuse("the object has a time to live and a session: give one of them");
+  return sessions.lifetime_in(session_from(options.session), key.text());
 }
 
 replication::scan_options page_from(const artillery_options& options) {

@@ -10,10 +10,13 @@
 #include "artillery/membership/owners.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/queries.hpp"
+#include "c/session_request.hpp"
 
 // These functions copy the arguments of a call. They throw `refusal` if an argument is invalid.
 
 namespace artillery::c_api {
+
+class session_table;
 
 /// Returns the options in this release's layout. Returns nothing if they do not say how to deliver a result.
 [[nodiscard]] std::optional<artillery_options> options_from(const artillery_options* given) noexcept;
@@ -25,7 +28,14 @@ namespace artillery::c_api {
 [[nodiscard]] node_id member_from(const char* given);
 [[nodiscard]] replication::key_range range_from(const artillery_range* given);
 [[nodiscard]] replication::transaction transaction_from(const artillery_step* steps, std::size_t count,
-                                                        std::size_t value_size_max);
+                                                        std::size_t value_size_max, const session_table& sessions);
+
+[[nodiscard]] artillery_session session_from(artillery_session given);
+/// Sets all but the value.
+[[nodiscard]] session_request request_from(session_request::kind what, artillery_bytes key,
+                                           const artillery_options& options);
+/// Returns whether the options have a condition, a lifetime or a session, which only `artillery_put` takes together.
+[[nodiscard]] bool has_terms_of_put(const artillery_options& options);
 
 [[nodiscard]] std::string map_key_from(artillery_bytes given);
 [[nodiscard]] std::string map_prefix_from(artillery_bytes given);
@@ -37,6 +47,8 @@ namespace artillery::c_api {
 [[nodiscard]] replication::consistency level_from(const artillery_options& options);
 [[nodiscard]] replication::condition condition_from(const artillery_options& options);
 [[nodiscard]] replication::lifetime lifetime_from(std::int64_t time);  ///< in milliseconds
+[[nodiscard]] replication::lifetime lifetime_from(const artillery_options& options, const bytes& key,
+                                                  const session_table& sessions);
 [[nodiscard]] replication::scan_options page_from(const artillery_options& options);
 
 }  // namespace artillery::c_api

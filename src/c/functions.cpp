@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "artillery/version.hpp"
 #include "c/arguments.hpp"
 #include "c/io/node_host.hpp"
+#include "c/io/session_opening.hpp"
 
 // The functions of artillery.h.
 
@@ -97,16 +99,57 @@ starter prepare_write(replication::write what, const artillery_options& options)
 }
 
 /// Only a transaction can give an object a lifetime.
-starter prepare_expiring_put(const replication::write& what, const artillery_options& options) {
+starter prepare_expiring_put(const replication::write& what, const replication::lifetime& lasts,
+                             const artillery_options& options) {
   replication::transaction steps;
   if (what.when != replication::condition{}) steps.if_version(what.key, what.when.expected());
-  steps.put(what.key, what.value, lifetime_from(options.ttl_ms));
+  steps.put(what.key, what.value, lasts);
   return [steps = std::move(steps), how = call_options{timeout_from(options)}](node& at, operation& call) {
     at.async_transact(steps, how, call.handler([](result& outcome, const replication::transaction_result& written) {
       outcome.take(replication::write_result{written.succeeded, written.version});
       if (outcome.status != ARTILLERY_OK && !written.problem.empty()) outcome.fail(outcome.status, written.problem);
     }));
   };
+}
+
+artillery_call begin_session(artillery_node* host, session_request::kind what, artillery_bytes key,
+                             artillery_bytes value, const artillery_options* given) noexcept {
+  return begin_call(host, given, [&](const artillery_options& options) -> starter {
+    session_request request = request_from(what, key, options);
+    request.value = bytes_from(value, "value", host->value_size_max());
+    if (request.key.empty() && host->sessions().has_many_chains())
+      throw refusal{
+          ARTILLERY_INVALID_ARGUMENT,
+          "the cluster has many chains, so a session needs a key: give the tag of its objects, such as {cart7}"};
+    return [request = std::move(request)](node& at, operation& call) { open_session(at, call, request); };
+  });
+}
+
+void wait_for_loss(node& at, operation& call, artillery_session number) {
+  const auto has_ended = [](result& outcome) {
+    outcome.take(replication::lock_loss{replication::lock_loss::reason::session_ended, {}});
+  };
+  session_table::entry* const found = call.host->sessions().find(number);
+  if (found == nullptr) return call.host->complete(call, {}, has_ended);
+  if (found->token)
+    return at.at(found->key.text())
+        .async_wait_lock_lost(found->key, *found->token, found->session, found->grace, call.handler());
+  found->session.async_wait_ended(call.handler([has_ended](result& outcome) {
+    if (outcome.status == ARTILLERY_SESSION_ENDED) outcome.succeed();  // the call waits for this
+    has_ended(outcome);
+  }));
+}
+
+void close_session(node& at, operation& call, artillery_session number) {
+  call.host->sessions().close(at, number, [&call](std::error_code error, bool was_intact) {
+    call.host->complete(call, error, [was_intact](result& outcome) {
+      if (outcome.status == ARTILLERY_OK) outcome.applied = was_intact ? 1 : 0;
+      if (outcome.status == ARTILLERY_OK || outcome.status == ARTILLERY_CANCELLED) return;
+      // With ARTILLERY_TIMED_OUT, a caller could conclude that it has never had the lock.
+      outcome.fail(ARTILLERY_OUTCOME_UNKNOWN,
+                   std::string{"the session or lock may remain until its time to live has passed: "} + outcome.message);
+    });
+  });
 }
 
 void copy_problem(const char* text, char* problem, std::size_t size) noexcept {
@@ -179,17 +222,22 @@ artillery_call artillery_started(artillery_node* host, const artillery_options* 
 artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, const artillery_options* given) {
   return begin_call(host, given, [&](const artillery_options& options) {
     const leave_options how{timeout_from(options, leave_options::default_timeout)};
-    return once_started(
-        [why = bytes_from(reason, "reason", membership::leave_reason_size_max), how](node& at, operation& call) {
-          at.async_leave(std::string{why.text()}, how, call.handler());
-        });
+    const starter leave = [why = bytes_from(reason, "reason", membership::leave_reason_size_max), how](
+                              node& at, operation& call) {
+      at.async_leave(std::string{why.text()}, how, call.handler());
+      if (call.is_cancelled) call.cancellation.emit(asio::cancellation_type::all);  // while the sessions were closed
+    };
+    // After the leave, the node could not release its locks.
+    return once_started([leave](node&, operation& call) {
+      call.host->sessions().close_all([leave, &call] { call.host->after_start(call, leave); });
+    });
   });
 }
 
 // ---- fetching results ----
 
 const artillery_result* artillery_wait(artillery_node* host, artillery_call call, int timeout_ms) {
-  if (call < 0 && call >= ARTILLERY_MAP_FULL) return static_result(static_cast<int>(call));
+  if (call < 0 && call >= ARTILLERY_SESSION_ENDED) return static_result(static_cast<int>(call));
   return guarded_result(host, [&] { return host->calls().wait(call, timeout_ms); });
 }
 
@@ -224,7 +272,9 @@ artillery_call artillery_put(artillery_node* host, artillery_bytes key, artiller
   return begin_call(host, given, [&](const artillery_options& options) {
     auto what = replication::write::put(key_from(key), bytes_from(value, "value", host->value_size_max()),
                                         condition_from(options));
-    return options.ttl_ms == 0 ? prepare_write(std::move(what), options) : prepare_expiring_put(what, options);
+    const replication::lifetime lasts = lifetime_from(options, what.key, host->sessions());
+    return lasts == replication::lifetime{} ? prepare_write(std::move(what), options)
+                                            : prepare_expiring_put(what, lasts, options);
   });
 }
 
@@ -237,10 +287,12 @@ artillery_call artillery_erase(artillery_node* host, artillery_bytes key, const 
 artillery_call artillery_transact(artillery_node* host, const artillery_step* steps, size_t count,
                                   const artillery_options* given) {
   return begin_call(host, given, [&](const artillery_options& options) -> starter {
-    if (condition_from(options) != replication::condition{} || options.ttl_ms != 0)
+    if (has_terms_of_put(options))
       throw refusal{ARTILLERY_INVALID_ARGUMENT, "the options have a condition or a lifetime: put these into the steps"};
-    return [what = transaction_from(steps, count, host->value_size_max()), how = call_options{timeout_from(options)}](
-               node& at, operation& call) { at.async_transact(what, how, call.handler()); };
+    return [what = transaction_from(steps, count, host->value_size_max(), host->sessions()),
+            how = call_options{timeout_from(options)}](node& at, operation& call) {
+      at.async_transact(what, how, call.handler());
+    };
   });
 }
 
@@ -268,6 +320,41 @@ artillery_call artillery_watch(artillery_node* host, const artillery_range* rang
       call.watch = at.watch(keys, position);
       call.watch.async_next(call.handler());
     };
+  });
+}
+
+// ---- sessions and locks ----
+
+artillery_call artillery_session_open(artillery_node* host, artillery_bytes key, const artillery_options* given) {
+  return begin_session(host, session_request::kind::session, key, {nullptr, 0}, given);
+}
+
+artillery_call artillery_lock(artillery_node* host, artillery_bytes key, artillery_bytes value,
+                              const artillery_options* given) {
+  return begin_session(host, session_request::kind::lock, key, value, given);
+}
+
+artillery_call artillery_try_lock(artillery_node* host, artillery_bytes key, artillery_bytes value,
+                                  const artillery_options* given) {
+  return begin_session(host, session_request::kind::try_lock, key, value, given);
+}
+
+artillery_call artillery_session_lost(artillery_node* host, artillery_session session, const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) -> starter {
+    return [number = session_from(session)](node& at, operation& call) { wait_for_loss(at, call, number); };
+  });
+}
+
+int64_t artillery_session_left_ms(artillery_node* host, artillery_session session) {
+  return guarded(host, [&]() -> std::int64_t {
+    return std::chrono::floor<std::chrono::milliseconds>(host->sessions().time_left(session_from(session))).count();
+  });
+}
+
+artillery_call artillery_session_close(artillery_node* host, artillery_session session,
+                                       const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) -> starter {
+    return [number = session_from(session)](node& at, operation& call) { close_session(at, call, number); };
   });
 }
 
@@ -335,7 +422,7 @@ artillery_call artillery_state_erase(artillery_node* host, artillery_bytes key, 
 artillery_call artillery_state_write(artillery_node* host, const artillery_step* steps, size_t count,
                                      const artillery_options* given) {
   return begin_call(host, given, [&](const artillery_options& options) {
-    if (condition_from(options) != replication::condition{} || options.ttl_ms != 0)
+    if (has_terms_of_put(options))
       throw refusal{ARTILLERY_INVALID_ARGUMENT, "a map has no conditions or lifetimes: remove them from the options"};
     return once_started([changes = map_changes_from(steps, count)](node& at, operation& call) {
       at.shared_state().async_write(changes, call.handler());

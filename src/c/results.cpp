@@ -44,7 +44,9 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_FORKED, "the node belongs to the parent of this process: create nodes after the fork"),
     plain_result(ARTILLERY_OTHER_ERROR, "an unexpected error occurred: see the node's log"),
     plain_result(ARTILLERY_NO_SPACE, "the chain is full: erase objects, free disk space, or raise store_bytes_max"),
-    plain_result(ARTILLERY_MAP_FULL, "the map of this node would exceed 2 MiB or 32,768 keys: erase some keys")};
+    plain_result(ARTILLERY_MAP_FULL, "the map of this node would exceed 2 MiB or 32,768 keys: erase some keys"),
+    plain_result(ARTILLERY_SESSION_ENDED,
+                 "the session or its lock has ended, and its objects are erased: open a new one")};
 static_assert(static_results.back().status == 1 - static_cast<int>(static_results.size()));
 
 artillery_version to_c(const replication::version& which) noexcept {
@@ -77,6 +79,7 @@ int status_of(std::error_code error) noexcept {
     case errc::store_full:
     case errc::disk_full: return ARTILLERY_NO_SPACE;
     case errc::map_full: return ARTILLERY_MAP_FULL;
+    case errc::session_ended: return ARTILLERY_SESSION_ENDED;
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
     case errc::too_many_watches:
@@ -121,6 +124,11 @@ artillery_bytes result::keep(std::string_view text) {
 void result::fail(int why, std::string_view explanation) {
   status = why;
   message = explanation.empty() ? static_result(why)->message : keep(explanation).data;
+}
+
+void result::succeed() noexcept {
+  status = ARTILLERY_OK;
+  message = "";
 }
 
 void result::fail_by_exception() noexcept {
@@ -183,6 +191,15 @@ void result::take(const replication::change_batch& batch) {
   }
   // A caller that continued at the position of this error would miss changes without noticing.
   if (status != ARTILLERY_COMPACTED) as_of = to_c(batch.position);
+}
+
+void result::take(const replication::lock_loss& lost) {
+  if (status != ARTILLERY_OK) return;
+  switch (lost.why) {
+    case replication::lock_loss::reason::not_renewed: loss = ARTILLERY_LOSS_NOT_RENEWED; break;
+    case replication::lock_loss::reason::session_ended: loss = ARTILLERY_LOSS_SESSION_ENDED; break;
+    case replication::lock_loss::reason::object_changed: loss = ARTILLERY_LOSS_OBJECT_CHANGED; break;
+  }
 }
 
 const artillery_member* result::add_member(const membership::member& one, const node_id& self) {

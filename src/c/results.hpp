@@ -13,6 +13,7 @@
 #include "artillery.h"
 #include "artillery/membership/member_map.hpp"
 #include "artillery/node/types.hpp"
+#include "artillery/replication/lock_loss.hpp"
 #include "artillery/replication/queries.hpp"
 
 namespace artillery::c_api {
@@ -35,6 +36,8 @@ public:
   result& operator=(const result&) = delete;
 
   void fail(int why, std::string_view explanation);
+  /// Removes an error.
+  void succeed() noexcept;
   /// Fails with the exception that is being handled.
   void fail_by_exception() noexcept;
 
@@ -44,6 +47,7 @@ public:
   void take(const replication::transaction_result& written);
   void take(const replication::objects_result& page);
   void take(const replication::change_batch& batch);
+  void take(const replication::lock_loss& lost);
   void take(const std::vector<membership::member>& all, const node_id& self);
   void take(const membership::map_update& update, const node_id& self);
   /// Adds a map with the entries that have this prefix.

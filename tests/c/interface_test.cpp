@@ -93,22 +93,37 @@ static_assert(sizeof(void*) != 8 ||
                offsetof(artillery_member, is_self) == 52 && offsetof(artillery_event, kind) == 56 &&
                offsetof(artillery_object, change) == 48 && sizeof(artillery_step) == 64 &&
                offsetof(artillery_result, revision) == 152 && offsetof(artillery_map, is_self) == 64 &&
-               sizeof(artillery_owner_options) == 32));
+               sizeof(artillery_owner_options) == 32 && offsetof(artillery_options, ends_with_node) == 116 &&
+               offsetof(artillery_result, loss) == 168));
 
 }  // namespace
 
 TEST_CASE("every function accepts NULL for the node") {
-  for (const artillery_call call :
-       {artillery_started(nullptr, nullptr), artillery_leave(nullptr, key, nullptr),
-        artillery_get(nullptr, key, nullptr), artillery_put(nullptr, key, key, nullptr),
-        artillery_erase(nullptr, key, nullptr), artillery_transact(nullptr, nullptr, 0, nullptr),
-        artillery_scan(nullptr, nullptr, nullptr), artillery_watch(nullptr, nullptr, nullptr, nullptr),
-        artillery_next_event(nullptr, nullptr), artillery_next_log(nullptr, nullptr),
-        artillery_broadcast(nullptr, key, key, nullptr), artillery_send(nullptr, nullptr, key, key, nullptr),
-        artillery_broadcast_to(nullptr, nullptr, 0, key, key, nullptr), artillery_state_put(nullptr, key, key, nullptr),
-        artillery_state_erase(nullptr, key, nullptr), artillery_state_write(nullptr, nullptr, 0, nullptr),
-        artillery_state_subscribe(nullptr, key), artillery_state_next(nullptr, 1, nullptr),
-        artillery_owners_changed(nullptr, 0, nullptr)})
+  for (const artillery_call call : {artillery_started(nullptr, nullptr),
+                                    artillery_leave(nullptr, key, nullptr),
+                                    artillery_get(nullptr, key, nullptr),
+                                    artillery_put(nullptr, key, key, nullptr),
+                                    artillery_erase(nullptr, key, nullptr),
+                                    artillery_transact(nullptr, nullptr, 0, nullptr),
+                                    artillery_scan(nullptr, nullptr, nullptr),
+                                    artillery_watch(nullptr, nullptr, nullptr, nullptr),
+                                    artillery_next_event(nullptr, nullptr),
+                                    artillery_next_log(nullptr, nullptr),
+                                    artillery_broadcast(nullptr, key, key, nullptr),
+                                    artillery_send(nullptr, nullptr, key, key, nullptr),
+                                    artillery_broadcast_to(nullptr, nullptr, 0, key, key, nullptr),
+                                    artillery_state_put(nullptr, key, key, nullptr),
+                                    artillery_state_erase(nullptr, key, nullptr),
+                                    artillery_state_write(nullptr, nullptr, 0, nullptr),
+                                    artillery_state_subscribe(nullptr, key),
+                                    artillery_state_next(nullptr, 1, nullptr),
+                                    artillery_owners_changed(nullptr, 0, nullptr),
+                                    artillery_session_open(nullptr, key, nullptr),
+                                    artillery_lock(nullptr, key, key, nullptr),
+                                    artillery_try_lock(nullptr, key, key, nullptr),
+                                    artillery_session_lost(nullptr, 1, nullptr),
+                                    artillery_session_close(nullptr, 1, nullptr),
+                                    artillery_session_left_ms(nullptr, 1)})
     CHECK(call == ARTILLERY_INVALID_ARGUMENT);
   for (const int status :
        {artillery_node_create(nullptr, nullptr, nullptr, 9), artillery_descriptor(nullptr),
@@ -230,6 +245,78 @@ TEST_CASE("a subscription continues after a cancelled call, and its end cancels 
   CHECK(std::string{update->maps[0]->entries[0]->value.data} == "value");
 }
 
+TEST_CASE("closing the number of a call abandons it, whether it waits for the lock or has it") {
+  const test_node node;
+  const artillery_options options = defaults();
+  const artillery_session holder = node.wait(artillery_lock(node.at, key, key, &options))->session;
+  const artillery_call waiting = artillery_lock(node.at, key, key, nullptr);
+  CHECK(node.wait(artillery_session_close(node.at, waiting, nullptr))->applied == 0);
+  CHECK(node.wait(waiting)->status == ARTILLERY_CANCELLED);
+
+  const artillery_call next = artillery_lock(node.at, key, key, nullptr);
+  const artillery_call lost = artillery_session_lost(node.at, holder, nullptr);
+  CHECK(artillery_session_left_ms(node.at, holder) > 0);
+  CHECK(node.wait(artillery_session_close(node.at, holder, nullptr))->applied == 1);
+  CHECK(artillery_session_left_ms(node.at, holder) == 0);
+  CHECK(node.wait(lost)->loss == ARTILLERY_LOSS_SESSION_ENDED);
+  CHECK(node.wait(next)->session == next);
+  CHECK(node.wait(artillery_session_close(node.at, next, nullptr))->applied == 1);
+  CHECK(node.wait(artillery_get(node.at, key, &options))->found == 0);
+}
+
+TEST_CASE("a lock refuses a session, and other calls refuse what is no session") {
+  const test_node node;
+  artillery_options options = defaults();
+  options.grace_ms = 1;
+  node.refuses(artillery_session_open(node.at, key, &options), "only a lock has a grace");
+  options.session = 7;
+  node.refuses(artillery_lock(node.at, key, key, &options), "a session of its own");
+  node.refuses(artillery_put(node.at, key, key, &options), "has ended", ARTILLERY_SESSION_ENDED);
+  node.refuses(artillery_transact(node.at, nullptr, 0, &options), "into the steps");
+  node.refuses(artillery_state_put(node.at, key, key, &options), "no conditions or lifetimes");
+  node.refuses(artillery_session_close(node.at, 0, nullptr), "the session is 0");
+  node.refuses(artillery_session_lost(node.at, -1, nullptr), "the session is -1");
+}
+
+TEST_CASE("a lock excludes the threads of one node, and stopping the node ends their waits") {
+  const test_node node;
+  std::promise<void> busy;
+  std::atomic<int> turns{0}, inside{0}, overlaps{0};
+  std::atomic<bool> is_stopping{false};
+  {
+    std::vector<std::jthread> threads;
+    for (int i = 0; i < 4; ++i) {
+      threads.emplace_back([&] {
+        const auto wait = [&](artillery_call call) {
+          return owned_result{artillery_wait(node.at, call, -1), artillery_result_free};
+        };
+        while (const artillery_session lock = wait(artillery_lock(node.at, key, key, nullptr))->session) {
+          if (++inside != 1 && !is_stopping) ++overlaps;
+          artillery_options options = defaults();
+          options.session = lock;
+          wait(artillery_put(node.at, {"holder", 6}, key, &options));
+          artillery_session_left_ms(node.at, lock);
+          --inside;
+          if (++turns == 40) busy.set_value();
+          wait(artillery_session_close(node.at, lock, nullptr));
+        }
+      });
+    }
+    awaited(busy);
+    is_stopping = true;
+    artillery_node_stop(node.at);
+  }
+  CHECK(overlaps == 0);
+}
+
+TEST_CASE("options of the first release still work") {
+  const test_node node;
+  artillery_options older = defaults();
+  older.size = offsetof(artillery_options, session);
+  older.session = 7;  // whatever follows in the program's memory
+  CHECK(node.wait(artillery_put(node.at, key, key, &older))->applied == 1);
+}
+
 TEST_CASE("options of a newer header work unless they ask for something new") {
   const test_node node;
   struct {
@@ -325,10 +412,12 @@ TEST_CASE("destroying a node runs the callback of each open call once") {
           artillery_state_put(node.at, key, key, &options);
           artillery_state_next(node.at, artillery_state_subscribe(node.at, {"quiet", 5}), &options);
           artillery_owners_changed(node.at, 1, &options);
+          artillery_session_lost(node.at, artillery_lock(node.at, key, key, &options), &options);
+          artillery_session_close(node.at, artillery_session_open(node.at, key, &options), &options);
         }
         artillery_get(node.at, key, nullptr);  // never fetched
       }
-      CHECK(called == 160);
+      CHECK(called == 240);
     }
   }
 }

@@ -43,7 +43,8 @@ class Test(unittest.TestCase):
     def test_constants_are_those_of_the_header(self):
         constants = {name: int(value) for name, value in re.findall(r"ARTILLERY_(\w+) = (-?\d+)", HEADER)}
         for prefix, values in {"": artillery.Status, "EVENT_": artillery.EventKind, "CHANGE_": artillery.ChangeKind,
-                               "MEMBER_": artillery.MemberState, "MAP_": artillery.MapStatus}.items():
+                               "MEMBER_": artillery.MemberState, "MAP_": artillery.MapStatus,
+                               "LOSS_": artillery.Loss}.items():
             for one in values:
                 self.assertEqual(constants.get(prefix + one.name, 0), one.value, one)
 

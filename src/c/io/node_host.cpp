@@ -15,6 +15,8 @@ namespace {
 
 /// Limit for the handlers that still run after the node is destroyed. They normally take a few milliseconds.
 constexpr std::chrono::seconds drain_time_max{10};
+/// Limit for closing the sessions when the node ends. Without a chain, they end after their time to live.
+constexpr std::chrono::seconds closing_time_max{1};
 constexpr std::size_t subscriptions_max = 1024;
 
 std::error_code add_any_seed(node& to, std::string_view seed) {
@@ -25,7 +27,10 @@ std::error_code add_any_seed(node& to, std::string_view seed) {
 }  // namespace
 
 node_host::node_host(settings given)
-    : process_{::getpid()}, value_size_max_{given.node.value_size_max}, calls_{std::make_shared<call_queue>()} {
+    : process_{::getpid()},
+      value_size_max_{given.node.value_size_max},
+      calls_{std::make_shared<call_queue>()},
+      sessions_{given.chains.count > 1} {
   given.node.log = [calls = calls_, least = given.least_logged](log_level level, std::string_view component,
                                                                 std::string_view text) {
     if (level >= least) calls->log(level, component, text);
@@ -72,6 +77,7 @@ void node_host::run() noexcept {
 }
 
 void node_host::end_node() {
+  is_ending_ = true;
   {
     const std::lock_guard lock{mutex_};
     is_open_ = false;
@@ -82,6 +88,11 @@ void node_host::end_node() {
     call.is_cancelled = true;
     call.watch = {};
     call.cancellation.emit(asio::cancellation_type::all);
+  }
+  context_->restart();
+  sessions_.close_all();
+  const auto deadline = std::chrono::steady_clock::now() + closing_time_max;
+  while (sessions_.is_closing() && context_->run_one_until(deadline) != 0) {
   }
   node_.reset();
   context_->restart();
@@ -104,7 +115,7 @@ artillery_call node_host::submit(const artillery_options& options, starter start
   if (call < 0) return call;
   try {
     asio::post(*context_, [this, call, start = std::move(start)] {
-      if (!node_) return;  // closing the queue cancels the call
+      if (is_ending_) return;  // closing the queue cancels the call
       operation& made = running_[call];
       made.host = this;
       made.number = call;
@@ -135,7 +146,7 @@ void node_host::cancel_here(operation& call) {
 void node_host::after_start(operation& call, starter start) {
   if (!start_)
     call.deferred = std::move(start);
-  else if (*start_ || !node_)
+  else if (*start_ || is_ending_)
     complete(call, *start_ ? *start_ : make_error_code(errc::not_running));
   else
     start(*node_, call);

@@ -18,6 +18,7 @@
 
 #include "artillery/node.hpp"
 #include "c/call_queue.hpp"
+#include "c/io/session_table.hpp"
 #include "c/settings.hpp"
 
 namespace artillery::c_api {
@@ -60,6 +61,7 @@ public:
   // --- from any thread ---
   [[nodiscard]] bool is_forked() const noexcept;
   [[nodiscard]] call_queue& calls() const noexcept { return *calls_; }
+  [[nodiscard]] session_table& sessions() noexcept { return sessions_; }
   [[nodiscard]] std::size_t value_size_max() const noexcept { return value_size_max_; }
   /// Opens a call, and lets the node's thread run `start` for it. Calls start in the order of their submission.
   [[nodiscard]] artillery_call submit(const artillery_options& options, starter start);
@@ -111,7 +113,9 @@ private:
   std::map<artillery_subscription, membership::map_subscription> subscriptions_;
   std::atomic<artillery_subscription> last_subscription_{0};
 
+  session_table sessions_;
   std::map<artillery_call, operation> running_;
+  bool is_ending_ = false;
   std::optional<std::error_code> start_;  // not set while the node starts
 
   std::mutex stop_mutex_;

@@ -4,17 +4,19 @@
         await node.put("limit", "100")
 """
 
-from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, MapFull, NoSpace, NotRunning, OutcomeUnknown,
-                      Status, TimedOut)
+from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, LockLost, MapFull, NoSpace, NotRunning,
+                      OutcomeUnknown, SessionEnded, Status, TimedOut)
 from ._library import library_version
 from ._node import Node, Watch
+from ._sessions import Lock, Loss, Opening, Session
 from ._state import MapStatus, MapSubscription, MapUpdate, MemberMap, SharedState
 from ._values import (EVENTUAL, STRONG, Change, ChangeKind, Consistency, Data, Event, EventKind, Member, MemberState,
                       Object, Page, Transaction, TransactionResult, Version)
 
 __all__ = [
     "EVENTUAL", "STRONG", "Change", "ChangeKind", "Compacted", "Consistency", "Data", "Error", "Event", "EventKind",
-    "InvalidArgument", "LibraryNotFound", "MapFull", "MapStatus", "MapSubscription", "MapUpdate", "Member", "MemberMap",
-    "MemberState", "Node", "NoSpace", "NotRunning", "Object", "OutcomeUnknown", "Page", "SharedState", "Status",
-    "TimedOut", "Transaction", "TransactionResult", "Version", "Watch", "library_version",
+    "InvalidArgument", "LibraryNotFound", "Lock", "LockLost", "Loss", "MapFull", "MapStatus", "MapSubscription",
+    "MapUpdate", "Member", "MemberMap", "MemberState", "Node", "NoSpace", "NotRunning", "Object", "Opening",
+    "OutcomeUnknown", "Page", "Session", "SessionEnded", "SharedState", "Status", "TimedOut", "Transaction",
+    "TransactionResult", "Version", "Watch", "library_version",
 ]

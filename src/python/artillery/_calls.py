@@ -79,11 +79,18 @@ class Calls:
     def _begin(self, name: str, *arguments: object, **options: object) -> int:
         return int(self.run(name, *arguments, c.Options(size=ctypes.sizeof(c.Options), poll=1, **options)))
 
-    def start(self, name: str, *arguments: object, **options: object) -> tuple[int, asyncio.Future[Outcome]]:
+    def abandon_session(self, number: int) -> None:
+        """Closes a session, or ends the call that opens it, without waiting. Any thread may call this."""
+        self._begin("session_close", number)
+
+    def check_caller(self) -> None:
         if os.getpid() != self._process:
             raise c.error_of_status(Status.FORKED)
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError("the Node belongs to another event loop: use asyncio.run_coroutine_threadsafe")
+
+    def start(self, name: str, *arguments: object, **options: object) -> tuple[int, asyncio.Future[Outcome]]:
+        self.check_caller()
         call = self._begin(name, *arguments, **options)
         if call < 0:
             raise c.error_of_status(call)

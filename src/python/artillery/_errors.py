@@ -26,6 +26,7 @@ class Status(enum.IntEnum):
     OTHER_ERROR = -17
     NO_SPACE = -18
     MAP_FULL = -19
+    SESSION_ENDED = -20
 
 
 class Error(Exception):
@@ -71,6 +72,16 @@ class MapFull(Error):
     """This node's map would exceed 2 MiB or 32,768 keys. Nothing has changed."""
 
 
+class SessionEnded(Error):
+    """The session has ended, and its objects are erased. A write that should end with it has changed nothing."""
+
+    status = Status.SESSION_ENDED
+
+
+class LockLost(SessionEnded):
+    """The lock was lost before its block had ended. Another may hold it."""
+
+
 _CLASSES: dict[int, type[Error]] = {
     Status.INVALID_ARGUMENT: InvalidArgument,
     Status.INVALID_CONFIGURATION: InvalidArgument,
@@ -83,6 +94,7 @@ _CLASSES: dict[int, type[Error]] = {
     Status.COMPACTED: Compacted,
     Status.NO_SPACE: NoSpace,
     Status.MAP_FULL: MapFull,
+    Status.SESSION_ENDED: SessionEnded,
 }
 
 

@@ -63,14 +63,14 @@ class Result(Structure):
                 ("user_data", c_void_p), ("value", View), ("version", Version), ("as_of", Version), ("cursor", View),
                 ("count", c_size_t), ("objects", POINTER(POINTER(Object))), ("members", POINTER(POINTER(Member))),
                 ("numbers", POINTER(c_int64)), ("event", POINTER(Event)), ("maps", POINTER(POINTER(Map))),
-                ("revision", c_uint64)]
+                ("revision", c_uint64), ("session", c_int64), ("loss", c_int)]
 
 
 class Options(Structure):
     _fields_ = [("size", c_size_t), ("callback", c_void_p), ("user_data", c_void_p), ("timeout_ms", c_int64),
                 ("ttl_ms", c_int64), ("bound", c_uint64), ("version", Version), ("cursor", Bytes), ("poll", c_int),
                 ("consistency", c_int), ("condition", c_int), ("limit", c_int), ("reverse", c_int),
-                ("keys_only", c_int)]
+                ("keys_only", c_int), ("session", c_int64), ("grace_ms", c_int), ("ends_with_node", c_int)]
 
 
 class Step(Structure):
@@ -109,6 +109,7 @@ _FUNCTIONS: dict[str, list[Any]] = {
     "state_subscribe": [c_int64, c_void_p, Bytes],
     "state_unsubscribe": [c_int, c_void_p, c_int64],
     "owners": [POINTER(Result), c_void_p, Bytes, c_size_t, POINTER(OwnerOptions)],
+    "session_left_ms": [c_int64, c_void_p, c_int64],
 }
 # Name: the types of the arguments between the node and the options.
 _CALLS: dict[str, list[Any]] = {
@@ -130,14 +131,25 @@ _CALLS: dict[str, list[Any]] = {
     "state_write": [POINTER(Step), c_size_t],
     "state_next": [c_int64],
     "owners_changed": [c_uint64],
+    "session_open": [Bytes],
+    "lock": [Bytes, Bytes],
+    "try_lock": [Bytes, Bytes],
+    "session_lost": [c_int64],
+    "session_close": [c_int64],
 }
+
+
+def _places() -> list[str]:
+    """A wheel has the library in the package. Another library never replaces that one in silence."""
+    own = os.path.join(os.path.dirname(os.path.abspath(__file__)), SONAME)
+    return [own] if os.path.exists(own) else [SONAME, f"{sys.prefix}/lib/{SONAME}", f"/usr/local/lib/{SONAME}"]
 
 
 @functools.cache
 def library() -> ctypes.CDLL:
     """Returns the library. It is loaded at the first use, so that importing the package never fails."""
     chosen = os.environ.get("ARTILLERY_LIBRARY")
-    places = [chosen] if chosen else [SONAME, f"{sys.prefix}/lib/{SONAME}", f"/usr/local/lib/{SONAME}"]
+    places = [chosen] if chosen else _places()
     calls = {name: [c_int64, c_void_p, *types, POINTER(Options)] for name, types in _CALLS.items()}
     problems = []
     for place in places:
@@ -151,7 +163,8 @@ def library() -> ctypes.CDLL:
             problems.append(f"\n  {why}")
     raise LibraryNotFound(
         f"cannot load {SONAME}{' from ARTILLERY_LIBRARY' if chosen else ''}:{''.join(problems)}\n"
-        "Install it from the checkout: ./dev package && sudo apt-get install ./build/packages/libartillery-dev_*.deb\n"
+        "Make a wheel for this system in the checkout: ./dev wheel && pip install --force-reinstall build/wheel/*.whl\n"
+        "Or install the library: ./dev package && sudo apt-get install ./build/packages/libartillery-dev_*.deb\n"
         f"Or run ./dev build release artillery_c, and set ARTILLERY_LIBRARY to <checkout>/build/release/src/c/{SONAME}")
 
 

@@ -12,6 +12,7 @@ from . import _library as c
 from . import _values as values
 from ._calls import Calls, Outcome, Stream
 from ._errors import InvalidArgument, NotRunning, Status
+from ._sessions import Lock, Opening, Session, open_with
 from ._state import SharedState
 from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
                       Version, milliseconds, to_bytes, to_text, version_of)
@@ -39,6 +40,12 @@ def _condition(if_version: Version | None, if_absent: bool) -> dict[str, object]
 
 def _range(prefix: Data, start: Data, end: Data) -> c.Range:
     return c.Range(to_bytes(prefix), to_bytes(start), to_bytes(end))
+
+
+def _terms(ttl: float, grace: float, ends_with_node: bool, timeout: float | None) -> dict[str, object]:
+    grace_ms = 0 if grace == 0 else values.in_range(milliseconds(grace, "grace"), "the grace in ms", 0, 2**31 - 1)
+    return {"ttl_ms": milliseconds(ttl, "ttl"), "grace_ms": grace_ms, "ends_with_node": bool(ends_with_node),
+            "timeout_ms": milliseconds(timeout, "timeout")}
 
 
 class Node:
@@ -78,11 +85,11 @@ class Node:
         await self._calls.call("started")
 
     async def leave(self, reason: Data = b"", *, timeout: float | None = None) -> None:
-        """Leaves the cluster. A node with the last copy of the data first waits until another node has one."""
+        """Closes sessions and locks, and leaves. A node with the last copy of the data waits until another has one."""
         await self._calls.call("leave", to_bytes(reason), timeout_ms=milliseconds(timeout, "timeout"))
 
     def close(self) -> None:
-        """Ends the node without leaving, and frees its ports and its directory. Waiting calls raise NotRunning."""
+        """Ends the node without leaving, and frees its locks, ports and directory. Waiting calls raise NotRunning."""
         self._calls.close()
 
     # ---- objects ----
@@ -96,10 +103,14 @@ class Node:
         return Object(key, read.value.copy(), version_of(read.version)) if read.found else None
 
     async def put(self, key: Data, value: Data, *, if_version: Version | None = None, if_absent: bool = False,
-                  ttl: float | None = None, timeout: float | None = None) -> Version | None:
-        """Returns the new version, or None if the condition did not hold. The object is erased after `ttl`."""
+                  ttl: float | None = None, session: Session | None = None,
+                  timeout: float | None = None) -> Version | None:
+        """Returns the new version, or None if the condition did not hold.
+
+        The object is erased after `ttl`, or when `session` ends, which may be a lock.
+        """
         outcome = await self._calls.call("put", to_bytes(key), to_bytes(value), ttl_ms=milliseconds(ttl, "ttl"),
-                                         timeout_ms=milliseconds(timeout, "timeout"),
+                                         timeout_ms=milliseconds(timeout, "timeout"), session=self._number_of(session),
                                          **_condition(if_version, if_absent))
         return version_of(outcome.result.version) if outcome.result.applied else None
 
@@ -111,6 +122,8 @@ class Node:
 
     async def transact(self, transaction: Transaction, *, timeout: float | None = None) -> TransactionResult:
         """Applies a transaction: all or nothing, exactly once."""
+        for session in transaction._sessions:
+            self._number_of(session)
         steps = (c.Step * len(transaction._steps))(*transaction._steps)
         outcome = await self._calls.call("transact", steps, len(steps), timeout_ms=milliseconds(timeout, "timeout"))
         done = outcome.result
@@ -135,6 +148,58 @@ class Node:
             outcome = await self._calls.call("watch", keys, None)
             after = version_of(outcome.result.as_of)
         return Watch(self, keys, after)
+
+    # ---- sessions and locks ----
+
+    def session(self, key: Data = b"", *, ttl: float = 10, ends_with_node: bool = False,
+                timeout: float | None = None) -> Opening[Session]:
+        """Opens a session, which the node renews. Use it with `await` or `async with`.
+
+        The chain ends it if it is not renewed for `ttl`, and with `ends_with_node` also when membership reports that
+        this node has failed. With many chains, `key` has the tag of the objects that will end with the session.
+        """
+        async def opened() -> Session:
+            outcome = await open_with(self._calls, "session_open", to_bytes(key),
+                                      **_terms(ttl, 0, ends_with_node, timeout))
+            return Session(self, self._calls, outcome.result.session)
+
+        return Opening(opened())
+
+    def lock(self, key: Data, value: Data = b"", *, ttl: float = 10, grace: float = 0, ends_with_node: bool = False,
+             timeout: float | None = None) -> Opening[Lock]:
+        """Waits until the object `key` is absent, and writes it. Use it with `await` or `async with`.
+
+        It waits for ever, or raises TimedOut after `timeout`. It is not reentrant. `grace` is the time that the work
+        needs to stop: if the lock cannot be renewed, it counts as lost that long before another can hold it.
+        """
+        async def acquired() -> Lock:
+            if timeout == 0:
+                raise InvalidArgument("timeout is 0: expected seconds above 0; try_lock takes a lock without waiting")
+            lock = await self._lock("lock", key, value, grace, _terms(ttl, grace, ends_with_node, timeout))
+            assert lock is not None
+            return lock
+
+        return Opening(acquired())
+
+    async def try_lock(self, key: Data, value: Data = b"", *, ttl: float = 10, grace: float = 0,
+                       ends_with_node: bool = False, timeout: float | None = None) -> Lock | None:
+        """Like `lock`, but returns None if the object exists. `timeout` limits the wait for the chain."""
+        return await self._lock("try_lock", key, value, grace, _terms(ttl, grace, ends_with_node, timeout))
+
+    async def _lock(self, name: str, key: Data, value: Data, grace: float, terms: dict[str, object]) -> Lock | None:
+        key = values.raw(key)
+        outcome = await open_with(self._calls, name, to_bytes(key), to_bytes(value), **terms)
+        taken = outcome.result
+        return Lock(self, self._calls, taken.session, key, version_of(taken.version), grace) if taken.applied else None
+
+    def _number_of(self, session: Session | None) -> int:
+        if session is None:
+            return 0
+        if not isinstance(session, Session):
+            raise TypeError(f"the session is a {type(session).__name__}: expected a Session or Lock; await it first")
+        if session._calls is not self._calls:
+            raise InvalidArgument("the session belongs to another Node: write through that one")
+        return session._number
 
     # ---- members and events ----
 

@@ -7,10 +7,13 @@ import enum
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from . import _library as c
 from ._errors import InvalidArgument
+
+if TYPE_CHECKING:
+    from ._sessions import Session
 
 Data = bytes | bytearray | memoryview | str
 """A key, value or payload. Text is encoded as UTF-8."""
@@ -138,6 +141,7 @@ class Transaction:
 
     def __init__(self) -> None:
         self._steps: list[c.Step] = []
+        self._sessions: list[Session] = []
 
     def _with(self, kind: int, key: Data, value: Data = b"", version: Version = Version(0, 0),
               number: int = 0) -> Transaction:
@@ -153,8 +157,14 @@ class Transaction:
     def if_present(self, key: Data) -> Transaction:
         return self._with(3, key)
 
-    def put(self, key: Data, value: Data, *, ttl: float | None = None) -> Transaction:
-        return self._with(4, key, value, number=milliseconds(ttl, "ttl"))
+    def put(self, key: Data, value: Data, *, ttl: float | None = None, session: Session | None = None) -> Transaction:
+        """The object is erased after `ttl`, or when `session` ends."""
+        if session is None:
+            return self._with(4, key, value, number=milliseconds(ttl, "ttl"))
+        if ttl is not None:
+            raise InvalidArgument("the object has a time to live and a session: give one of them")
+        self._with(9, key, value, number=session._number)._sessions.append(session)
+        return self
 
     def erase(self, key: Data) -> Transaction:
         """Its number is 1 if the object existed."""
