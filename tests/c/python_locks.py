@@ -16,13 +16,14 @@ class Test(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         asyncio.get_running_loop().slow_callback_duration = PATIENCE
         self.node = await self.start()
+        self.seed = self.node.members()[0].address
         await self.node.get("k", timeout=PATIENCE)
 
     async def start(self, **settings):
         return await self.enterAsyncContext(artillery.Node(discover=False, **settings))
 
     async def client(self):
-        return await self.start(expect=0, seeds=[self.node.members()[0].address])
+        return await self.start(expect=0, seeds=[self.seed])
 
     async def waiter(self, node=None):
         """Returns a task that is in the queue of the lock "k". Each of its steps takes at most one write."""
@@ -154,7 +155,7 @@ class Test(unittest.IsolatedAsyncioTestCase):
 
         with self.assertRaises(LockLost), concurrent.futures.ThreadPoolExecutor() as pool:
             async with self.node.lock("k"):
-                pool.submit(asyncio.run, erase(self.node.members()[0].address)).result()
+                pool.submit(asyncio.run, erase(self.seed)).result()
 
     async def test_an_exception_releases_the_lock_and_is_not_hidden_by_a_loss(self):
         with self.assertRaises(KeyError):

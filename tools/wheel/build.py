@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes a wheel of src/python that contains the shared library, and prints its path. Needs no network.
 
-The tag is linux_<processor>, not manylinux: the library uses the system's OpenSSL, which then gets the system's updates.
+The tag is linux_<processor>, not manylinux: the library uses the system's OpenSSL, and so gets its updates.
 """
 import argparse
 import importlib.util
@@ -47,14 +47,17 @@ def make_wheel(library: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     needs = requirements_of(library)
     with tempfile.TemporaryDirectory() as scratch:
         source = pathlib.Path(scratch, "source")
-        shutil.copytree(ROOT / "src/python", source, ignore=shutil.ignore_patterns("build", "*.egg-info", "__pycache__"))
+        leftovers = shutil.ignore_patterns("build", "*.egg-info", "__pycache__")
+        shutil.copytree(ROOT / "src/python", source, ignore=leftovers)
         for name in LICENCES:
             shutil.copy(ROOT / name, source)
         run("strip", "--strip-unneeded", "-o", source / "artillery" / SONAME, library)
         with open(source / "README.md", "a") as description:
             description.write(f"\nThis wheel contains the library. It needs the system's {needs}.\n")
-        (source / "setup.cfg").write_text(f"[metadata]\nlicense_files = {', '.join(LICENCES)}\n"
-                                          f"[bdist_wheel]\nplat_name = {sysconfig.get_platform()}\n")
+        project = source / "pyproject.toml"
+        table = "[tool.setuptools]\n"
+        project.write_text(project.read_text().replace(table, f"{table}license-files = {list(LICENCES)}\n"))
+        (source / "setup.cfg").write_text(f"[bdist_wheel]\nplat_name = {sysconfig.get_platform()}\n")
         run(sys.executable, "-c", "from setuptools import build_meta; build_meta.build_wheel('dist')", folder=source)
         [made] = source.glob("dist/*.whl")
         folder.mkdir(parents=True, exist_ok=True)
