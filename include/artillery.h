@@ -407,7 +407,7 @@ int64_t artillery_session_left_ms(artillery_node* node, artillery_session sessio
 
 /** Closes a session, which erases its objects, or releases a lock. It never releases the lock of a later holder. Sets
  * `applied`: 0 if the session or lock is known to have been lost or closed before. After `ARTILLERY_OUTCOME_UNKNOWN`,
- * it ends with its time to live. Cancellation has no effect.
+ * the node keeps trying until the session expires. Cancellation has no effect.
  *
  * To abandon a call that opens a session or lock, pass the call's number. Whatever its result, nothing stays open. */
 artillery_call artillery_session_close(artillery_node* node, artillery_session session,

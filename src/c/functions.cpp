@@ -146,8 +146,10 @@ void close_session(node& at, operation& call, artillery_session number) {
       if (outcome.status == ARTILLERY_OK) outcome.applied = was_intact ? 1 : 0;
       if (outcome.status == ARTILLERY_OK || outcome.status == ARTILLERY_CANCELLED) return;
       // With ARTILLERY_TIMED_OUT, a caller could conclude that it has never had the lock.
-      outcome.fail(ARTILLERY_OUTCOME_UNKNOWN,
-                   std::string{"the session or lock may remain until its time to live has passed: "} + outcome.message);
+      outcome.fail(
+          ARTILLERY_OUTCOME_UNKNOWN,
+          std::string{"the session or lock remains until the chain answers, or its time to live has passed: "} +
+              outcome.message);
     });
   });
 }

@@ -1,8 +1,10 @@
 """Locks whose holder or replica is another process, which is killed, stopped or interrupted, or forks, or exits."""
 import asyncio
+import contextlib
 import os
 import signal
 import sys
+import tempfile
 import unittest
 import warnings
 
@@ -74,8 +76,12 @@ class Test(unittest.IsolatedAsyncioTestCase):
             sys.executable, "-B", "-X", "faulthandler", __file__, scenario.__name__, *map(str, arguments),
             stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT)
         self.addAsyncCleanup(process.communicate)
-        self.addCleanup(lambda: process.returncode is None and process.kill())
+        self.addCleanup(self.signal, process, signal.SIGKILL)
         return process
+
+    def signal(self, process, number):
+        with contextlib.suppress(ProcessLookupError):  # it has ended, which `check_end` judges
+            process.send_signal(number)
 
     async def line_of(self, process):
         return (await asyncio.wait_for(process.stdout.readline(), PATIENCE)).decode().strip()
@@ -87,17 +93,16 @@ class Test(unittest.IsolatedAsyncioTestCase):
     async def test_a_holder_that_is_stopped_loses_the_lock_and_its_late_write_is_refused(self):
         holder = await self.start(hold, self.seed, 1)
         self.assertEqual(await self.line_of(holder), "holding")
-        holder.send_signal(signal.SIGSTOP)
+        self.signal(holder, signal.SIGSTOP)
         async with self.node.lock("k", timeout=PATIENCE):
-            holder.send_signal(signal.SIGCONT)
+            self.signal(holder, signal.SIGCONT)
             await self.check_end(holder, "lost; written: False\n")
 
     async def test_a_holder_that_is_killed_loses_the_lock_with_its_node(self):
         holder = await self.start(hold, self.seed, FOR_EVER)
         self.assertEqual(await self.line_of(holder), "holding")
-        async for event in self.node.events():
-            if event.kind is artillery.EventKind.JOINED and not event.member.is_self:
-                break
+        while len(self.node.members()) < 2:
+            await asyncio.wait_for(self.node.next_event(), PATIENCE)
         holder.kill()
         self.assertTrue(await (await self.node.lock("k", timeout=PATIENCE)).release())
 
@@ -131,6 +136,18 @@ class Test(unittest.IsolatedAsyncioTestCase):
             self.assertFalse(waiting.done())
         async with await waiting as second:
             self.assertGreater(second.token, first.token)
+
+    async def test_a_closing_that_fails_in_an_outage_is_repeated(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        async with artillery.Node(discover=False, expect=0, timings="local", log_level="error") as client:
+            settings = dict(discover=False, directory=folder, seeds=[client.members()[0].address], log_level="error")
+            async with artillery.Node(**settings):
+                session = await client.session(ttl=FOR_EVER, timeout=PATIENCE)
+                await client.put("k", "", session=session, timeout=PATIENCE)
+            with self.assertRaisesRegex(artillery.OutcomeUnknown, "remains until"):
+                await session.close()
+            async with artillery.Node(**settings) as replica:
+                self.assertTrue(await (await replica.lock("k", timeout=PATIENCE)).release())
 
 
 if __name__ == "__main__":

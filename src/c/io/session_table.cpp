@@ -1,12 +1,22 @@
 #include "c/io/session_table.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
 #include "c/results.hpp"
 
 namespace artillery::c_api {
+namespace {
+
+/// After an outage, repeats a closing until the session expires anyway. A long time to live would keep a lock in use.
+void close_again(const std::shared_ptr<replication::client_session>& session, std::error_code last, time_point expiry) {
+  if ((last != errc::timed_out && last != errc::outcome_unknown) || clock::now() >= expiry) return;
+  session->async_close([session, expiry](std::error_code error) { close_again(session, error, expiry); });
+}
+
+}  // namespace
 
 duration session_table::time_left(artillery_session number) const {
   const std::lock_guard lock{mutex_};
@@ -72,7 +82,10 @@ void session_table::end(artillery_session number, bool was_intact, const closed_
 void session_table::discard(replication::client_session session, std::function<void(std::error_code)> done) {
   if (session.id() == replication::session_id::none) return;
   ++closings_;
-  session.async_close([this, done = std::move(done)](std::error_code error) {
+  const time_point expiry = session.open_until();
+  const auto closing = std::make_shared<replication::client_session>(std::move(session));
+  closing->async_close([this, closing, expiry, done = std::move(done)](std::error_code error) {
+    close_again(closing, error, expiry);
     if (done) done(error);
     if (--closings_ != 0) return;
     for (const auto& next : std::exchange(after_closings_, {})) next();

@@ -49,9 +49,9 @@ public:
 
   /// Closes a session in any state. An unknown one counts as closed.
   void close(node& at, artillery_session number, const closed_handler& done);
-  /// Closes a session that is not in the table. It may be empty.
+  /// Closes a session that is not in the table. It may be empty. `done` gets the result of the first attempt.
   void discard(replication::client_session session, std::function<void(std::error_code)> done = {});
-  /// Closes all sessions. Runs `done` when no closing is on its way any more.
+  /// Closes all sessions. Runs `done` when the first attempt of each closing has ended.
   void close_all(std::function<void()> done = {});
   [[nodiscard]] bool is_closing() const noexcept { return closings_ != 0; }
 

@@ -80,7 +80,7 @@ class Session:
     async def close(self) -> bool:
         """Ends the session, and so erases its objects. Returns False if it was lost or closed before.
 
-        The closing continues if the caller is cancelled. After OutcomeUnknown, the session ends with its `ttl`.
+        The closing continues if the caller is cancelled. After OutcomeUnknown, the node keeps trying.
         """
         was_open = self.is_open
         try:
