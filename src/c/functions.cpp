@@ -227,7 +227,7 @@ artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, con
     const starter leave = [why = bytes_from(reason, "reason", membership::leave_reason_size_max), how](
                               node& at, operation& call) {
       at.async_leave(std::string{why.text()}, how, call.handler());
-      if (call.is_cancelled) call.cancellation.emit(asio::cancellation_type::all);  // while the sessions were closed
+      call.repeat_cancellation();
     };
     // After the leave, the node could not release its locks.
     return once_started([leave](node&, operation& call) {

@@ -28,7 +28,7 @@ const std::vector<exemption>& exemptions() {
       {"polite", "src/etcd/io/etcd_table.cpp",
        "libcurl waits for its own sockets, and its TLS handshakes would delay the protocols on a strand"},
       {"polite", "src/c/threads.*", "a C program has no executor to lend; signals must reach its own threads"},
-      {"polite", "src/c/node_host.hpp", "owns the thread that runs the node of a C program"},
+      {"polite", "src/c/io/node_host.hpp", "owns the thread that runs the node of a C program"},
       {"polite", "src/c/call_queue.*", "owns the thread for callbacks, which may block without delaying the node"},
       {"pure", "src/rocksdb_store/rocksdb_store.cpp", "opens files, and asks how many this process may have"},
       {"pure", "src/rocksdb_store/empty_ranges.*", "scans and writes of an engine run on different threads"},

@@ -38,6 +38,10 @@ public:
     starter deferred;  ///< set while the call waits for the node's start
     replication::watch watch;
 
+    /// Passes a cancellation on to a step that has begun after it.
+    void repeat_cancellation() {
+      if (is_cancelled) cancellation.emit(asio::cancellation_type::all);
+    }
     /// Returns a completion handler that lets `fill(result&, values...)` set the result, also after an error.
     template <class Fill>
     auto handler(Fill fill) {
