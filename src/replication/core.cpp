@@ -320,6 +320,7 @@ void core::append(record&& next, detail::short_list<asker> waiting, const replic
     for (const asker& who : waiting) write_path::answer(who, next, step);
     return;
   }
+  if (mutant(mutation::tail_answers_on_arrival) && !commits) answers_.note_committed(next, place_);
   ledger_.append({.record = std::move(next), .arrived = step.now, .waiting = std::move(waiting)});
   if (commits) return commit_to(seq, step);
   if (!persistence_.disk().on_disk()) commit_durable(step);  // no report of a disk follows

@@ -205,6 +205,7 @@ public:
   /// About the size of what waits in memory for this replica's disk.
   [[nodiscard]] std::size_t unwritten() const noexcept { return persistence_.disk().unwritten(); }
   [[nodiscard]] std::size_t waiting_reads() const noexcept { return reads_.waiting(); }
+  [[nodiscard]] bool delays_ack() const noexcept { return pipeline_.delays_ack(); }
   [[nodiscard]] std::size_t client_links() const noexcept { return links_.clients(); }
   [[nodiscard]] std::size_t member_links() const noexcept { return links_.accepted().size() - links_.clients(); }
   /// Newest committed record. None while a checkpoint is incomplete.

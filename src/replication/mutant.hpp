@@ -45,6 +45,10 @@ enum class mutation : std::uint8_t {
   no_client_limit,                  ///< any number of clients is accepted
   keeps_older_reader,               ///< a member's old links for queries stay open
   cancel_ignored,                   ///< a cancelled read is answered all the same
+  partial_series_is_final,          ///< R10: a client accepts a part of a series though another attempt may add puts
+  series_skips_refused,             ///< R10: the head goes on with a series after a put that it has refused
+  series_beyond_results,            ///< R10: a client sends a series with more puts than the head keeps results
+  delayed_ack_without_timer,        ///< R5: a delayed acknowledgement waits for the next input
   no_gate,                          ///< R8: a new tail opens at once, though others may still hold a lease
   commits_before_opening,           ///< R8: a new tail commits new records before its gate ends
   exposes_before_opening,           ///< R8: a new tail reports its watermark before it opens, even without the right to
@@ -77,6 +81,7 @@ enum class mutation : std::uint8_t {
   asks_before_reading,          ///< R12: the authority is asked before the object is read
   counts_before_sync,           ///< R5: records in memory count as on disk
   commits_by_own_disk,          ///< R5: the tail commits what is on its own disk, without regard to the others
+  tail_answers_on_arrival,      ///< R5: the tail answers a writer before it commits the record
   opens_with_held,              ///< R8: a durable tail opens with records that are only in memory
   append_counts_held,           ///< R9: a learner counts as caught up by records that are only in memory
   resumes_its_epoch,            ///< R14: a restarted replica continues in its former epoch

@@ -37,7 +37,8 @@ artillery_world(chain
   SOURCES
     chain/chain_checks.cpp ${adapters}/chain_client.cpp chain/chain_figures.cpp chain/chain_load.cpp
     ${adapters}/chain_local_reads.cpp ${adapters}/chain_replica.cpp ${adapters}/replica_disk.cpp views/view_disks.cpp
-    ${adapters}/chain_store.cpp chain/chain_stranger.cpp chain/chain_swarm.cpp chain/chain_world.cpp
+    ${adapters}/chain_store.cpp chain/chain_series.cpp chain/chain_stranger.cpp chain/chain_swarm.cpp
+    chain/chain_world.cpp
     ${adapters}/doubtful_store.cpp ${adapters}/engine_replica.cpp ${adapters}/replica_backup.cpp
     ${adapters}/simulated_engine.cpp history/linearizability.cpp ${adapters}/older_release.cpp history/order_search.cpp
     history/session_checks.cpp ${adapters}/plain_authority.cpp ${adapters}/simulated_authority.cpp

@@ -7,6 +7,7 @@
 
 #include "artillery/clock.hpp"
 #include "base/state_hash.hpp"
+#include "replication/mutant.hpp"
 
 namespace artillery::replication {
 
@@ -38,7 +39,10 @@ public:
     return false;
   }
 
-  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return due_at_; }
+  [[nodiscard]] bool is_waiting() const noexcept { return due_at_.has_value(); }
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
+    return mutant(mutation::delayed_ack_without_timer) ? std::nullopt : due_at_;
+  }
   /// A flush must follow.
   void expire(time_point now) noexcept {
     if (due_at_ && *due_at_ <= now) due_at_.reset();

@@ -101,7 +101,7 @@ void pipeline::acknowledge(std::uint64_t commit, bool are_answered, link_table& 
   if (step.place.is_tail()) tell_writers(commit, are_answered, links, step);
   const bool has_opened = step.place.is_managed() && sent_opened_ != step.place.tail_opened();
   if (links.predecessor() == 0 || (acked_ >= commit && !has_opened)) return;
-  if (step.place.is_tail()) {
+  if (step.place.is_tail() && !step.place.waits_for_disks()) {
     const bool is_awaited = std::exchange(is_awaited_above_, false) || has_opened || answerable_ < commit;
     if (pacing_.waits(is_awaited, step.now)) return;
   }

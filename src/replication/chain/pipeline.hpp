@@ -53,6 +53,7 @@ public:
   void acknowledge(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step);
   /// Another replica has asked this tail for its watermark.
   void note_query(time_point now) noexcept { pacing_.note_query(now); }
+  [[nodiscard]] bool delays_ack() const noexcept { return pacing_.is_waiting(); }
   void expire(time_point now) noexcept { pacing_.expire(now); }
 
   // --- progress ---

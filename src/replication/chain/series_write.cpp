@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/codec/crc32c.hpp"
+#include "replication/mutant.hpp"
 #include "replication/wire/frame_parts.hpp"
 
 namespace artillery::replication {
@@ -15,15 +16,29 @@ series_write::series_write(const write_request& request)
 }
 
 bool series_write::evaluate_next(record& next, const write_step& step) {
+  for (; take_fresh_put(step); ++done_) {
+    refusal_ = evaluate_put(next, step);
+    if (refusal_ == reply_status::ok) return true;
+    if (!mutant(mutation::series_skips_refused) || !has_progress_) break;
+    next = {};
+  }
+  return false;
+}
+
+/// Passes the puts that are in the log already. Returns false if none is left, or if the session takes no more.
+bool series_write::take_fresh_put(const write_step& step) {
   for (;; ++done_) {
     if (!puts_ || puts_->at_end()) return false;
     if (done_ == prefetched_ && step.direct != nullptr) prefetch(*step.direct);
     current_ = puts_->take();
     const sessions::finding found = look_up(done_, step).what;
-    if (found == sessions::finding::fresh) break;
+    if (found == sessions::finding::fresh) return true;
     is_refused_by_session_ = found != sessions::finding::known;
     if (is_refused_by_session_) return false;
   }
+}
+
+reply_status series_write::evaluate_put(record& next, const write_step& step) const {
   const bytes_view key = as_bytes(current_.key);
   const bytes_view value = as_bytes(current_.value);
   write_request put{.session = request_.session,
@@ -40,8 +55,7 @@ bool series_write::evaluate_next(record& next, const write_step& step) {
   } else {
     copy_both(key, value, put.key, put.value);
   }
-  refusal_ = write_path::evaluate(put, next, step);
-  return refusal_ == reply_status::ok;
+  return write_path::evaluate(put, next, step);
 }
 
 void series_write::store_failed(const store_failure& why, const write_step& step) {

@@ -27,6 +27,8 @@ public:
   void answer(asker who, const write_step& step) const;
 
 private:
+  [[nodiscard]] bool take_fresh_put(const write_step& step);
+  [[nodiscard]] reply_status evaluate_put(record& next, const write_step& step) const;
   void prefetch(const direct_store& objects);
   [[nodiscard]] sessions::lookup look_up(std::size_t put, const write_step& step) const;
 

@@ -13,7 +13,7 @@ void tail_answers::forget(std::uint64_t stream) {
 
 void tail_answers::note_committed(const record& done, const placement& place) {
   if (has_others_) return;
-  const bool may_answer = place.is_tail() && !place.is_head() && done.is_only_open_write();
+  const bool may_answer = due_.empty() && place.is_tail() && !place.is_head() && done.is_only_open_write();
   const auto listener = may_answer ? streams_.find(done.session) : streams_.end();
   has_others_ = listener == streams_.end();
   if (has_others_) return;

@@ -29,6 +29,15 @@ std::optional<time_point> answer_due_at(const client_request& read, const peer_t
   return from->stream.part_came_at + timeout;
 }
 
+/// The head could never take a series whole that has more puts than it keeps results. After a lost answer, the client
+/// would repeat it in vain. `results_max` 0: not known.
+void fit_series(client_request& op, std::uint64_t results_max) {
+  if (results_max == 0 || op.puts <= results_max || mutant(mutation::series_beyond_results)) return;
+  op.puts = static_cast<std::size_t>(results_max);
+  op.what.value = first_of_series(op.what.value, op.puts);
+  op.checksum = detail::crc32c(op.what.value);
+}
+
 bool is_whole_series(const client_request& op, const write_reply& reply) {
   const auto outcome = decode_outcome(reply.outcome);
   return outcome && outcome->numbers == std::vector{static_cast<std::int64_t>(op.puts)};
@@ -382,6 +391,7 @@ void client_core::pump_writes(time_point now, client_effects& out) {
   while (requests_.has_queued_writes() && can_write()) {
     client_request* const op = requests_.first_write();
     if (op == nullptr) continue;
+    fit_series(*op, writer()->stream.settings.results_per_session_max);
     if (!session_.has_room(*op, writes_at_once())) return;
     if (!op->suits(writer()->stream.version)) {
       refuse_unsupported(*op, writer()->node, out);
@@ -463,7 +473,7 @@ void client_core::send_write(client_request& op, time_point now, client_effects&
                         .value = op.what.value,
                         .checksum = op.checksum,
                         .is_acked_by_head = knows_plans && op.ack == acknowledgement::head};
-  if (request.number == request.lowest && op.puts == 0 && !request.is_acked_by_head) listen_at_tail(out);
+  if (request.number == request.lowest && op.puts <= 1 && !request.is_acked_by_head) listen_at_tail(out);
   peers_.send(*to, request, out);
 }
 
@@ -559,15 +569,18 @@ void client_core::write_answered(client_peer& from, const bytes& frame, time_poi
   client_request* op = requests_.find(reply->request);
   if (op == nullptr || op->is_read) return;
   if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
-  if (op->puts == 0 || !op->has_stray || is_whole_series(*op, *reply)) return written(*op, *reply, now, out);
+  const bool may_grow = op->puts != 0 && op->has_stray && !is_whole_series(*op, *reply);
+  if (!may_grow || mutant(mutation::partial_series_is_final)) return written(*op, *reply, now, out);
   // Another attempt may still add puts. Only a repetition under the same numbers can tell.
   if (op->state == request_phase::sent) requests_.retry_later(*op, now, random_);
 }
 
-void client_core::tail_answered(const write_reply& reply, time_point now, client_effects& out) {
+void client_core::tail_answered(write_reply reply, time_point now, client_effects& out) {
   const auto request = session_.first_request(reply.session, reply.number);
   client_request* const op = request ? requests_.find(*request) : nullptr;
-  if (op == nullptr || op->puts != 0 || reply.status != reply_status::ok) return;
+  if (op == nullptr || op->puts > 1 || reply.status != reply_status::ok) return;
+  // To the tail, the only put of a series is a single write. So it does not tell the head.
+  if (op->puts == 1) reply.outcome = encode_outcome({.numbers = {1}});
   if (op->is_encoded && reply.outcome.empty()) return;  // an older release has dropped it, but the head has it
   session_.on_write_answered();
   written(*op, reply, now, out);

@@ -52,7 +52,7 @@ public:
   }
   /// Returns the oldest write that is not settled, if it has this session and number.
   [[nodiscard]] std::optional<request_id> first_request(std::uint64_t session, std::uint64_t number) const noexcept;
-  /// Whether this write may begin, if the head keeps so many results. It takes only a part of a longer series.
+  /// Whether this write may begin, if the head keeps so many results.
   [[nodiscard]] bool has_room(const client_request& op, std::uint64_t results_max) const noexcept {
     return open_.empty() || next_number_ - lowest_ + op.numbers() <= results_max;
   }

@@ -38,6 +38,13 @@ bytes encode_series(std::span<const key_value> puts) {
   return bytes::copy(text);
 }
 
+bytes first_of_series(bytes_view plan, std::size_t count) {
+  series_reader all = series_reader::open(plan).value();
+  std::vector<key_value> puts(count);
+  for (key_value& each : puts) each = all.take();
+  return encode_series(puts);
+}
+
 std::size_t puts_of_series(bytes_view plan) noexcept {
   reader in{plan};
   return take_series_start(in);

@@ -19,6 +19,8 @@ inline constexpr std::size_t series_bytes_max = std::size_t{256} << 10U;
 
 /// Encodes as many of the first puts as fit into one series. There must be at least one.
 [[nodiscard]] bytes encode_series(std::span<const key_value> puts);
+/// Returns the series of the first `count` puts of this one, which must be well-formed and have at least as many.
+[[nodiscard]] bytes first_of_series(bytes_view plan, std::size_t count);
 /// Returns the number of puts that this plan announces. 0: it is no series.
 [[nodiscard]] std::size_t puts_of_series(bytes_view plan) noexcept;
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "replication/wire/put_series.hpp"
 #include "sim/deadline_check.hpp"
 
 namespace artillery::sim {
@@ -23,10 +24,12 @@ public:
     client_.on_read_(request, error, result);
   }
   void answer(request_id request, std::error_code error, const write_result& result) override {
+    client_.open_series_.erase(request);
     client_.on_write_(request, error, result);
   }
   void answer_query(request_id request, query_result&& result) override { client_.on_query(request, result); }
   void answer_plan(request_id request, const write_result& result, const bytes& outcome) override {
+    client_.open_series_.erase(request);
     client_.on_plan(request, result, outcome);
   }
 
@@ -52,7 +55,16 @@ void client_program::start(time_point now, network_effects& out) {
 }
 void client_program::receive(const connection& from, const bytes& message, time_point now, network_effects& out) {
   sink effects{out, *this};
+  const std::uint64_t writes_before = core_.counters().writes;
   core_.receive(from, message, now, effects);
+  const auto header = decode_header(message);
+  const auto reply = header && header->kind == frame_kind::write_reply ? decode_write_reply(message) : std::nullopt;
+  if (!reply || reply->status != reply_status::ok) return;
+  if (reply->number != 0) {
+    tail_answers_ += core_.counters().writes - writes_before;
+  } else if (open_series_.contains(reply->request)) {
+    ++repeated_series_;
+  }
 }
 void client_program::link(const connection& which, link_state state, time_point now, network_effects& out) {
   sink effects{out, *this};
@@ -94,6 +106,7 @@ void client_program::query(request_id request, const replication::query& asked, 
 void client_program::execute(request_id request, bytes plan, std::optional<time_point> deadline, time_point now,
                              network_effects& out) {
   sink effects{out, *this};
+  if (puts_of_series(plan) != 0) open_series_.insert(request);
   core_.execute(request, std::move(plan), acknowledgement{}, deadline, now, effects);
 }
 

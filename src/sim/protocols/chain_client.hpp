@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <set>
 
 #include "artillery/sim.hpp"
 #include "replication/client/client_core.hpp"
@@ -49,6 +51,10 @@ public:
   std::function<void(replication::request_id, const replication::write_result&, const bytes& outcome)> on_plan;
 
   [[nodiscard]] const replication::client_core& core() const noexcept { return core_; }
+  /// Number of writes that an answer of the tail has ended.
+  [[nodiscard]] std::uint64_t tail_answers() const noexcept { return tail_answers_; }
+  /// Number of answers with a part of a series that did not end it, since another attempt could still add puts.
+  [[nodiscard]] std::uint64_t repeated_series() const noexcept { return repeated_series_; }
 
 private:
   class sink;
@@ -57,6 +63,9 @@ private:
   read_answered on_read_;
   write_answered on_write_;
   ended on_end_;
+  std::set<replication::request_id> open_series_;
+  std::uint64_t tail_answers_ = 0;
+  std::uint64_t repeated_series_ = 0;
 };
 
 }  // namespace artillery::sim

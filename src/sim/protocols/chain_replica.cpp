@@ -412,7 +412,14 @@ void replica_program::flush(time_point now, network_effects& out) {
   const bool gathers = driving_.gathers_writes && !has_gathered_ && copying_.chance(1, 3);
   has_gathered_ = gathers;
   if (gathers && !flush_at_) flush_at_ = now + duration{static_cast<duration::rep>(copying_.below(1'000'000))};
+  const bool delayed_ack = core_.delays_ack();
   step(now, out, [&](const step_context& at) { core_.flush(at, gathers); });
+  if (core_.delays_ack() && !delayed_ack) {
+    ++delayed_acks_;
+    ARTILLERY_INVARIANT(core_.in_force().storage == storage_mode::memory);
+    // Without a timer, the acknowledgement would wait for some other input.
+    ARTILLERY_INVARIANT(core_.next_deadline().value_or(time_point::max()) <= now + config_.ack_delay_max);
+  }
   published_->publish(core_.serving());
   if (engine_) engine_->after_step(core_, now);
   if (backup_ && backup_->is_over()) backup_.reset();

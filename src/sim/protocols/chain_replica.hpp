@@ -136,6 +136,7 @@ public:
   /// How often the replica erased its objects before a tail sent it another copy.
   [[nodiscard]] std::uint64_t copies_erased() const noexcept { return copies_erased_; }
   /// Number of keys that `try_read` answered.
+  [[nodiscard]] std::uint64_t delayed_acks() const noexcept { return delayed_acks_; }
   [[nodiscard]] std::uint64_t tried() const noexcept { return tried_; }
   /// Number of strong reads that arrived after the lease had ended.
   [[nodiscard]] std::uint64_t reads_after_lease() const noexcept { return reads_after_lease_; }
@@ -211,6 +212,7 @@ private:
   std::uint64_t needless_questions_ = 0;
   std::uint64_t answers_without_lease_ = 0;
   std::uint64_t copies_erased_ = 0;
+  std::uint64_t delayed_acks_ = 0;
   std::uint64_t tried_ = 0;
   std::uint64_t reads_after_lease_ = 0;
 };

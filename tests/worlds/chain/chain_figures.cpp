@@ -40,6 +40,7 @@ void chain_figures::count(const replica_program& ended) {
   sum_.records_from_disk += c.records_from_disk;
   sum_.forwarded_writes += c.forwarded_writes;
   needless_questions_ += ended.needless_questions();
+  delayed_acks_ += ended.delayed_acks();
   tried_ += ended.tried();
   leases_ended_ += ended.reads_after_lease();
   for (const replication::event& e : ended.events()) {
@@ -48,6 +49,8 @@ void chain_figures::count(const replica_program& ended) {
 }
 
 void chain_figures::count(const client_program& ended) {
+  tail_answers_ += ended.tail_answers();
+  repeated_series_ += ended.repeated_series();
   retries_ += ended.core().counters().retries;
   malformed_at_clients_ += ended.core().counters().malformed;
 }
@@ -78,6 +81,11 @@ std::vector<std::pair<std::string, std::uint64_t>> chain_figures::all(const hist
                                                          {"watermark_queries", sum_.watermark_queries},
                                                          {"duplicate_writes", sum_.duplicate_writes},
                                                          {"forwarded_writes", sum_.forwarded_writes},
+                                                         {"tail_answers", tail_answers_},
+                                                         {"delayed_acks", delayed_acks_},
+                                                         {"whole_series", whole_series},
+                                                         {"partial_series", partial_series},
+                                                         {"repeated_partial_series", repeated_series_},
                                                          {"failed_conditions", sum_.failed_conditions},
                                                          {"refused_busy", sum_.refused_busy},
                                                          {"refused_epoch", sum_.refused_epoch},

@@ -40,6 +40,8 @@ public:
   std::uint64_t tries_sent_on = 0;
   std::uint64_t void_tokens = 0;
   std::uint64_t values_refused = 0;
+  std::uint64_t whole_series = 0;
+  std::uint64_t partial_series = 0;
   std::uint64_t orders_searched = 0;
   std::uint64_t searches_given_up = 0;
   std::uint64_t view_changes = 0;
@@ -50,6 +52,9 @@ private:
   std::uint64_t tried_ = 0;
   std::uint64_t stops_ = 0;
   std::uint64_t leases_ended_ = 0;
+  std::uint64_t delayed_acks_ = 0;
+  std::uint64_t tail_answers_ = 0;
+  std::uint64_t repeated_series_ = 0;
   std::uint64_t retries_ = 0;
   std::uint64_t malformed_at_clients_ = 0;
 };

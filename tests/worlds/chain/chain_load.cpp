@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "replication/model/request.hpp"
+#include "replication/wire/put_series.hpp"
+
 namespace artillery::sim {
 
 using namespace std::chrono_literals;
@@ -60,11 +63,15 @@ std::unique_ptr<client_program> chain_load::client(std::size_t index, std::uint6
                                                    client_program::ended on_end) {
   replication::client_config config = swarm_.client;
   config.value_size_max = swarm_.client_values[index];
-  return std::make_unique<client_program>(
+  auto made = std::make_unique<client_program>(
       config, seed,
       [this](request_id r, std::error_code e, const replication::read_result& found) { read_answered(r, e, found); },
       [this](request_id r, std::error_code e, const replication::write_result& done) { write_answered(r, e, done); },
       std::move(on_end));
+  made->on_plan = [this](request_id r, const replication::write_result& last, const bytes& outcome) {
+    series_answered(r, last, outcome);
+  };
+  return made;
 }
 
 replica_callers chain_load::callers() {
@@ -222,12 +229,22 @@ replication::condition chain_load::draw_condition(const user& who, std::size_t k
   return replication::condition::is(expected);
 }
 
+std::string chain_load::draw_value(request_id request, detail::random& random) const {
+  std::string value = "v" + std::to_string(request);
+  const std::uint64_t size = random.chance(1, 4) ? random.below(swarm_.value_max) : 0;
+  if (size > value.size()) value.resize(static_cast<std::size_t>(size), '.');
+  return value;
+}
+
 void chain_load::ask_client(std::size_t index, client_program& client, detail::random random, time_point now,
                             network_effects& out) {
   const bool writes = random.chance(swarm_.writes, 100);
   const auto key = draw_key(random);
   if (!key) return;
-  if (writes) {
+  detail::random of_series = random.fork("series");
+  if (writes && of_series.chance(swarm_.series, 100)) {
+    ask_series(index, client, *key, of_series, now, out);
+  } else if (writes) {
     ask_write(index, client, *key, random, now, out);
   } else {
     ask_read(index, client, *key, random, now, out);
@@ -240,14 +257,30 @@ void chain_load::ask_write(std::size_t index, client_program& client, std::size_
   history_operation& op = begin_operation(index, key);
   op.what = random.chance(swarm_.erases, 100) ? history_operation::kind::erase : history_operation::kind::put;
   op.when = draw_condition(users_[index], key, random);
-  if (op.what == history_operation::kind::put) {
-    op.value = "v" + std::to_string(request);
-    const std::uint64_t size = random.chance(1, 4) ? random.below(swarm_.value_max) : 0;
-    if (size > op.value.size()) op.value.resize(static_cast<std::size_t>(size), '.');
-  }
+  if (op.what == history_operation::kind::put) op.value = draw_value(request, random);
   const auto what = op.what == history_operation::kind::put ? replication::write::put(op.key, op.value, op.when)
                                                             : replication::write::erase(op.key, op.when);
   client.write(request, what, draw_deadline(random, now), now, out);
+}
+
+/// Each put is an operation of the history. The first one names the request.
+void chain_load::ask_series(std::size_t index, client_program& client, std::size_t key, detail::random& random,
+                            time_point now, network_effects& out) {
+  const std::size_t first = history_.size();
+  const std::uint64_t wanted = random.between(1, swarm_.series_max);
+  for (std::optional next = key; next && history_.size() - first < wanted; next = draw_key(random)) {
+    const request_id own = history_.size();
+    history_operation& op = begin_operation(index, *next);
+    op.what = history_operation::kind::put;
+    op.value = draw_value(own, random);
+  }
+  std::vector<replication::key_value> puts;
+  for (std::size_t i = first; i < history_.size(); ++i) puts.push_back({history_[i].key, history_[i].value});
+  series_.add(first, puts.size());
+  auto until = draw_deadline(random, now);
+  // A series that a relay could not pass on to a head of an older release ends only with its deadline.
+  if (!until && std::ranges::any_of(swarm_.driving, &replica_driving::is_older)) until = now + swarm_.deadline_max;
+  client.execute(first, replication::encode_series(puts), until, now, out);
 }
 
 void chain_load::ask_read(std::size_t index, client_program& client, std::size_t key, detail::random& random,
@@ -397,12 +430,30 @@ void chain_load::write_answered(request_id request, std::error_code error, const
     if (size <= swarm_.smallest_value_limit() && !fault_) fault_ = "a value that everybody takes is refused";
   }
   history_operation* op = complete(request, error);
+  for (std::size_t i = 1; i < series_.puts_from(static_cast<std::size_t>(request)); ++i) complete(request + i, error);
   if (op == nullptr) return;
   op->applied = r.applied;
   op->version = r.version;
   users_[op->client].session.write_done(place_of(*op), r);
   const bool erased = r.applied && op->what == history_operation::kind::erase;
   users_[op->client].seen[place_of(*op)] = erased ? replication::version{} : r.version;
+}
+
+void chain_load::series_answered(request_id first, const replication::write_result& last, const bytes& outcome) {
+  const std::size_t puts = series_.puts_from(static_cast<std::size_t>(first));
+  const auto written = static_cast<std::size_t>(replication::decode_outcome(outcome).value().numbers.at(0));
+  if ((written == 0 || written > puts) && !fault_) fault_ = "a series reports a number of puts that it cannot have";
+  series_.note_answer(written == puts);
+  for (std::size_t i = 0; i < puts; ++i) {
+    history_operation* op =
+        complete(first + i, i < written ? std::error_code{} : make_error_code(errc::would_overflow));
+    if (op == nullptr) continue;
+    op->applied = true;
+    if (i + 1 != written) continue;
+    op->version = last.version;
+    users_[op->client].session.write_done(place_of(*op), last);
+    users_[op->client].seen[place_of(*op)] = last.version;
+  }
 }
 
 }  // namespace artillery::sim

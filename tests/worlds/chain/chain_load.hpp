@@ -13,6 +13,7 @@
 #include "sim/protocols/chain_client.hpp"
 #include "sim/protocols/chain_replica.hpp"
 #include "sim/protocols/history.hpp"
+#include "worlds/chain/chain_series.hpp"
 #include "worlds/chain/chain_session.hpp"
 #include "worlds/chain/chain_swarm.hpp"
 
@@ -60,7 +61,9 @@ public:
   [[nodiscard]] bool ended() const;
   /// An operation that was answered wrongly: twice, or after its caller had cancelled it.
   [[nodiscard]] const std::optional<std::string>& fault() const noexcept { return fault_; }
+  /// The puts of a series lack their versions: see `chain_series::with_versions`.
   [[nodiscard]] const history& seen() const noexcept { return history_; }
+  [[nodiscard]] const chain_series& series() const noexcept { return series_; }
   [[nodiscard]] const std::vector<made_backup>& backups() const noexcept { return backups_; }
   [[nodiscard]] std::uint64_t blocks() const noexcept { return users_.size() * blocks_per_user; }
   [[nodiscard]] std::uint64_t cancelled() const noexcept { return cancelled_; }
@@ -95,6 +98,8 @@ private:
                   network_effects& out);
   void ask_write(std::size_t index, client_program& client, std::size_t key, detail::random& random, time_point now,
                  network_effects& out);
+  void ask_series(std::size_t index, client_program& client, std::size_t key, detail::random& random, time_point now,
+                  network_effects& out);
   void ask_read(std::size_t index, client_program& client, std::size_t key, detail::random& random, time_point now,
                 network_effects& out);
   void ask_replica(std::size_t index, replica_program& replica, detail::random random, time_point now,
@@ -108,11 +113,13 @@ private:
   [[nodiscard]] std::optional<std::size_t> draw_key(detail::random& random) const;
   [[nodiscard]] replication::condition draw_condition(const user& who, std::size_t key, detail::random& random) const;
   [[nodiscard]] replication::consistency draw_level(detail::random& random) const;
+  [[nodiscard]] std::string draw_value(replication::request_id request, detail::random& random) const;
   void draw_token(history_operation& read) const;
   [[nodiscard]] std::optional<time_point> draw_deadline(detail::random& random, time_point now) const;
   void tried(const tried_read& done);
   void read_answered(replication::request_id request, std::error_code error, const replication::read_result& r);
   void write_answered(replication::request_id request, std::error_code error, const replication::write_result& r);
+  void series_answered(replication::request_id first, const replication::write_result& last, const bytes& outcome);
   /// Whether an answer reaches its user.
   [[nodiscard]] bool is_heard(const history_operation& op) const;
   history_operation* complete(replication::request_id request, std::error_code error);
@@ -126,6 +133,7 @@ private:
   bool is_searched_;
   std::vector<user> users_;
   history history_;
+  chain_series series_;
   std::vector<made_backup> backups_;
   std::array<std::size_t, chain_swarm::keys_max> open_{};  // open operations, by key
   std::uint64_t order_ = 0;

@@ -323,6 +323,24 @@ void draw_tokens(chain_swarm& s, detail::random random) {
   if (random.chance(1, 3)) s.tokens = random.between(10, 100);
 }
 
+void draw_series(chain_swarm& s, detail::random random) {
+  if (!random.chance(1, 3)) return;
+  s.series = one_of(random, std::array<std::uint64_t, 3>{10, 30, 80});
+  s.series_max = one_of(random, std::array<std::uint64_t, 3>{2, 5, 9});
+}
+
+/// A tail delays acknowledgements only where there is ample room, and while hardly anybody reads dirty objects.
+void draw_ack_delay(chain_swarm& s, detail::random random) {
+  const duration usual = s.replica.ack_delay_max;
+  s.replica.ack_delay_max = one_of(random, std::array<duration, 4>{0ms, usual, usual, 40ms});
+  if (!random.chance(1, 10)) return;
+  s.replica.ack_delay_max = one_of(random, std::array<duration, 3>{usual, 10ms, 40ms});
+  s.writes = one_of(random, std::array<std::uint64_t, 2>{98, 100});
+  s.readers = 0;
+  s.replica.window_bytes_max = one_of(random, std::array<std::size_t, 2>{20'000, 1'000'000});
+  s.replica.link_bytes_max = 1'000'000;
+}
+
 }  // namespace
 
 std::size_t chain_swarm::smallest_value_limit() const noexcept {
@@ -350,6 +368,8 @@ chain_swarm draw_swarm(std::uint64_t seed, const run_options& options) {
   draw_settings(s, streams.fork("settings"));
   draw_stores(s, streams.fork("stores"));
   draw_slow_values(s, streams.fork("slow values"));
+  draw_series(s, streams.fork("series"));
+  draw_ack_delay(s, streams.fork("ack delay"));
   restrict(s, options);
   draw_headless_client(s, streams.fork("headless client"));
   for (replica_driving& driving : s.driving) driving.store.until = s.fault_phase;

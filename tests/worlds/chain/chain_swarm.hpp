@@ -81,6 +81,8 @@ struct chain_swarm {
   std::uint64_t writes = 50;      ///< per cent of a client's operations
   std::uint64_t erases = 20;      ///< per cent of writes
   std::uint64_t conditions = 30;  ///< per cent of writes
+  std::uint64_t series = 0;       ///< per cent of writes that are a series of puts
+  std::uint64_t series_max = 1;   ///< puts of one series
   std::uint64_t weak_reads = 30;  ///< per cent of reads
   std::uint64_t tokens = 0;       ///< per cent of reads that have the session's token
   std::uint64_t tries = 70;       ///< per cent of a reader's calls that begin with `try_read`

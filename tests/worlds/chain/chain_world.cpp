@@ -380,13 +380,15 @@ private:
     const journal& applied = observer_.members().front().objects->applied();
     if (auto fault = check_equal_prefixes(observer_.members())) return violated(*fault);
     if (auto fault = check_applied_once(applied)) return violated(*fault);
-    if (auto fault = check_against_log(load_.seen(), applied)) return violated(*fault);
-    if (auto fault = check_monotone_reads(load_.seen())) return violated(*fault);
-    if (auto fault = check_sessions(load_.seen(), applied)) return violated(*fault);
+    if (auto fault = load_.series().check_order(load_.seen(), applied)) return violated(*fault);
+    const history seen = load_.series().with_versions(load_.seen(), applied);
+    if (auto fault = check_against_log(seen, applied)) return violated(*fault);
+    if (auto fault = check_monotone_reads(seen)) return violated(*fault);
+    if (auto fault = check_sessions(seen, applied)) return violated(*fault);
     if (!is_searched_) return;
     for (std::size_t key = 0; key < swarm_.keys; ++key) {
       const std::string name(1, static_cast<char>('a' + key));
-      switch (search_order(load_.seen(), name, search_steps_max)) {
+      switch (search_order(seen, name, search_steps_max)) {
         case search_result::ok: ++figures_.orders_searched; break;
         case search_result::gave_up: ++figures_.searches_given_up; break;
         case search_result::violated: return violated("no order explains the operations on '" + name + "'");
@@ -405,6 +407,8 @@ private:
     figures_.tries_sent_on = load_.asked_after_try();
     figures_.void_tokens = load_.void_tokens();
     figures_.values_refused = load_.values_refused();
+    figures_.whole_series = load_.series().whole();
+    figures_.partial_series = load_.series().partial();
     const bool well_behaved = !swarm_.has(fault_family::garbage);
     if (well_behaved && figures_.malformed() > 0 && result_.violations.empty())
       violated("a well-behaved peer was not understood");

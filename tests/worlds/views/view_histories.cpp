@@ -31,11 +31,12 @@ std::optional<std::string> check_backup(const made_backup& made, const history& 
 
 std::optional<std::string> check_view_histories(const view_observer& observer, const chain_load& users,
                                                 std::size_t searched, chain_figures& figures) {
-  const history& seen = users.seen();
   journal committed;
   if (auto fault = observer.check_versions()) return fault;
   if (auto fault = observer.committed_log(committed)) return fault;
   if (auto fault = check_applied_once(committed)) return fault;
+  if (auto fault = users.series().check_order(users.seen(), committed)) return fault;
+  const history seen = users.series().with_versions(users.seen(), committed);
   for (const made_backup& each : users.backups()) {
     if (auto fault = check_backup(each, seen, committed)) return fault;
   }

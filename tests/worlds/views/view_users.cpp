@@ -69,6 +69,8 @@ public:
     figures.tries_sent_on = load_.asked_after_try();
     figures.void_tokens = load_.void_tokens();
     figures.values_refused = load_.values_refused();
+    figures.whole_series = load_.series().whole();
+    figures.partial_series = load_.series().partial();
     counters all = figures.all(load_.seen(), world_.counters());
     all.emplace_back("backups", load_.backups().size());
     return all;
