@@ -158,7 +158,7 @@ bool is_class_header(std::string_view path) {
 }
 
 bool may_include_asio(std::string_view path) {
-  return starts_with_any(path, {"src/net/", "src/sim_driver/", "src/c/node_host.", "include/artillery/detail/"}) ||
+  return starts_with_any(path, {"src/net/", "src/sim_driver/", "include/artillery/detail/"}) ||
          is_class_header(path) || is_binding(path);
 }
 
