@@ -156,12 +156,15 @@ std::vector<double> overheads_of(const place& at, std::uint16_t port, pid_t serv
     storage::pause(at.interrupt, std::chrono::milliseconds{120});  // the peer tidies up every 100 ms
     return demo::usage_of(server).resident_mebibytes * (1 << 20);
   };
-  const double empty = resident_after({.keys = 1}, 2000);  // with the buffers and the code that a load needs
+  // Buffers and queues of a fixed size do not count. Overwrites of a few objects fill them.
+  constexpr payload few{.keys = 1000};
+  const double before = resident_after(few, 100'000);
   std::vector<double> found;
   for (std::size_t step = 1, held = 0; step <= steps; ++step) {
     const std::size_t count = objects * (steps + step) / (2 * steps);
     const double resident = resident_after({.keys = count, .first = held}, count - held);
-    found.push_back((resident - empty) / static_cast<double>(count) - static_cast<double>(payload{}.object_size()));
+    found.push_back((resident - before) / static_cast<double>(count - few.keys) -
+                    static_cast<double>(payload{}.object_size()));
     held = count;
   }
   return found;

@@ -66,12 +66,12 @@ void wait_until_ready(demo::child& started, int interrupt) {
 
 bare_chain::bare_chain(const place& at, const std::string& mode) : first_port_{unused_ports(replicas)} {
   const std::string directory = at.below("bare").directory;
-  for (std::size_t i = 0; i < replicas; ++i) {
+  for (std::size_t i = replicas; i-- > 0;) {
     running_.emplace_back(std::vector<std::string>{BARE_REPLICA, mode, std::to_string(i), std::to_string(first_port_),
                                                    directory + "/records" + std::to_string(i)},
                           directory + "/bare.log");
+    wait_until_ready(running_.back(), at.interrupt);
   }
-  for (demo::child& each : running_) wait_until_ready(each, at.interrupt);
 }
 
 writer_maker bare_chain::clients_of_tail() const {

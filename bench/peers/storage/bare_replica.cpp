@@ -1,5 +1,6 @@
 // The floor for writes: one of three processes that only forward the messages of a write, and sync if asked to. It
-// keeps no objects and checks nothing. It prints a line when it has its neighbours, and serves until it is killed.
+// keeps no objects and checks nothing. It prints a line when the one before it may start, and serves until it is
+// killed.
 //
 //   bare_replica memory|sync|thread PLACE FIRST_PORT FILE
 //
@@ -13,7 +14,6 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdio>
-#include <cstring>
 #include <deque>
 #include <mutex>
 #include <optional>
@@ -79,18 +79,15 @@ void append_header(std::string& to, const Header& header) {
 template <class Header>
 Header header_of(std::string_view text) {
   Header found{};
-  std::memcpy(&found, text.data(), sizeof found);
+  text.copy(reinterpret_cast<char*>(&found), sizeof found);
   return found;
 }
 
-int connect_when_it_listens(std::uint16_t port) {
-  const sockaddr_in address = bare::loopback(port);
-  while (true) {
-    const int made = bare::socket_without_delay();
-    if (::connect(made, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return made;
-    ::close(made);
-    ::usleep(1000);
-  }
+int connect_to(int port) {
+  const sockaddr_in address = bare::loopback(static_cast<std::uint16_t>(port));
+  const int made = bare::socket_without_delay();
+  bare::checked(::connect(made, reinterpret_cast<const sockaddr*>(&address), sizeof address), "connect");
+  return made;
 }
 
 /// The replicas form a ring. Records go from the head to the tail. With disks, the notice that they are synced follows
@@ -102,14 +99,16 @@ public:
       : is_head_{place == 0},
         is_tail_{place == 2},
         listener_{bare::listen_at(static_cast<std::uint16_t>(first_port + place))},
-        next_{connect_when_it_listens(static_cast<std::uint16_t>(first_port + (place + 1) % 3))},
-        previous_{bare::checked(::accept(listener_, nullptr, nullptr), "accept")} {
+        next_{is_tail_ ? -1 : connect_to(first_port + place + 1)},
+        previous_{is_head_ ? connect_to(first_port + 2) : -1} {
     if (mode != "memory") file_.emplace(file);
     if (mode == "thread") poller_.watch(disk_.emplace(*file_).synced());
-    for (const int each : {listener_, next_, previous_}) poller_.watch(each);
   }
 
   [[noreturn]] void run() {
+    if (!is_head_) previous_ = bare::checked(::accept(listener_, nullptr, nullptr), "accept");
+    if (is_tail_) next_ = bare::checked(::accept(listener_, nullptr, nullptr), "accept");
+    for (const int each : {listener_, next_, previous_}) poller_.watch(each);
     while (true) {
       for (const epoll_event& event : poller_.wait()) read(event.data.fd);
       pass_on_records();
