@@ -6,6 +6,18 @@
 #include "report.hpp"
 
 namespace peers::replication {
+namespace {
+
+/// Returns how much of the target the floor reaches; 0 if there is no floor.
+double attainment_of_floor(const storage::comparison& of) {
+  if (of.floor_samples.empty()) return 0;
+  storage::comparison in_our_place = of;
+  in_our_place.our_samples = of.floor_samples;
+  const auto share = of.wanted_of_floor();
+  return share ? 1 / *share : in_our_place.attainment();
+}
+
+}  // namespace
 
 void write_columns(std::ostream& into, const std::vector<storage::comparison>& all, const std::vector<point>& points) {
   for (const point& each : points) {
@@ -22,10 +34,9 @@ void write_columns(std::ostream& into, const std::vector<storage::comparison>& a
   for (const storage::comparison& each : all) {
     if (!each.wanted.is_set()) continue;
     const std::vector<double> attained = each.attainments();
-    const bool has_floor = !each.floor_samples.empty() && each.share_of_floor() > 0;
     into << "target\t" << each.measure << " / " << each.beside << '\t' << each.attainment() << '\t'
          << storage::percentile(attained, 0) << '\t' << storage::percentile(attained, 1) << '\t'
-         << (has_floor ? each.attainment() / each.share_of_floor() : 0) << '\t' << storage::summary_of(each) << '\n';
+         << attainment_of_floor(each) << '\t' << storage::summary_of(each) << '\n';
   }
 }
 

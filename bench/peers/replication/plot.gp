@@ -28,7 +28,7 @@ set size 1,(has_groups ? 0.64 : 1)
 set origin 0,0
 set title "share of each target that is reached; a line spans the rounds"
 set lmargin at screen 0.35
-set rmargin at screen 0.73
+set rmargin at screen 0.68
 set bmargin 4
 set logscale x
 least = 0.2
@@ -41,7 +41,7 @@ set ytics scale 0 nomirror
 set y2tics scale 0
 set grid xtics ytics
 set arrow from 1, graph 0 to 1, graph 1 nohead lw 1.5
-set key at screen 0.54, character 1 center horizontal reverse Left
+set key at screen 0.51, character 1 center horizontal reverse Left
 shown(value) = value < least ? least : value > most ? most : value
 plot of("target") using ($3 >= 1 ? shown($3) : NaN):0:(shown($4)):(shown($5)) title "met" with xerrorbars ls 1 ps 0.9, \
   of("target") using ($3 < 1 ? shown($3) : NaN):0:(shown($4)):(shown($5)) title "missed" \
