@@ -92,6 +92,22 @@ TEST_CASE("varints round-trip, and padded or overlong encodings are rejected", "
   CHECK_FALSE(read(encoded_as(11, 1)));
 }
 
+TEST_CASE("the direct writer encodes numbers of all lengths as the other writer does", "[base][codec]") {
+  detail::random random{1};
+  for (unsigned bits = 0; bits <= 64; ++bits) {
+    const std::uint64_t largest = bits == 64 ? ~std::uint64_t{0} : (std::uint64_t{1} << bits) - 1;
+    for (const std::uint64_t value : {largest, largest / 2 + 1, largest / 3, largest & random.next()}) {
+      CAPTURE(value);
+      const auto low = static_cast<std::uint32_t>(value);
+      std::vector<std::byte> expected;
+      writer{expected}.put(value).put(low).put_varint(value);
+      std::vector<std::byte> out;
+      detail::direct_writer{out, expected.size()}.put_u64(value).put_u32(low).put_varint(value).finish();
+      CHECK(out == expected);
+    }
+  }
+}
+
 TEST_CASE("an element count that the remaining input cannot hold is rejected", "[base][codec]") {
   std::vector<std::byte> out;
   writer{out}.put_varint(1'000'000);

@@ -69,6 +69,23 @@ TEST_CASE("what is atomic works within a slot, and is refused across slots") {
   CHECK(transact(transaction{}.put(far, "1", ends_with(session))).first == errc::session_ended);
 }
 
+TEST_CASE("a call for several puts ends before a key of another chain") {
+  fleet all{2};
+  all.start_all({"a", "b", "c"});
+  const std::string first = key_in(0, 2, "x");
+  const std::string neighbour = key_in(0, 2, "y");
+  const std::string far = key_in(1, 2);
+  const std::vector<key_value> puts{{first, "1"}, {neighbour, "2"}, {far, "3"}, {first, "4"}};
+  const auto put_from = [&](std::size_t next) {
+    return all.must<std::size_t>([&](auto done) { all["a"].async_put_some(std::span{puts}.subspan(next), done); });
+  };
+  CHECK(put_from(0) == 2);
+  CHECK(all.read("b", far) == "absent");
+  CHECK(put_from(2) == 1);
+  CHECK(all.read("b", far) == "3");
+  CHECK(all.read("b", first) == "1");
+}
+
 TEST_CASE("a watch of all chains reports each change once, and continues from its position") {
   using artillery::chains::chain_changes;
   using artillery::chains::watch_all;

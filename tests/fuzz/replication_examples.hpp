@@ -12,6 +12,7 @@
 #include "replication/views/checkpoint.hpp"
 #include "replication/wire/message.hpp"
 #include "replication/wire/peer_settings.hpp"
+#include "replication/wire/put_series.hpp"
 
 // Frames of a chain of three replicas.
 
@@ -82,6 +83,17 @@ inline void add_frames_of_clients(std::uint64_t epoch, std::vector<input>& all) 
   open.what = write_request::kind::open_session;
   all.push_back(encoded_frame(epoch, open));
   all.push_back(encoded_frame(epoch, write_reply{5, reply_status::ok, {true, {2, 9}}, 3}));
+}
+
+inline void add_series_and_tail_answers(std::uint64_t epoch, std::vector<input>& all) {
+  using namespace replication;
+  const std::string large(600, 'x');
+  const bytes series = encode_series(std::vector<key_value>{{"a", "1"}, {"b", large}, {"a", ""}});
+  all.push_back(encoded_frame(
+      epoch,
+      write_request{5, write_request::kind::plan, 7, 300, 299, {}, {}, series, artillery::detail::crc32c(series)}));
+  all.push_back(encoded_frame(epoch, listen_request{7}));
+  all.push_back(encoded_frame(epoch, write_reply{.result = {true, {2, 9}}, .session = 7, .number = 300}));
 }
 
 inline input encoded_query_reply(std::uint64_t epoch, const replication::query_result& what) {
@@ -168,6 +180,7 @@ inline std::vector<input> replication_frames(std::uint64_t epoch, std::uint64_t 
   add_plans_and_queries(epoch, all);
   all.push_back(encoded_frame(epoch, peer_settings{.older = {3, 4}}));
   all.push_back(encoded_frame(epoch, call_message{.payload = "report"}));
+  add_series_and_tail_answers(epoch, all);
   return all;
 }
 

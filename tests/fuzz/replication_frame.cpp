@@ -47,6 +47,15 @@ void run_query_reply(bytes_view data) {
   });
 }
 
+/// A series above the limit of its size is well-formed, too. The encoder leaves out its last puts.
+std::optional<bytes> encoded_again(const bytes& plan) {
+  auto series = replication::series_reader::open(plan);
+  if (!series) return std::nullopt;
+  std::vector<replication::key_value> puts;
+  while (!series->at_end()) puts.push_back(series->take());
+  return replication::encode_series(puts);
+}
+
 /// The value of a write may also be that of a reserved object.
 void run_plan(bytes_view data) {
   const auto encode_any = [](const auto& row) { return replication::encode_row(row); };
@@ -56,6 +65,7 @@ void run_plan(bytes_view data) {
     return plan ? std::optional{replication::encode_plan(*plan)} : std::nullopt;
   };
   run_part(data, normalised, [](const bytes& plan) { return plan; });
+  run_part(data, encoded_again, [](const bytes& plan) { return plan; });
   run_part(data, replication::decode_object_terms, encode_any);
   run_part(data, replication::decode_session_terms, encode_any);
   run_part(data, replication::decode_clock_reading, encode_any);

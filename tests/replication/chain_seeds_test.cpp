@@ -37,6 +37,11 @@ TEST_CASE("simulated chains pass all checks under random faults, and every kind 
   CHECK(sums.at("retries") > 5'000);
   CHECK(sums.at("duplicate_writes") > 300);  // a client resends a write only when its link breaks
   CHECK(sums.at("failed_conditions") > 3'000);
+  CHECK(sums.at("tail_answers") > 3'000);
+  CHECK(sums.at("delayed_acks") > 50);
+  CHECK(sums.at("whole_series") > 1'000);
+  CHECK(sums.at("partial_series") > 500);
+  CHECK(sums.at("repeated_partial_series") > 10);
   CHECK(sums.at("client_crashes") > 50);
   CHECK(sums.at("replica_crashes") > 20);
   CHECK(sums.at("pauses") > 50);

@@ -14,7 +14,7 @@ TEST_CASE("a write whose reply was lost is retried and applied only once", "[rep
   simulated_chain chain{2};
   chain.put("k", "0");
   chain.world.set_stream_timeout(100ms);
-  chain.world.cut(chain.host(0), chain.client_host());  // answers are lost, requests arrive
+  for (const std::size_t i : {0U, 1U}) chain.world.cut(chain.host(i), chain.client_host());  // only answers are lost
   const auto request = chain.begin_write(write::put("k", "1", condition::is({1, 2})));
   chain.run(300ms);
   CHECK(chain.replica(0).core().status().commit == 3);
@@ -160,7 +160,7 @@ TEST_CASE("a client limits the bytes of its writes in flight, also when it resen
   chain.run(20ms);
   chain.world.set_stream_timeout(50ms);
   chain.put("k", "0");
-  chain.world.cut(chain.host(0), chain.client_host());  // answers are lost, requests arrive
+  for (const std::size_t i : {0U, 1U}) chain.world.cut(chain.host(i), chain.client_host());  // only answers are lost
   std::vector<request_id> writes;
   for (int i = 0; i < 20; ++i) {
     writes.push_back(chain.begin_write(write::put("k" + std::to_string(i), std::string(4'000, 'x'))));

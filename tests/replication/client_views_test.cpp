@@ -334,9 +334,15 @@ TEST_CASE("the window of a session moves only when its oldest write is settled",
   numbering.assign(first);
   numbering.assign(second);
   numbering.settle(second);
-  CHECK(numbering.window() == 2);
+  client_request series;
+  series.puts = 3;
+  CHECK_FALSE(numbering.has_room(series, 4));
+  CHECK(numbering.has_room(series, 5));
   numbering.settle(first);
-  CHECK(numbering.window() == 0);
+  CHECK(numbering.has_room(series, 3));
+  numbering.assign(series);
+  CHECK_FALSE(numbering.has_room(first, 3));
+  CHECK(numbering.has_room(first, 4));
 }
 
 TEST_CASE("a new view keeps the links to replicas and contacts, and drops the others", "[replication][client]") {

@@ -54,7 +54,8 @@ TEST_CASE("a forwarded write whose reply was lost is repeated and applied only o
   cut_off(chain, 0);
   REQUIRE(chain.put("k", "1").result.applied);
   chain.world.set_stream_timeout(100ms);
-  chain.hold(0);  // the head receives the write, and can neither pass its record on nor answer
+  cut_off(chain, 2);  // the tail would answer
+  chain.hold(0);      // the head receives the write, and can neither pass its record on nor answer
   const auto request = chain.begin_write(write::put("k", "2", condition::is({1, 3})));
   chain.run(2s);
   CHECK_FALSE(chain.answered(request));

@@ -159,6 +159,10 @@ std::vector<sample> samples() {
   add("write reply", f, [](const bytes& b) { return decode_write_reply(b).has_value(); });
   encode(f, 2, write_reply{5, reply_status::ok, {true, {2, 9}}, 0x0807060504030201});
   add("write reply with a session", f, [](const bytes& b) { return decode_write_reply(b).has_value(); });
+  encode(f, 2, write_reply{.result = {true, {2, 9}}, .session = 0x0807060504030201, .number = 300});
+  add("write reply of the tail", f, [](const bytes& b) { return decode_write_reply(b).has_value(); });
+  encode(f, 2, listen_request{0x0807060504030201});
+  add("listen", f, [](const bytes& b) { return decode_listen(b).has_value(); });
   encode_view(f, 2, some_view());
   add("view reply", f, [](const bytes& b) { return decode_view(b).has_value(); });
   add_samples_of_learners(all);
@@ -186,6 +190,8 @@ TEST_CASE("the encoding of every frame with a body matches the golden bytes", "[
       {"write", "090000000200000000000000050007ac0201020209036b65796303e0e176616c7565"},
       {"write reply", "0a00000002000000000000000500010209"},
       {"write reply with a session", "0a000000020000000000000005000302090102030405060708"},
+      {"write reply of the tail", "0a000000020000000000000000000b02090102030405060708ac02"},
+      {"listen", "1a00000002000000000000000102030405060708"},
       {"view reply",
        "0c00000002000000000000000100000000000000020000000000000002010000000000000002000000000000"
        "000300000000000000040a000001581b040000000000000005000000000000000600000000000000040a0000"
@@ -306,6 +312,26 @@ TEST_CASE("the records of an append frame are encoded and decoded without loss",
   opened.lowest = 0;
   CHECK(*decoded == records);
   CHECK(decode_append(append_of({records.front()}), 4096, *decoded) == std::vector{records.front()});
+}
+
+TEST_CASE("the flag of an append changes nothing else in its frame", "[replication][wire]") {
+  frame f;
+  append_encoder encoder{f, 2, 9};
+  encoder.add(put_record(9, "key", "value"));
+  encoder.finish(flag_ack_may_wait);
+  CHECK(hex(whole(f)) == "0301" + hex(append_of({put_record(9, "key", "value")})).substr(4));
+  CHECK(decode_header(whole(f)).value().flags == flag_ack_may_wait);
+  CHECK(decode_append(whole(f), 1000));
+}
+
+TEST_CASE("nobody listens for the session 0, and the tail answers no write of the number 0", "[replication][wire]") {
+  frame f;
+  encode(f, 2, listen_request{0});
+  CHECK_FALSE(decode_listen(f.header));
+  encode(f, 2, write_reply{.result = {}, .session = 7, .number = 1});
+  REQUIRE(decode_write_reply(f.header).value().number == 1);
+  f.header.back() = std::byte{0};
+  CHECK_FALSE(decode_write_reply(f.header));
 }
 
 TEST_CASE("a small decoded value does not keep the memory of its whole frame alive", "[replication][wire]") {

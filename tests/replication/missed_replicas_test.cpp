@@ -28,6 +28,7 @@ TEST_CASE("a failed replica is dropped before the silence timeout if it is repor
   const std::size_t gone = GENERATE(0U, 1U, 2U);
   simulated_healing_chain chain{3};
   chain.put("k", "1");
+  chain.world.run_for(5ms);  // an acknowledgement that arrives after the hint would be a sign of life
   chain.world.power_off(chain.host(gone));
   if (missed) chain.hint(gone == 0 ? 1 : gone - 1, gone, peer_hint::missed);
   // The probe's timeout is a quarter of `failed_after` (100 ms), and the authority needs a step. Without the hint,

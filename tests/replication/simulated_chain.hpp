@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "artillery/sim.hpp"
+#include "replication/model/request.hpp"
 #include "sim/protocols/chain_client.hpp"
 #include "sim/protocols/chain_replica.hpp"
 
@@ -43,9 +45,10 @@ public:
   [[nodiscard]] const artillery::sim::replica_program& replica(std::size_t i) {
     return static_cast<const artillery::sim::replica_program&>(*world.running(replicas_[i]));
   }
-  [[nodiscard]] const artillery::replication::client_core& client() {
-    return static_cast<const artillery::sim::client_program&>(*world.running(client_)).core();
+  [[nodiscard]] const artillery::sim::client_program& client_process() {
+    return static_cast<const artillery::sim::client_program&>(*world.running(client_));
   }
+  [[nodiscard]] const artillery::replication::client_core& client() { return client_process().core(); }
   [[nodiscard]] const artillery::replication::view& view() const { return chain_; }
   [[nodiscard]] std::unique_ptr<artillery::sim::replica_program> make_replica(std::size_t i,
                                                                               std::uint64_t incarnation) {
@@ -61,6 +64,9 @@ public:
         config, 99,
         [this](auto request, std::error_code error, const auto& result) { reads_[request] = {error, result}; },
         [this](auto request, std::error_code error, const auto& result) { writes_[request] = {error, result}; });
+    program->on_plan = [this](auto request, const auto& result, const artillery::bytes& outcome) {
+      writes_[request] = {{}, result, artillery::replication::decode_outcome(outcome).value().numbers};
+    };
     return world.add(artillery::endpoint::v4(10, 0, 1, ++clients_, 9000), std::move(program));
   }
 
@@ -71,6 +77,7 @@ public:
   struct write_answer {
     std::error_code error;
     artillery::replication::write_result result;
+    std::vector<std::int64_t> numbers = {};  ///< of a plan's outcome
   };
   struct read_answer {
     std::error_code error;
@@ -84,6 +91,14 @@ public:
     world.call(client_, [=](artillery::sim::program& p, artillery::time_point now, artillery::network_effects& out) {
       static_cast<artillery::sim::client_program&>(p).write(
           request, what, within ? std::optional{now + *within} : std::nullopt, now, out);
+    });
+    return request;
+  }
+  /// Its answer is that of a write.
+  artillery::replication::request_id begin_plan(const artillery::bytes& plan) {
+    const auto request = ++requests_;
+    world.call(client_, [=](artillery::sim::program& p, artillery::time_point now, artillery::network_effects& out) {
+      static_cast<artillery::sim::client_program&>(p).execute(request, plan, std::nullopt, now, out);
     });
     return request;
   }

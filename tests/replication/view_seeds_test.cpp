@@ -20,6 +20,10 @@ TEST_CASE("simulated chains with changing views recover from random faults and p
   CHECK(sums.at("learners_promoted") > 40);
   CHECK(sums.at("checkpoints") > 20);
   CHECK(sums.at("reads_after_lease") > 100);
+  for (const char* name : {"tail_answers", "delayed_acks", "partial_series", "repeated_partial_series"}) {
+    CAPTURE(name);
+    CHECK(sums.at(name) > 0);
+  }
   CHECK(sums.at("replica_crashes") > 40);
 }
 

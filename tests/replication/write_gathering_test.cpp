@@ -38,12 +38,13 @@ TEST_CASE("the head waits until all clients have written again, but not longer t
 }
 
 TEST_CASE("the head does not count a writer that it has answered before the acknowledgement", "[replication]") {
-  simulated_healing_chain chain{3};
+  simulated_healing_chain chain{simulated_healing_chain::setup{.length = 3, .sync_takes_max = 200us}};
   chain.put("k", "acknowledged");
   chain.world.run_for(5ms);
   const replication::core& head = chain.replica(0).core();
   chain.world.hold(chain.host(1), chain.host(0));
   chain.put("k", "answered on the tail's watermark");
+  chain.world.run_for(5ms);
   REQUIRE(head.log().size() == 1);
   CHECK(head.unanswered() == 0);
 
@@ -53,5 +54,6 @@ TEST_CASE("the head does not count a writer that it has answered before the ackn
   CHECK(head.unanswered() == 1);
   chain.world.release(chain.host(1), chain.host(0));
   REQUIRE(chain.written(next));
+  chain.world.run_for(5ms);
   CHECK(head.unanswered() == 0);
 }

@@ -243,6 +243,10 @@ described replication_words::describe_of_clients(frame_kind kind, const bytes& f
   const auto reply = decode_write_reply(frame);
   if (!reply) return unreadable;
   if (reply->status != reply_status::ok) return {"write_reply", status_text(reply->status)};
+  if (reply->number != 0) {
+    const std::string write = " (" + session(reply->session) + ", number " + number(reply->number) + ")";
+    return {"write_reply", result_text(reply->result) + write};
+  }
   if (reply->session != 0) return {"write_reply", "session " + session(reply->session) + " is open"};
   return {"write_reply", result_text(reply->result)};
 }

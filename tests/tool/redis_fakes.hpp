@@ -39,6 +39,8 @@ public:
   bool reads_locally = true;
   bool is_older_release = false;
   std::size_t puts_at_once = 1024;
+  std::size_t series = 0;              ///< number of calls of `put_some`
+  std::string refused_key = "(none)";  ///< the store is full for its puts
   std::error_code fault;
   handler<change_batch> watcher;
 
@@ -59,14 +61,23 @@ public:
     });
   }
   void write(artillery::replication::write what, write_done done) override {
-    begin([this, what = std::move(what), done = std::move(done)] { done(fault, apply(what)); });
+    begin([this, what = std::move(what), done = std::move(done)] {
+      what.key.text() == refused_key ? done(artillery::errc::store_full, {}) : done(fault, apply(what));
+    });
   }
   void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) override {
     std::vector<artillery::replication::write> writes;
-    for (const auto& each : puts.first(std::min(puts.size(), puts_at_once)))
+    ++series;
+    for (const auto& each : puts.first(std::min(puts.size(), puts_at_once))) {
+      if (each.key == refused_key) break;
       writes.push_back(artillery::replication::write::put(each.key, each.value));
+    }
     begin([this, writes = std::move(writes), done = std::move(done)] {
       if (newer_fault()) return done(newer_fault(), 0);
+      if (writes.empty()) return done(artillery::errc::store_full, 0);
+      std::vector<bytes> keys;
+      for (const auto& each : writes) keys.push_back(each.key);
+      require_one_slot(keys);
       for (const auto& each : writes) apply(each);
       done({}, writes.size());
     });
@@ -188,11 +199,20 @@ public:
 
   /// Sends a line, and returns the replies that are ready.
   std::string say(std::string_view line) {
+    send(line, false);
+    return replies();
+  }
+  /// Likewise for lines that arrive together.
+  std::string say_together(const std::vector<std::string>& lines) {
+    for (const std::string& each : lines) send(each, &each != &lines.back());
+    return replies();
+  }
+  /// `has_more`: further bytes have arrived.
+  void send(std::string_view line, bool has_more) {
     std::string typed{line};
     tool::redis::arguments words;
     REQUIRE(tool::redis::split_line(typed, words));
-    talk_->handle(words);
-    return replies();
+    talk_->handle(words, has_more);
   }
   std::string replies() {
     std::string text;

@@ -40,6 +40,8 @@ chain_load::chain_load(world& in, const chain_swarm& swarm, const run_options& o
 }
 
 void chain_load::begin(std::vector<host> replicas, std::vector<host> clients) {
+  first_replica_ = replicas.front();
+  faults_end_at_ = world_.now() + swarm_.fault_phase;
   for (std::size_t i = 0; i < users_.size(); ++i) {
     users_[i].at = users_[i].replica ? replicas[*users_[i].replica] : clients[i];
     tick(i);
@@ -135,9 +137,10 @@ bool chain_load::ended() const {
 void chain_load::tick(std::size_t index) {
   const auto think = static_cast<std::uint64_t>(swarm_.think_max.count());
   const duration wait{static_cast<duration::rep>(users_[index].pace.below(think))};
-  world_.schedule(world_.now() + wait, [this, index] {
+  world_.schedule(std::max(world_.now(), users_[index].rests_until) + wait, [this, index] {
     user& who = users_[index];
     if (who.over || who.issued >= operations()) return;
+    if (world_.now() < who.rests_until) return tick(index);
     const std::size_t depth = who.replica ? 1 : swarm_.depth;
     who.waits = who.to_be_asked + who.under_way.size() >= depth;
     if (who.waits) return;
@@ -280,7 +283,16 @@ void chain_load::ask_series(std::size_t index, client_program& client, std::size
   auto until = draw_deadline(random, now);
   // A series that a relay could not pass on to a head of an older release ends only with its deadline.
   if (!until && std::ranges::any_of(swarm_.driving, &replica_driving::is_older)) until = now + swarm_.deadline_max;
+  if (swarm_.stalls_series && world_.now() < faults_end_at_ && random.chance(1, 3)) stall(users_[index]);
   client.execute(first, replication::encode_series(puts), until, now, out);
+}
+
+/// Holds back the next attempt until the client has given up its link, and has had an answer through another replica.
+/// The user rests meanwhile, since the head would ignore that attempt after a later write.
+void chain_load::stall(user& who) {
+  who.rests_until = world_.now() + 2 * (swarm_.client.silence_max + swarm_.client.attempt_timeout);
+  world_.hold(who.at, first_replica_);
+  world_.schedule(who.rests_until, [this, from = who.at] { world_.release(from, first_replica_); });
 }
 
 void chain_load::ask_read(std::size_t index, client_program& client, std::size_t key, detail::random& random,

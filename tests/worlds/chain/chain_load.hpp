@@ -83,6 +83,7 @@ private:
     std::uint32_t to_be_asked = 0;                     // issued, but its process has not handled them yet
     std::vector<replication::request_id> under_way{};  // asked, but not answered yet
     std::uint32_t lives = 1;
+    time_point rests_until{};
     bool waits = false;                                              // for an answer, before it issues more
     bool over = false;                                               // issues nothing more, and nobody waits for it
     std::array<replication::version, chain_swarm::keys_max> seen{};  // newest version seen of each key
@@ -100,6 +101,7 @@ private:
                  network_effects& out);
   void ask_series(std::size_t index, client_program& client, std::size_t key, detail::random& random, time_point now,
                   network_effects& out);
+  void stall(user& who);
   void ask_read(std::size_t index, client_program& client, std::size_t key, detail::random& random, time_point now,
                 network_effects& out);
   void ask_replica(std::size_t index, replica_program& replica, detail::random random, time_point now,
@@ -132,6 +134,8 @@ private:
   std::uint64_t first_block_;
   bool is_searched_;
   std::vector<user> users_;
+  host first_replica_ = 0;
+  time_point faults_end_at_{};
   history history_;
   chain_series series_;
   std::vector<made_backup> backups_;

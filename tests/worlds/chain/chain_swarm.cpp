@@ -284,6 +284,7 @@ void restrict(chain_swarm& s, const run_options& options) {
   if (!s.has(fault_family::reset)) s.faults.stream_reset = 0;
   if (!s.has(fault_family::congestion)) s.faults.stream_bytes_per_ms = 0;
   if (!s.has(fault_family::congestion)) s.slow_values = false;
+  if (!s.has(fault_family::clog)) s.stalls_series = false;
   if (!s.has(fault_family::slow_link)) s.slow_ways.clear();
   if (!s.has(fault_family::clock)) {
     s.clock_drift.fill(0);
@@ -327,6 +328,7 @@ void draw_series(chain_swarm& s, detail::random random) {
   if (!random.chance(1, 3)) return;
   s.series = one_of(random, std::array<std::uint64_t, 3>{10, 30, 80});
   s.series_max = one_of(random, std::array<std::uint64_t, 3>{2, 5, 9});
+  s.stalls_series = random.chance(1, 4);
 }
 
 /// A tail delays acknowledgements only where there is ample room, and while hardly anybody reads dirty objects.

@@ -109,6 +109,7 @@ struct chain_swarm {
 
   // --- faults ---
   link_faults faults;
+  bool stalls_series = false;  ///< some series reach the first replica only after their client has tried another way
   bool slow_values = false;  ///< a large value takes longer than a link may be silent, even after all faults have ended
   std::vector<std::pair<host, host>> slow_ways;  ///< from and to; hosts are the replicas, head first, then the clients
   link_faults slow;                              ///< faults of these links
