@@ -87,6 +87,7 @@ TEST_CASE("a broken invariant throws an exception that names the condition and t
 
 TEST_CASE("the checksum is CRC-32C, and the accelerated and portable versions agree", "[base][crc32c]") {
   REQUIRE(detail::crc32c(as_bytes("123456789")) == 0xe3069283);  // the check value of RFC 3720
+  REQUIRE(detail::crc32c_portable(as_bytes("123456789")) == 0xe3069283);
   REQUIRE(detail::crc32c(bytes_view{}) == 0);
   std::string text;
   for (int length = 0; length < 100; ++length) {

@@ -1,38 +1,76 @@
 #include "base/codec/crc32c.hpp"
 
 #include <array>
+#include <bit>
 #include <cstring>
 #include <utility>
 
+// ARTILLERY_CRC_TARGET is defined if the processor may have the instruction. Functions with it may use that.
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define ARTILLERY_CRC_TARGET __attribute__((target("sse4.2")))
+#elif defined(__aarch64__) && defined(__linux__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#define ARTILLERY_CRC_TARGET __attribute__((target("+crc")))
 #endif
 
 namespace artillery::detail {
 namespace {
 
-constexpr std::array<std::uint32_t, 256> make_table() {
-  std::array<std::uint32_t, 256> table{};
-  for (std::uint32_t i = 0; i < 256; ++i) {
-    std::uint32_t c = i;
-    for (int bit = 0; bit < 8; ++bit) c = (c & 1U) != 0 ? (c >> 1U) ^ 0x82f63b78U : c >> 1U;
-    table[i] = c;
+/// `tables[n][b]`: what the byte b adds to a checksum if n zeros follow it.
+constexpr auto tables = [] {
+  std::array<std::array<std::uint32_t, 256>, 8> made{};
+  for (std::uint32_t byte = 0; byte < 256; ++byte) {
+    std::uint32_t crc = byte;
+    for (auto& table : made) {
+      for (int bit = 0; bit < 8; ++bit) crc = (crc & 1U) != 0 ? (crc >> 1U) ^ 0x82f63b78U : crc >> 1U;
+      table[byte] = crc;
+    }
   }
-  return table;
+  return made;
+}();
+
+/// The first byte is the lowest.
+std::uint64_t word_at(bytes_view data, std::size_t at) noexcept {
+  std::uint64_t word = 0;
+  std::memcpy(&word, data.data() + at, sizeof word);
+  return std::endian::native == std::endian::little ? word : __builtin_bswap64(word);
 }
 
-constexpr auto table = make_table();
-
+#if defined(ARTILLERY_CRC_TARGET)
 #if defined(__x86_64__)
-// The processor's instruction takes three cycles, but one can begin in each cycle. So long data is read in three
-// stretches of this size at once. Each is a page, since the processor prefetches only one stream within a page.
+bool has_instruction() noexcept {
+  return __builtin_cpu_supports("sse4.2");
+}
+ARTILLERY_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) noexcept {
+  return _mm_crc32_u64(crc, word);
+}
+ARTILLERY_CRC_TARGET std::uint32_t add_byte(std::uint32_t crc, std::byte next) noexcept {
+  return _mm_crc32_u8(crc, std::to_integer<std::uint8_t>(next));
+}
+#else
+bool has_instruction() noexcept {
+  static const bool has_it = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+  return has_it;
+}
+ARTILLERY_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) noexcept {
+  return __crc32cd(static_cast<std::uint32_t>(crc), word);
+}
+ARTILLERY_CRC_TARGET std::uint32_t add_byte(std::uint32_t crc, std::byte next) noexcept {
+  return __crc32cb(crc, std::to_integer<std::uint8_t>(next));
+}
+#endif
+
+// The instruction takes up to three cycles, but one can begin in each cycle. So long data is read in three stretches
+// of this size at once. Each is a page, since the processor prefetches only one stream within a page.
 constexpr std::size_t stretch = 4096;
 
 /// For each bit of a checksum: what it becomes if a stretch of zeros follows. Checksums are linear, so the shifts for
 /// twice as many zeros follow from applying the shifts to themselves.
 constexpr std::array<std::uint32_t, 32> make_shifts() {
   std::array<std::uint32_t, 32> made{};
-  for (unsigned bit = 0; bit < made.size(); ++bit) made[bit] = table[(1U << bit) & 0xffU] ^ (1U << bit >> 8U);
+  for (unsigned bit = 0; bit < made.size(); ++bit) made[bit] = tables[0][(1U << bit) & 0xffU] ^ (1U << bit >> 8U);
   for (std::size_t zeros = 1; zeros < stretch; zeros *= 2) {
     const auto half = made;
     for (std::uint32_t& each : made) {
@@ -59,28 +97,21 @@ std::uint64_t shifted(std::uint64_t crc) noexcept {
   return sum;
 }
 
-std::uint64_t word_at(bytes_view data, std::size_t at) noexcept {
-  std::uint64_t word = 0;
-  std::memcpy(&word, data.data() + at, sizeof word);
-  return word;
-}
-
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(bytes_view data, std::uint32_t start) noexcept {
+ARTILLERY_CRC_TARGET std::uint32_t crc32c_by_instruction(bytes_view data, std::uint32_t start) noexcept {
   std::uint64_t crc = ~start;
-  std::size_t i = 0;
-  for (; i + 3 * stretch <= data.size(); i += 3 * stretch) {
+  for (; data.size() >= 3 * stretch; data = data.subspan(3 * stretch)) {
     std::uint64_t second = 0;
     std::uint64_t third = 0;
-    for (std::size_t at = i; at < i + stretch; at += 8) {
-      crc = _mm_crc32_u64(crc, word_at(data, at));
-      second = _mm_crc32_u64(second, word_at(data, at + stretch));
-      third = _mm_crc32_u64(third, word_at(data, at + 2 * stretch));
+    for (std::size_t at = 0; at < stretch; at += 8) {
+      crc = add_word(crc, word_at(data, at));
+      second = add_word(second, word_at(data, at + stretch));
+      third = add_word(third, word_at(data, at + 2 * stretch));
     }
     crc = shifted(shifted(crc) ^ second) ^ third;
   }
-  for (; i + 8 <= data.size(); i += 8) crc = _mm_crc32_u64(crc, word_at(data, i));
+  for (; data.size() >= 8; data = data.subspan(8)) crc = add_word(crc, word_at(data, 0));
   auto narrow = static_cast<std::uint32_t>(crc);
-  for (; i < data.size(); ++i) narrow = _mm_crc32_u8(narrow, std::to_integer<unsigned char>(data[i]));
+  for (const std::byte each : data) narrow = add_byte(narrow, each);
   return ~narrow;
 }
 #endif
@@ -89,13 +120,18 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(bytes_view data, st
 
 std::uint32_t crc32c_portable(bytes_view data, std::uint32_t start) noexcept {
   std::uint32_t crc = ~start;
-  for (std::byte b : data) crc = table[(crc ^ std::to_integer<std::uint32_t>(b)) & 0xffU] ^ (crc >> 8U);
+  for (; data.size() >= 8; data = data.subspan(8)) {
+    const std::uint64_t word = word_at(data, 0) ^ std::exchange(crc, 0);
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < 8; ++i) crc ^= tables[7 - i][(word >> (8 * i)) & 0xffU];
+  }
+  for (const std::byte each : data) crc = tables[0][(crc ^ std::to_integer<std::uint32_t>(each)) & 0xffU] ^ (crc >> 8U);
   return ~crc;
 }
 
 std::uint32_t crc32c(bytes_view data, std::uint32_t start) noexcept {
-#if defined(__x86_64__)
-  if (__builtin_cpu_supports("sse4.2")) return crc32c_sse42(data, start);
+#if defined(ARTILLERY_CRC_TARGET)
+  if (has_instruction()) return crc32c_by_instruction(data, start);
 #endif
   return crc32c_portable(data, start);
 }
