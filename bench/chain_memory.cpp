@@ -57,7 +57,7 @@ bool measure_store(std::uint64_t overwrites) {
   for (std::size_t i = 0; i < objects; ++i) store.apply_committed(key_name(i), {{1, ++seq}, value, 0});
   const double full = resident_bytes();
   const double overhead = (full - empty) / objects - static_cast<double>(key_size + value_size);
-  bool met = report("overhead of an object (12-byte key, 100-byte value)", overhead, 110, "B ");
+  bool met = report("overhead of an object (12-byte key, 100-byte value)", overhead, 36, "B ");
 
   detail::random random{1};
   for (std::uint64_t i = 0; i < overwrites; ++i) {

@@ -68,6 +68,13 @@ public:
   [[nodiscard]] virtual store_usage unfreed() const noexcept { return {}; }
   virtual void free_some() noexcept {}
 
+  /// Many new objects follow. Sorting their keys at once is several times faster than finding the place of each. So
+  /// writes do not keep the keys in order, until `end_load` or a scan sorts them all.
+  virtual void begin_load() noexcept {}
+  /// About this many objects will be there at `end_load`. The table then need not grow in many steps.
+  virtual void expect_objects(std::size_t /*count*/) noexcept {}
+  virtual void end_load() {}
+
 protected:
   direct_store() = default;
   direct_store(const direct_store&) = default;

@@ -6,6 +6,7 @@
 #include <list>
 #include <new>
 #include <utility>
+#include <vector>
 
 #include "base/entropy.hpp"
 #include "base/text_hash.hpp"
@@ -16,9 +17,9 @@
 #include "replication/store/sorted_records.hpp"
 #include "replication/store/store_failure.hpp"
 
-// The store consists of shards under spin locks: see memory_shard.hpp. A record is one block of memory with the
-// object's newest version, its key and, if it is small, its value. So a fetch touches the shard, one group and one
-// record. It returns the value as a share of the record. For scans, the writer also keeps the records sorted: see
+// The store consists of shards under spin locks: see memory_shard.hpp. A record is one piece of memory with a version
+// of an object, its key and, if it is small, its value. So a fetch touches the shard, one group and one record. It
+// returns the value as a share of the record's page. For scans, the writer also keeps the records sorted: see
 // sorted_records.hpp.
 
 namespace artillery::replication {
@@ -32,18 +33,17 @@ direct_store::new_version without_deadline(std::string_view key, const stored& w
   return {key, written.version, written.value ? &*written.value : nullptr, written.checksum};
 }
 
-direct_store::found_version found_in(const bytes_buffer* block) noexcept {
-  if (block == nullptr) return {};
-  const memory::record& head = head_of(*block);
-  return {head.version, head.what != holding::nothing, deadline_of(head)};
-}
-
 }  // namespace
 
 struct memory_store::table final : direct_store {
-  explicit table(std::uint64_t hash_key) noexcept : hash{hash_key} {
-    for (std::size_t i = 0; i < shards_count; ++i) shards[i].set_phase(static_cast<std::uint8_t>(i));
-  }
+  /// The records of a store that was cleared.
+  struct cleared_records {
+    record_heap records;
+    store_usage usage;        // of what is not freed yet; an estimate
+    std::size_t steps = 256;  // in which the rest is freed
+  };
+
+  explicit table(std::uint64_t hash_key) : hash{hash_key} {}
 
   [[nodiscard]] static std::size_t shard_of(std::uint64_t hashed) noexcept {
     return static_cast<std::size_t>(hashed >> (64 - shards_bits));
@@ -55,13 +55,13 @@ struct memory_store::table final : direct_store {
   std::atomic<std::size_t> weight{0};     // the same; bytes of all keys and values
   std::array<shard, shards_count> shards;
   striped_locks locks;
-  spare_blocks spare;            // used only on the strand
-  sorted_records sorted;         // likewise
-  std::size_t newest_bytes = 0;  // likewise; see `footprint`
-  bool was_new = false;          // likewise; the last put had a new key, so the next one probably has, too
-  bool defers_freeing = false;   // likewise
-  std::list<shard> cleared;      // likewise; not freed yet
-  store_usage in_cleared;        // likewise; an estimate
+  record_heap records;
+  sorted_records sorted{records};      // used only on the strand
+  std::size_t newest_bytes = 0;        // likewise; see `footprint`
+  std::size_t expected = 0;            // likewise; objects at the end of a load
+  bool was_new = false;                // likewise; the last put had a new key, so the next one probably has, too
+  bool defers_freeing = false;         // likewise
+  std::list<cleared_records> cleared;  // likewise; not freed yet
 
   void count(std::size_t now) noexcept { objects.store(now, std::memory_order_relaxed); }
   std::size_t weight_max = 0;  // 0: no limit
@@ -78,36 +78,31 @@ struct memory_store::table final : direct_store {
   }
   [[nodiscard]] std::size_t counted() const noexcept { return objects.load(std::memory_order_relaxed); }
 
-  /// Adds an object whose key is new.
-  void insert(std::uint64_t hashed, bytes_buffer block) {
-    memory::record& added = head_of(block);
-    const std::size_t size = footprint_of(block);
-    const sorted_records::place in_order = sorted.place_for(key_of(added));
-    {
-      const writing guard{locks, shard_of(hashed)};
-      shards[shard_of(hashed)].insert(hashed, std::move(block), hash);
-    }
-    sorted_records::insert(in_order, added);
-    count(counted() + 1);
-    newest_bytes += size;
+  [[nodiscard, gnu::always_inline]] place locate(std::uint64_t hashed, std::string_view key) const noexcept {
+    return shards[shard_of(hashed)].find(hashed, key, records);
   }
-  [[nodiscard]] bytes_buffer erase(std::uint64_t hashed, const place& from) noexcept {
-    sorted.erase(head_of(from.block()));
-    count(counted() - 1);
-    newest_bytes -= footprint_of(from.block());
-    bytes_buffer ended;
-    {
-      const writing guard{locks, shard_of(hashed)};
-      ended = shards[shard_of(hashed)].erase(hashed, from);
-    }
-    if (shards[shard_of(hashed)].is_sparse()) compact(shard_of(hashed));
-    return ended;
+  [[nodiscard]] memory::record version_at(const place& found, std::uint64_t watermark) const noexcept {
+    return found ? records.version_at(found.newest, watermark) : memory::record{};
   }
-  void compact(std::size_t part) noexcept;
+  [[nodiscard]] found_version describe(memory::record held) const noexcept {
+    return {records.version_of(held), held.head().what != holding::nothing, held.deadline()};
+  }
 
-  found_version replace(const new_version& next, bool commits);
+  [[nodiscard]] memory::record make(const record_heap::plan& planned, const new_version& next);
+  void insert(std::uint64_t hashed, const new_version& next);
+  void add_version(std::uint64_t hashed, const place& at, const new_version& next, bool commits);
+  [[nodiscard]] bool overwrite(std::uint64_t hashed, memory::record before, const record_heap::plan& planned,
+                               const new_version& next) noexcept;
+  void erase(std::uint64_t hashed, const place& from) noexcept;
+  void drop_versions(memory::record ended, memory::record heir, std::size_t added_weight) noexcept;
+  [[gnu::noinline]] void resize(std::size_t part, std::size_t room);
+  [[gnu::noinline]] void compact() noexcept;
+  [[nodiscard]] bool relink(memory::record from, memory::record to) noexcept;
+
+  // With all calls inlined, views of records stay in registers.
+  [[gnu::flatten]] found_version replace(const new_version& next, bool commits);
   found_version write(const new_version& next, bool commits) override;
-  void commit_version(std::string_view key, std::uint64_t seq) override;
+  [[gnu::flatten]] void commit_version(std::string_view key, std::uint64_t seq) override;
   [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
   void expect_room(std::size_t more) const override;
   [[nodiscard]] std::size_t payload_bytes() const noexcept override { return weight.load(std::memory_order_relaxed); }
@@ -115,8 +110,11 @@ struct memory_store::table final : direct_store {
   void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
   [[nodiscard]] std::size_t footprint() const noexcept override { return newest_bytes; }
   void defer_freeing(bool defers) noexcept override { defers_freeing = defers; }
-  [[nodiscard]] store_usage unfreed() const noexcept override { return in_cleared; }
+  [[nodiscard]] store_usage unfreed() const noexcept override;
   void free_some() noexcept override;
+  void begin_load() noexcept override { sorted.suspend(); }
+  void expect_objects(std::size_t count) noexcept override { expected = count; }
+  void end_load() override;
 };
 
 // --- the writer ---
@@ -127,28 +125,125 @@ direct_store& direct_store::of(memory_store& objects) noexcept {
 
 direct_store::found_version memory_store::table::replace(const new_version& next, bool commits) {
   const std::uint64_t hashed = hash(next.key);
-  shard& part = shards[shard_of(hashed)];
-  part.prefetch_group(hashed);
-  if (was_new && next.value != nullptr) sorted.prefetch_leaf(next.key);
-  const bool stays = next.value != nullptr || !commits;
-  bytes_buffer block = stays ? make_record(next, spare) : bytes_buffer{};  // before the lock: allocation may be slow
-  const std::size_t added = stays ? weight_of(block) : 0;
-  const place found = part.find(hashed, next.key);
-  const found_version former = found_in(found ? &found.block() : nullptr);
-  if (next.value != nullptr) was_new = !found;
-  if (found && stays) {
-    newest_bytes = newest_bytes + footprint_of(block) - footprint_of(found.block());
-    sorted_records::replace(head_of(found.block()), head_of(block));
-    const writing guard{locks, shard_of(hashed)};
-    std::swap(found.block(), block);
-    if (!commits) std::swap(head_of(found.block()).older, block);
-  } else if (found) {
-    block = erase(hashed, found);
-  } else if (stays) {
-    insert(hashed, std::exchange(block, bytes_buffer{}));
+  if (was_new && next.value != nullptr) {
+    shards[shard_of(hashed)].prefetch_group(hashed);
+    sorted.prefetch_leaf(next.key);
   }
-  weigh(added, drop(std::move(block), &spare));
+  const bool stays = next.value != nullptr || !commits;
+  const place found = locate(hashed, next.key);
+  if (next.value != nullptr) was_new = !found;
+  if (!found) {
+    if (stays) insert(hashed, next);
+    return {};
+  }
+  const found_version former = describe(found.newest);
+  stays ? add_version(hashed, found, next, commits) : erase(hashed, found);
   return former;
+}
+
+memory::record memory_store::table::make(const record_heap::plan& planned, const new_version& next) {
+  if (records.must_grow()) [[unlikely]] {
+    const writing_all guard{locks};
+    records.grow();
+  }
+  return records.make(planned, next);
+}
+
+/// Adds an object whose key is new.
+void memory_store::table::insert(std::uint64_t hashed, const new_version& next) {
+  shard& part = shards[shard_of(hashed)];
+  if (part.is_full()) resize(shard_of(hashed), std::max(part.size() + 1, expected / shards_count));
+  const sorted_records::place in_order = sorted.place_for(next.key);
+  const memory::record added = make(records.plan_for(next), next);
+  sorted_records::insert(in_order, added);
+  count(counted() + 1);
+  newest_bytes += added.footprint();
+  weigh(added.weight(), 0);
+  const writing guard{locks, shard_of(hashed)};
+  part.insert(hashed, added.id);
+}
+
+void memory_store::table::add_version(std::uint64_t hashed, const place& at, const new_version& next, bool commits) {
+  const memory::record before = at.newest;
+  const record_heap::plan planned = records.plan_for(next);
+  if (commits && overwrite(hashed, before, planned, next)) return;
+  if (!before.head().has_older) sorted.prefetch_entry(before);
+  const memory::record added = make(planned, next);  // before the lock: allocation may be slow
+  if (!commits) added.set_older(before.id);
+  newest_bytes = newest_bytes + added.footprint() - before.footprint();
+  {
+    const writing guard{locks, shard_of(hashed)};
+    at.set_newest(added.id);
+  }
+  commits ? drop_versions(before, added, added.weight()) : weigh(added.weight(), 0);
+}
+
+/// Puts a committed version into the slot of the one before it, if that is possible. No link changes then.
+bool memory_store::table::overwrite(std::uint64_t hashed, memory::record before, const record_heap::plan& planned,
+                                    const new_version& next) noexcept {
+  if (!record_heap::fits(before, planned)) return false;
+  const std::size_t weight_before = before.weight();
+  {
+    const writing guard{locks, shard_of(hashed)};
+    if (!records.try_overwrite(before, planned, next)) return false;
+  }
+  weigh(before.weight(), weight_before);
+  return true;
+}
+
+void memory_store::table::erase(std::uint64_t hashed, const place& from) noexcept {
+  shard& part = shards[shard_of(hashed)];
+  {
+    const writing guard{locks, shard_of(hashed)};
+    part.erase(hashed, from);
+  }
+  count(counted() - 1);
+  newest_bytes -= from.newest.footprint();
+  drop_versions(from.newest, {}, 0);
+  try {
+    if (part.is_sparse()) resize(shard_of(hashed), 3 * part.size() / 2);
+  } catch (const std::bad_alloc&) {  // NOLINT(bugprone-empty-catch): the shard is valid, only larger than necessary
+  }
+}
+
+/// Ends a version and all below it, which no reader can reach any more. `heir` is the oldest one that remains, if any.
+/// Any record may have moved afterwards.
+void memory_store::table::drop_versions(memory::record ended, memory::record heir, std::size_t added_weight) noexcept {
+  std::size_t dropped = ended.weight();
+  while (ended.head().has_older) {
+    records.drop(std::exchange(ended, records.older_than(ended)));
+    dropped += ended.weight();
+  }
+  heir ? sorted.replace(ended, heir) : sorted.erase(ended);
+  records.drop(ended);
+  weigh(added_weight, dropped);
+  if (records.wants_compaction()) [[unlikely]]
+    compact();
+}
+
+void memory_store::table::compact() noexcept {
+  records.compact([this](memory::record from, memory::record to) { return relink(from, to); });
+}
+
+/// Puts a copy into the place of a record. Refuses older versions, which end soon.
+bool memory_store::table::relink(memory::record from, memory::record to) noexcept {
+  const std::uint64_t hashed = hash(from.key());
+  const place found = locate(hashed, from.key());
+  if (found.newest.id != from.id) return false;
+  if (!from.head().has_older) sorted.replace(from, to);
+  const writing guard{locks, shard_of(hashed)};
+  found.set_newest(to.id);
+  return true;
+}
+
+/// Gives a shard room for this many objects. Readers use the old table until the new one is complete.
+void memory_store::table::resize(std::size_t part, std::size_t room) {
+  const std::size_t groups = shard::groups_for(room, static_cast<std::uint8_t>(part));
+  if (groups == shards[part].groups()) return;
+  shard resized{groups};
+  resized.insert_all(shards[part], records, hash);
+  const writing guard{locks, part};
+  shards[part].swap(resized);
 }
 
 direct_store::found_version memory_store::table::write(const new_version& next, bool commits) {
@@ -167,50 +262,43 @@ direct_store::found_version memory_store::table::write(const new_version& next, 
 
 void memory_store::table::commit_version(std::string_view key, std::uint64_t seq) {
   const std::uint64_t hashed = hash(key);
-  const place found = shards[shard_of(hashed)].find(hashed, key);
-  if (!found) return;
-  bytes_buffer* block = &found.block();
-  while (block->capacity() != 0 && head_of(*block).version.seq != seq) block = &head_of(*block).older;
-  if (block->capacity() == 0) return;
-  bytes_buffer ended;
-  if (block == &found.block() && head_of(*block).what == holding::nothing) {
-    ended = erase(hashed, found);
-  } else if (head_of(*block).older.capacity() != 0) {
+  const place found = locate(hashed, key);
+  const memory::record committed = version_at(found, seq);
+  if (!committed || records.version_of(committed).seq != seq) return;
+  if (committed.id == found.newest.id && committed.head().what == holding::nothing) return erase(hashed, found);
+  if (!committed.head().has_older) return;
+  const memory::record older = records.older_than(committed);
+  {
     const writing guard{locks, shard_of(hashed)};
-    ended = std::move(head_of(*block).older);
+    committed.head().has_older = false;
   }
-  weigh(0, drop(std::move(ended), &spare));
+  drop_versions(older, committed, 0);
 }
 
-/// Shrinks a shard's table, and moves its records. Otherwise each remaining record could keep a whole page in use. The
-/// allocator puts the copies side by side, provided that no original is freed in between.
-void memory_store::table::compact(std::size_t part) noexcept {
-  bytes_buffer originals;
-  try {
-    const writing guard{locks, part};
-    shards[part].shrink(hash);
-    shards[part].for_each([&](bytes_buffer& newest) {
-      bytes_buffer original = std::exchange(newest, copy_record(newest, spare));
-      sorted_records::replace(head_of(original), head_of(newest));
-      head_of(newest).older = std::exchange(head_of(original).older, std::move(originals));
-      originals = std::move(original);
-    });
-  } catch (const std::bad_alloc&) {  // the shard is valid, only larger than necessary
-  }
-  drop(std::move(originals));
+void memory_store::table::end_load() {
+  expected = 0;
+  for (std::size_t part = 0; part < shards_count; ++part) resize(part, shards[part].size());
+  sorted.resume(counted());
+}
+
+store_usage memory_store::table::unfreed() const noexcept {
+  store_usage sum;
+  for (const cleared_records& each : cleared) sum = {sum.bytes + each.usage.bytes, sum.objects + each.usage.objects};
+  return sum;
 }
 
 void memory_store::table::free_some() noexcept {
   if (cleared.empty()) return;
-  in_cleared.bytes -= in_cleared.bytes / cleared.size();
-  in_cleared.objects -= in_cleared.objects / cleared.size();
-  cleared.pop_front();
+  cleared_records& first = cleared.front();
+  first.records.free_from(static_cast<std::uint32_t>(first.records.pages() * (first.steps - 1) / first.steps));
+  first.usage.bytes -= first.usage.bytes / first.steps;
+  first.usage.objects -= first.usage.objects / first.steps;
+  if (--first.steps == 0) cleared.pop_front();
 }
 
 direct_store::found_version memory_store::table::find(std::string_view key, std::uint64_t watermark) const {
-  const std::uint64_t hashed = hash(key);
-  const place found = shards[shard_of(hashed)].find(hashed, key);
-  return found_in(found ? version_at(found.block(), watermark) : nullptr);
+  const memory::record held = version_at(locate(hash(key), key), watermark);
+  return held ? describe(held) : found_version{};
 }
 
 void memory_store::table::expect_room(std::size_t more) const {
@@ -225,29 +313,30 @@ std::size_t memory_store::table::prefetch(std::span<const replication::record> n
   if (next.size() == 1 && next.front().effects.size() <= 1) return 1;
   std::array<std::uint64_t, 8 * batch_max> hashes;  // the last record may have many effects
   std::size_t keys = 0;
-  std::size_t records = 0;
-  for (; records < next.size() && keys < batch_max; ++records) {
-    for (const object_effect& each : next[records].effects) {
+  std::size_t taken = 0;
+  for (; taken < next.size() && keys < batch_max; ++taken) {
+    for (const object_effect& each : next[taken].effects) {
       if (keys == hashes.size()) break;
       const std::uint64_t hashed = hashes[keys++] = hash(each.key.text());
       shards[shard_of(hashed)].prefetch_group(hashed);
       if (was_new && each.what == object_effect::kind::put) sorted.prefetch_leaf(each.key.text());
     }
   }
-  for (const std::uint64_t each : std::span{hashes}.first(keys)) shards[shard_of(each)].prefetch_record(each);
-  return records;
+  for (const std::uint64_t each : std::span{hashes}.first(keys)) shards[shard_of(each)].prefetch_record(each, records);
+  return taken;
 }
 
 void memory_store::table::prefetch_commits(std::span<const std::string_view> keys) const noexcept {
   std::array<std::uint64_t, prefetched_max> hashes;
-  std::array<const bytes_buffer*, prefetched_max> newest;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     hashes[i] = hash(keys[i]);
     shards[shard_of(hashes[i])].prefetch_group(hashes[i]);
   }
-  for (std::size_t i = 0; i < keys.size(); ++i) newest[i] = shards[shard_of(hashes[i])].prefetch_record(hashes[i]);
-  for (const bytes_buffer* const each : std::span{newest}.first(keys.size())) {
-    if (each != nullptr && head_of(*each).older.capacity() != 0) prefetch_block(head_of(*each).older);
+  std::array<memory::record, prefetched_max> newest;
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    newest[i] = shards[shard_of(hashes[i])].prefetch_record(hashes[i], records);
+  for (const memory::record each : std::span{newest}.first(keys.size())) {
+    if (each && each.head().has_older) records.older_than(each).prefetch_key();
   }
 }
 
@@ -257,15 +346,14 @@ memory_store::memory_store() : memory_store{detail::entropy()} {}
 memory_store::memory_store(std::uint64_t hash_key) : table_{std::make_unique<table>(hash_key)} {}
 memory_store::~memory_store() = default;
 
-stored memory_store::fetch(std::string_view key) const {
+[[gnu::flatten]] stored memory_store::fetch(std::string_view key) const {
   const std::uint64_t hash = table_->hash(key);
-  const std::size_t at = table::shard_of(hash);
-  const reading guard{table_->locks, at};
-  const place found = table_->shards[at].find(hash, key);
-  return found ? read_record(found.block()) : stored{};
+  const reading guard{table_->locks, table::shard_of(hash)};
+  const place found = table_->locate(hash, key);
+  return found ? table_->records.read(found.newest) : stored{};
 }
 
-void memory_store::fetch(std::span<const std::string_view> keys, std::span<stored> into) const {
+[[gnu::flatten]] void memory_store::fetch(std::span<const std::string_view> keys, std::span<stored> into) const {
   std::array<std::uint64_t, batch_max> hashes;
   for (std::size_t start = 0; start < keys.size(); start += batch_max) {
     const std::size_t count = std::min(batch_max, keys.size() - start);
@@ -276,24 +364,21 @@ void memory_store::fetch(std::span<const std::string_view> keys, std::span<store
     for (std::size_t i = 0; i < count; ++i) {
       const std::size_t at = table::shard_of(hashes[i]);
       const reading guard{table_->locks, at};
-      table_->shards[at].prefetch_record(hashes[i]);
+      table_->shards[at].prefetch_record(hashes[i], table_->records);
     }
     for (std::size_t i = 0; i < count; ++i) {
-      const std::size_t at = table::shard_of(hashes[i]);
-      const reading guard{table_->locks, at};
-      const place found = table_->shards[at].find(hashes[i], keys[start + i]);
-      into[start + i] = found ? read_record(found.block()) : stored{};
+      const reading guard{table_->locks, table::shard_of(hashes[i])};
+      const place found = table_->locate(hashes[i], keys[start + i]);
+      into[start + i] = found ? table_->records.read(found.newest) : stored{};
     }
   }
 }
 
 stored memory_store::fetch_at(std::string_view key, std::uint64_t watermark) const {
   const std::uint64_t hash = table_->hash(key);
-  const std::size_t at = table::shard_of(hash);
-  const reading guard{table_->locks, at};
-  const place found = table_->shards[at].find(hash, key);
-  const bytes_buffer* const block = found ? version_at(found.block(), watermark) : nullptr;
-  return block == nullptr ? stored{} : read_record(*block);
+  const reading guard{table_->locks, table::shard_of(hash)};
+  const memory::record held = table_->version_at(table_->locate(hash, key), watermark);
+  return held ? table_->records.read(held) : stored{};
 }
 
 std::size_t memory_store::parts() const {
@@ -301,50 +386,51 @@ std::size_t memory_store::parts() const {
 }
 
 std::vector<object> memory_store::copy_part(std::size_t part, std::uint64_t watermark) const {
+  const record_heap& records = table_->records;
   std::vector<object> copied;
   const reading guard{table_->locks, part};
-  table_->shards[part].for_each([&](const bytes_buffer& newest) {
-    const bytes_buffer* const block = version_at(newest, watermark);
-    const direct_store::found_version found = found_in(block);
-    if (!found.has_value) return;
-    copied.push_back({bytes{key_of(newest)}, read_record(*block)});
-    if (found.deadline != duration{0}) copied.push_back(terms_object(key_of(newest), found.version, found.deadline));
+  copied.reserve(table_->shards[part].size());
+  table_->shards[part].for_each(records, [&](memory::record newest) {
+    const memory::record held = records.version_at(newest, watermark);
+    if (!held || held.head().what == holding::nothing) return;
+    copied.push_back({records.shared_key(held), records.read(held)});
+    if (held.deadline() != duration{0})
+      copied.push_back(terms_object(held.key(), records.version_of(held), held.deadline()));
   });
   return copied;
 }
 
 std::vector<object> memory_store::scan(const key_range& range, key_order order, std::size_t count_max) const {
-  const std::vector<const memory::record*> heads = table_->sorted.first(range, order, count_max);
+  table_->sorted.resume(table_->counted());
+  const std::vector<memory::record> oldest = table_->sorted.first(range, order, count_max);
   std::vector<object> found;
-  found.reserve(heads.size());
+  found.reserve(oldest.size());
   std::vector<std::uint64_t> hashes;
-  hashes.reserve(heads.size());
-  for (const memory::record* const each : heads) {
-    hashes.push_back(table_->hash(key_of(*each)));
+  hashes.reserve(oldest.size());
+  for (memory::record each : oldest) {
+    hashes.push_back(table_->hash(each.key()));
     table_->shards[table::shard_of(hashes.back())].prefetch_group(hashes.back());
   }
-  for (std::size_t i = 0; i < heads.size(); ++i) {
-    const std::string_view key = key_of(*heads[i]);
-    const bytes_buffer& block = table_->shards[table::shard_of(hashes[i])].find(hashes[i], key).block();
-    found.push_back({block.share(key_offset(*heads[i]), key.size()), read_record(block)});
+  for (std::size_t i = 0; i < oldest.size(); ++i) {
+    const memory::record newest = table_->locate(hashes[i], oldest[i].key()).newest;
+    found.push_back({table_->records.shared_key(newest), table_->records.read(newest)});
   }
   return found;
 }
 
 void memory_store::clear() {
   if (size() == 0) return;
-  std::list<shard> taken(shards_count);
+  std::vector<shard> tables(shards_count);
+  std::list<cleared_records> taken(1);
   table_->sorted.clear();
-  std::size_t part = 0;
-  for (shard& each : taken) {
+  for (std::size_t part = 0; part < shards_count; ++part) {
     const writing guard{table_->locks, part};
-    each.swap(table_->shards[part++]);
+    tables[part].swap(table_->shards[part]);
   }
-  if (table_->defers_freeing && table_->counted() > direct_store::freed_at_once_max) {
+  taken.front().records.swap(table_->records);
+  taken.front().usage = {table_->newest_bytes, table_->counted()};
+  if (table_->defers_freeing && table_->counted() > direct_store::freed_at_once_max)
     table_->cleared.splice(table_->cleared.end(), taken);
-    table_->in_cleared.bytes += table_->newest_bytes;
-    table_->in_cleared.objects += table_->counted();
-  }
   table_->weigh(0, bytes_held());
   table_->newest_bytes = 0;
   table_->count(0);

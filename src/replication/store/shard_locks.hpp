@@ -6,8 +6,8 @@
 #include <span>
 #include <thread>
 
-#include "replication/store/memory_record.hpp"
 #include "replication/store/reader_stripe.hpp"
+#include "replication/store/record_pages.hpp"
 
 // The locks with which the readers and the writer of a `memory_store` exclude each other.
 
@@ -68,6 +68,22 @@ public:
 
 private:
   spin_lock& lock_;
+};
+
+/// Excludes the readers of all shards.
+class writing_all {
+public:
+  explicit writing_all(striped_locks& locks) noexcept : locks_{locks} {
+    for (std::size_t shard = 0; shard < shards_count; ++shard) locks_.lock_all(shard);
+  }
+  writing_all(const writing_all&) = delete;
+  writing_all& operator=(const writing_all&) = delete;
+  ~writing_all() {
+    for (std::size_t shard = 0; shard < shards_count; ++shard) locks_.unlock_all(shard);
+  }
+
+private:
+  striped_locks& locks_;
 };
 
 class writing {

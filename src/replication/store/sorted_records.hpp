@@ -41,24 +41,27 @@ private:
   }
 };
 
-/// Records with neighbouring keys. A record keeps its slot while others come and go.
+/// Records with neighbouring keys. A record keeps its entry while others come and go.
 struct leaf {
-  static constexpr std::size_t capacity = 64;
+  static constexpr std::size_t capacity = 128;
+  /// Ascending keys fill a leaf this far. A split in the middle would leave it half empty.
+  static constexpr std::size_t filled = capacity - capacity / 16;
 
   leaf() noexcept {
     for (std::size_t i = 0; i < capacity; ++i) order[i] = static_cast<std::uint8_t>(i);
   }
-  [[nodiscard]] record* at(std::size_t rank) const noexcept { return slots[order[rank]]; }
+  [[nodiscard]] slot_id at(std::size_t rank) const noexcept { return entries[order[rank]]; }
 
   std::string end;  // lowest key that belongs into the next leaf; empty: there is none
-  std::size_t count = 0;
-  std::array<std::uint8_t, capacity> order;  // the used slots in the order of their keys, then the free ones
-  std::array<record*, capacity> slots{};
+  std::uint32_t number = 0;
+  std::uint32_t count = 0;
+  std::array<std::uint8_t, capacity> order;  // the used entries in the order of their keys, then the free ones
+  std::array<slot_id, capacity> entries{};
 };
 
-/// The newest records of a `memory_store` in the order of their keys. It holds no copy of the keys, except two for each
-/// leaf. A record knows its slot, so a new version of an object takes its place with one store to memory. Only the
-/// thread that writes uses this class.
+/// The objects of a `memory_store` in the order of their keys. It holds no copy of the keys, except two for each leaf.
+/// An object is represented by its oldest record, whose link names the leaf and the entry. So the next version takes
+/// its place with one store to memory. Only the thread that writes uses this class.
 class sorted_records {
 public:
   struct place {
@@ -66,7 +69,7 @@ public:
     std::size_t rank = 0;
   };
 
-  sorted_records() { hints_.fill(leaves_.try_emplace({}).first); }
+  explicit sorted_records(const record_heap& records);
   sorted_records(const sorted_records&) = delete;
   sorted_records& operator=(const sorted_records&) = delete;
 
@@ -74,29 +77,52 @@ public:
   [[nodiscard]] place place_for(std::string_view key);
   /// Loads the leaf that a new key probably belongs into.
   void prefetch_leaf(std::string_view key) const noexcept;
-  static void insert(const place& at, record& added) noexcept;
-  static void replace(const record& before, record& after) noexcept {
-    after.sorted_in = before.sorted_in;
-    after.slot = before.slot;
-    after.sorted_in->slots[after.slot] = &after;
+  /// Loads what `replace` changes.
+  [[gnu::always_inline]] void prefetch_entry(record oldest) const noexcept {
+    if (!is_suspended_) __builtin_prefetch(&entry_of(oldest));
   }
-  void erase(const record& gone) noexcept;
+  static void insert(const place& at, record added) noexcept;
+  void replace(record before, record after) noexcept {
+    if (is_suspended_) return;
+    entry_of(before) = after.id;
+    after.head().link = before.head().link;
+  }
+  void erase(record gone) noexcept;
   void clear() noexcept;
 
-  /// Returns the first records of the range in this order.
-  [[nodiscard]] std::vector<const record*> first(const key_range& range, key_order order, std::size_t count_max) const;
+  /// Forgets all records, and ignores all changes until `resume`.
+  void suspend() noexcept;
+  /// Sorts all records of the heap, if this list is suspended. `expected`: their number.
+  void resume(std::size_t expected);
+
+  /// Returns the first records of the range in this order. The list must not be suspended.
+  [[nodiscard]] std::vector<record> first(const key_range& range, key_order order, std::size_t count_max) const;
 
 private:
   using leaf_map = std::map<std::string, leaf, key_less>;
 
+  [[nodiscard]] slot_id& entry_of(record oldest) const noexcept {
+    return by_number_[oldest.head().link / leaf::capacity]->entries[oldest.head().link % leaf::capacity];
+  }
+  [[nodiscard]] std::string_view key_at(const leaf& in, std::size_t rank) const noexcept;
+  [[nodiscard]] std::size_t rank_of(const leaf& in, std::string_view key) const noexcept;
+  void move_records(leaf& from, std::size_t rank, leaf& to) const noexcept;
+  [[nodiscard]] leaf_map::iterator add_leaf(leaf_map::iterator before, const std::string& begin);
+  [[nodiscard]] leaf_map::iterator add_next_leaf(leaf_map::iterator lower, std::string_view below,
+                                                 std::string_view above);
+  void remove_leaf(leaf_map::iterator gone) noexcept;
   [[nodiscard]] std::size_t hint_for(std::string_view key) const noexcept;
   [[nodiscard]] leaf_map::iterator leaf_for_new(std::string_view key) noexcept;
 
+  const record_heap& records_;
   /// By the lowest key that belongs into each. The first leaf has the empty key, and always exists.
   leaf_map leaves_;
+  /// The leaves by their numbers, which have no gaps.
+  std::vector<leaf*> by_number_;
   /// The leaf of the last new key, by a hash of all but its last bytes. Many applications write several sequences of
   /// keys that end with a counter or a time. A wrong hint costs only its check.
   std::array<leaf_map::iterator, 512> hints_;
+  bool is_suspended_ = false;
 };
 
 }  // namespace artillery::replication::memory

@@ -4,9 +4,11 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -142,7 +144,9 @@ TEST_CASE("small values are copied into the store, large values share the buffer
   memory_store objects{1};
   const bytes frame{std::string(100'000, 'f')};
   objects.apply_committed("small", {{1, 1}, frame.slice(10, 100), 0});
-  REQUIRE(objects.fetch("small").value->retained() < 200);
+  REQUIRE(objects.fetch("small").value->retained() < 300);
+  for (int i = 0; i < 500; ++i) objects.apply_committed(std::to_string(i), {{1, 1}, frame.slice(0, 1000), 0});
+  REQUIRE(objects.fetch("499").value->retained() <= 8192);  // one page
   objects.apply_committed("large", {{1, 2}, frame, 0});
   REQUIRE(objects.fetch("large").value->data() == frame.data());
 }
@@ -199,7 +203,7 @@ TEST_CASE("the store matches a simple reference model under random operations", 
   for (std::uint64_t seq = 1; seq <= 30'000; ++seq) {
     const std::string key = "k" + std::to_string(random.below(keys));
     const bool erases = random.chance(2, 5);
-    const std::size_t size = random.chance(1, 20) ? 3000 : 10;
+    const std::size_t size = random.chance(1, 20) ? 3000 : random.chance(1, 2) ? 10 : random.below(1100);
     const stored written = erases ? erased(seq) : put(seq, std::string(size, static_cast<char>('a' + seq % 26)));
     if (uncommitted.empty() && random.chance(1, 2)) {
       objects.apply_committed(key, written);
@@ -330,34 +334,146 @@ TEST_CASE("concurrent readers never see a partial write, nor an older version af
   REQUIRE(backwards.load() == 0);
 }
 
+TEST_CASE("values that readers hold never change, while the store overwrites, moves and clears its objects",
+          "[replication][store][threads]") {
+  memory_store objects{5};
+  constexpr std::uint64_t keys = 2'000;
+  const auto value_of = [](std::uint64_t seq) { return std::string(40, static_cast<char>('a' + seq % 26)); };
+  std::atomic<bool> done{false};
+  std::atomic<std::uint64_t> changed{0};
+  const auto read = [&](std::uint64_t seed) {
+    detail::random random{seed};
+    for (std::deque<stored> held; !done.load();) {
+      held.push_back(objects.fetch(std::to_string(random.below(keys))));
+      if (held.size() < 4) continue;
+      const stored& oldest = held.front();
+      if (oldest.value && oldest.value->text() != value_of(oldest.version.seq)) changed.fetch_add(1);
+      held.pop_front();
+    }
+  };
+  std::array readers{std::thread{read, 1}, std::thread{read, 2}};
+  detail::random random{99};
+  for (std::uint64_t seq = 1; seq <= 24 * keys; ++seq) {
+    const bool erases = random.chance(seq / (3 * keys) % 2 == 0 ? 0 : 19, 20);
+    objects.apply_committed(std::to_string(random.below(keys)), erases ? erased(seq) : put(seq, value_of(seq)));
+    if (seq == 14 * keys) objects.clear();
+  }
+  done.store(true);
+  for (std::thread& reader : readers) reader.join();
+  REQUIRE(changed.load() == 0);
+}
+
+TEST_CASE("overwrites use the memory of former versions again, but not while a reader holds it",
+          "[replication][store][one_thread]") {
+  constexpr std::uint64_t keys = 500;
+  const bool commits_at_once = GENERATE(false, true);
+  memory_store objects{1};
+  std::uint64_t seq = 0;
+  std::set<const std::byte*> places;
+  const auto overwrite_all = [&](std::string_view value) {
+    for (std::uint64_t i = 0; i < keys; ++i) {
+      const std::string key = std::to_string(1000 + i);
+      commits_at_once ? objects.apply_committed(key, put(++seq, value)) : objects.apply(key, put(++seq, value));
+      objects.commit(key, seq);
+      places.insert(objects.fetch(key).value->data());
+    }
+  };
+  overwrite_all("old");
+  const std::vector<object> held = objects.scan({}, key_order::ascending, keys / 2);
+  for (int round = 0; round < 20; ++round) overwrite_all("new");
+  CHECK(std::ranges::all_of(held, [](const object& each) { return each.newest.value == bytes{"old"}; }));
+  CHECK(places.size() < 2 * keys);
+}
+
+TEST_CASE("objects keep their versions, however many epochs there are and however high their seqs",
+          "[replication][store]") {
+  constexpr std::uint64_t keys = 600;
+  const auto version_of = [](std::uint64_t i) {
+    return version{~std::uint64_t{0} - i / 2, (i << 32U) + ~std::uint32_t{0}};
+  };
+  const bytes small{"small"};
+  const bytes large{std::string(2000, 'l')};
+  memory_store objects{1};
+  direct_store& direct = direct_store::of(objects);
+  for (std::uint64_t i = 0; i < 3 * keys; ++i)
+    direct.write({std::to_string(i % keys), version_of(i), i % 2 == 0 ? &small : &large, 7, duration{i % 3}}, true);
+  for (std::uint64_t i = 2 * keys; i < 3 * keys; ++i) {
+    const std::string key = std::to_string(i % keys);
+    REQUIRE(same(objects.fetch(key), {version_of(i), i % 2 == 0 ? small : large, 7}));
+    REQUIRE(direct.find(key, direct_store::newest_seq).deadline == duration{i % 3});
+  }
+}
+
+TEST_CASE("the keys of a load are sorted at its end, or by the first scan", "[replication][store][one_thread]") {
+  const std::string prefix = GENERATE("", "the start of all keys");
+  const bool ends = GENERATE(true, false);
+  detail::random random{4};
+  memory_store objects{1};
+  model_store model;
+  std::uint64_t seq = 0;
+  const auto write_many = [&] {
+    for (int i = 0; i < 3000; ++i) {
+      // Many keys differ only late, or only by zeros at their end.
+      std::string key = prefix + std::string(1 + random.below(20), '\0');
+      for (int change = 0; change < 2; ++change)
+        key[prefix.size() + random.below(key.size() - prefix.size())] = "\0a\xff"[random.below(3)];
+      const stored written = random.chance(1, 5) ? erased(++seq) : put(++seq, "v");
+      const bool commits = random.chance(9, 10);
+      for (store* each : std::array<store*, 2>{&objects, &model})
+        commits ? each->apply_committed(key, written) : each->apply(key, written);
+    }
+  };
+  const auto scans_match = [&] {
+    const auto is_same = [](const object& a, const object& b) { return a.key == b.key && same(a.newest, b.newest); };
+    return std::ranges::equal(objects.scan({}, key_order::ascending, seq), model.scan({}, key_order::ascending, seq),
+                              is_same);
+  };
+  write_many();
+  direct_store::of(objects).begin_load();
+  direct_store::of(objects).expect_objects(100'000);
+  write_many();
+  if (ends) direct_store::of(objects).end_load();
+  CHECK(scans_match());
+  write_many();
+  CHECK(scans_match());
+}
+
 TEST_CASE("objects keep their versions, deadlines and order when the store shrinks around them",
           "[replication][store][one_thread]") {
-  constexpr std::uint64_t count = 20'000;
   constexpr std::uint64_t kept = 200;
+  constexpr std::uint64_t apart = 100;
   const auto key = [](std::uint64_t number) { return std::to_string(100'000 + number); };
   const bytes large{std::string(memory_store::inline_value_size_max + 1, 'l')};
   memory_store objects{1};
   direct_store& direct = direct_store::of(objects);
-  for (std::uint64_t i = 0; i < count; ++i) objects.apply_committed(key(i), put(1, "old"));
-  for (std::uint64_t i = 0; i < kept; i += 2) {
-    direct.write({key(i), {1, 2}, &large, 7, duration{5}}, false);
-    objects.apply(key(i + 1), erased(2));
+  // One half of the objects has small values, the other half large ones. Some of the latter have two versions.
+  for (std::uint64_t i = 0; i < kept * apart; ++i) {
+    objects.apply_committed(key(i), put(1, "old"));
+    if (i >= kept * apart / 2) direct.write({key(i), {1, 2}, &large, 7, duration{5}}, i % (2 * apart) != 0);
   }
-  const stored held = objects.fetch(key(kept));
+  const stored held = objects.fetch(key(1));
+  std::vector<const std::byte*> places;
+  for (std::uint64_t i = 0; i < kept; ++i)
+    places.push_back(objects.scan({key(i * apart), {}}, key_order::ascending, 1)[0].key.data());
 
-  for (std::uint64_t i = kept + 1; i < count; ++i) objects.apply_committed(key(i), erased(3));
+  for (std::uint64_t i = 0; i < kept * apart; ++i) {
+    if (i % apart != 0) direct.write({key(i), {1, 3}, nullptr, 0, duration{0}}, true);
+  }
 
   CHECK(held.value == bytes{"old"});
-  CHECK(objects.fetch(key(kept)).value->data() != held.value->data());
-  const std::vector<object> all = objects.scan({}, key_order::ascending, count);
-  REQUIRE(all.size() == kept + 1);
+  const std::vector<object> all = objects.scan({}, key_order::ascending, kept * apart);
+  REQUIRE(all.size() == kept);
+  std::uint64_t moved = 0;
   for (std::uint64_t i = 0; i < kept; ++i) {
-    CHECK(all[i].key.text() == key(i));
-    CHECK(all[i].newest.value == (i % 2 == 0 ? std::optional{large} : std::nullopt));
-    CHECK(direct.find(key(i), 2).deadline == duration{i % 2 == 0 ? 5 : 0});
-    CHECK(objects.fetch_at(key(i), 1).value == held.value);
+    const bool is_large = i >= kept / 2;
+    CHECK(all[i].key.text() == key(i * apart));
+    CHECK(all[i].newest.value == (is_large ? large : held.value));
+    CHECK(direct.find(key(i * apart), 2).deadline == duration{is_large ? 5 : 0});
+    CHECK(objects.fetch_at(key(i * apart), 1).value == (is_large && i % 2 != 0 ? std::nullopt : held.value));
+    if (all[i].key.data() != places[i]) ++moved;
   }
-  for (std::uint64_t i = 0; i <= kept; ++i) direct.write({key(i), {1, 4}, nullptr, 0, duration{0}}, true);
+  CHECK(moved > kept / 4);
+  for (std::uint64_t i = 0; i < kept; ++i) direct.write({key(i * apart), {1, 4}, nullptr, 0, duration{0}}, true);
   CHECK(objects.bytes_held() == 0);
   CHECK(direct.footprint() == 0);
 }
