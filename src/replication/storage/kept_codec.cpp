@@ -50,16 +50,6 @@ void put_value(encoded_items& out, const bytes& value) {
   out.large_size += value.size();
 }
 
-bytes take_value(reader& in) {
-  return bytes::copy(in.take_sized(value_size_limit));
-}
-
-bytes take_key(reader& in) {
-  const bytes_view key = in.take_sized(key_size_max);
-  if (key.empty()) in.fail();
-  return bytes::copy(key);
-}
-
 void put_sessions(writer& to, const std::vector<session_row>& rows) {
   to.put_varint(rows.size());
   for (const session_row& row : rows) put_session(to, row);
@@ -178,60 +168,68 @@ void put_item(encoded_items& out, const kept_part& item) {
   }
 }
 
-object_effect take_kept_effect(reader& in) {
-  object_effect effect;
-  const auto kind = in.take<std::uint8_t>();
-  if (kind > effect_of_suffix) in.fail();
-  effect.is_suffix = kind == effect_of_suffix;
-  effect.what = effect.is_suffix ? object_effect::kind::put : static_cast<object_effect::kind>(kind);
-  effect.key = take_key(in);
-  if (effect.what == object_effect::kind::erase) return effect;
-  if (effect.is_suffix) {
-    const std::uint64_t kept = in.take_varint();
-    if (kept == 0 || kept > value_size_limit) in.fail();
-    effect.kept = static_cast<std::uint32_t>(kept);
-  }
-  effect.checksum = in.take<std::uint32_t>();
-  effect.value = take_value(in);
-  return effect;
-}
-
-record take_kept_record(reader& in) {
-  constexpr std::size_t effect_size_min = 3;
-  record next;
-  const auto kind = in.take<std::uint8_t>();
-  const auto flags = in.take<std::uint8_t>();
-  if (kind > static_cast<std::uint8_t>(record::kind::close_session) || flags > (record_applied | record_with_outcome))
-    in.fail();
-  next.what = static_cast<record::kind>(kind);
-  next.seq = in.take_varint();
-  next.epoch = in.take_varint();
-  next.session = in.take<std::uint64_t>();
-  next.number = in.take_varint();
-  next.lowest = in.take_varint();
-  next.result.applied = (flags & record_applied) != 0;
-  next.result.version = next.result.applied ? next.version() : take_version(in);
-  if ((flags & record_with_outcome) != 0) next.outcome = bytes::copy(in.take_sized(outcome_size_limit));
-  const std::size_t count = in.take_count(effects_max, effect_size_min);
-  for (std::size_t i = 0; i < count && !in.failed(); ++i) next.effects.push_back(take_kept_effect(in));
-  return next;
-}
-
 }  // namespace
 
 void encode(encoded_items& out, const kept_item& what) {
   std::visit([&out](const auto& item) { put_item(out, item); }, what);
 }
 
+bytes kept_reader::take_bytes(std::size_t size_max) {
+  const bytes_view taken = in_.take_sized(size_max);
+  if (buffer_.empty() || taken.empty() || taken.size() > inline_value_max) return bytes::copy(taken);
+  return buffer_.slice(static_cast<std::size_t>(taken.data() - buffer_.data()), taken.size());
+}
+
+bytes kept_reader::take_key() {
+  bytes key = take_bytes(key_size_max);
+  if (key.empty()) in_.fail();
+  return key;
+}
+
+void kept_reader::take_effect(object_effect& into) {
+  const auto kind = in_.take<std::uint8_t>();
+  if (kind > effect_of_suffix) in_.fail();
+  into.is_suffix = kind == effect_of_suffix;
+  into.what = into.is_suffix ? object_effect::kind::put : static_cast<object_effect::kind>(kind);
+  into.key = take_key();
+  if (into.what == object_effect::kind::erase) return;
+  if (into.is_suffix) {
+    const std::uint64_t kept = in_.take_varint();
+    if (kept == 0 || kept > value_size_limit) in_.fail();
+    into.kept = static_cast<std::uint32_t>(kept);
+  }
+  into.checksum = in_.take<std::uint32_t>();
+  into.value = take_bytes(value_size_limit);
+}
+
+void kept_reader::take_record(record& into) {
+  constexpr std::size_t effect_size_min = 3;
+  const auto kind = in_.take<std::uint8_t>();
+  const auto flags = in_.take<std::uint8_t>();
+  if (kind > static_cast<std::uint8_t>(record::kind::close_session) || flags > (record_applied | record_with_outcome))
+    in_.fail();
+  into.what = static_cast<record::kind>(kind);
+  into.seq = in_.take_varint();
+  into.epoch = in_.take_varint();
+  into.session = in_.take<std::uint64_t>();
+  into.number = in_.take_varint();
+  into.lowest = in_.take_varint();
+  into.result.applied = (flags & record_applied) != 0;
+  into.result.version = into.result.applied ? into.version() : take_version(in_);
+  if ((flags & record_with_outcome) != 0) into.outcome = bytes::copy(in_.take_sized(outcome_size_limit));
+  const std::size_t count = in_.take_count(effects_max, effect_size_min);
+  for (std::size_t i = 0; i < count && !in_.failed(); ++i) take_effect(into.effects.emplace_back());
+}
+
 void kept_reader::take_objects(kept_part& into) {
-  constexpr std::size_t objects_at_once = 4;
+  constexpr std::size_t objects_at_once = 16;
   const std::size_t count = std::min(objects_left_, objects_at_once);
   into.objects.resize(count);
   for (object& each : into.objects) {
-    each.key = take_key(in_);
+    each.key = take_key();
     each.newest.version = take_version(in_);
     each.newest.checksum = in_.take<std::uint32_t>();
-    each.newest.value = take_value(in_);
+    each.newest.value = take_bytes(value_size_limit);
   }
   objects_left_ -= count;
 }
@@ -249,7 +247,11 @@ kept_item kept_reader::take_item() {
   switch (static_cast<item_kind>(in_.take<std::uint8_t>())) {
     case item_kind::name: return kept_name{in_.take<std::uint64_t>()};
     case item_kind::epoch: return kept_epoch{in_.take<std::uint64_t>()};
-    case item_kind::record: return kept_record{take_kept_record(in_)};
+    case item_kind::record: {
+      kept_item item{std::in_place_type<kept_record>};
+      take_record(std::get<kept_record>(item).record);
+      return item;
+    }
     case item_kind::nothing: return kept_nothing{};
     case item_kind::checkpoint: return kept_checkpoint{take_version(in_)};
     case item_kind::part: return begin_part();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
@@ -32,10 +33,13 @@ inline constexpr std::size_t large_value_min = std::size_t{16} << 10U;
 /// Appends an item. Objects in a part must have a value.
 void encode(encoded_items& out, const kept_item& what);
 
-/// Reads items. Keys and values get memory of their own.
+/// Reads items.
 class kept_reader {
 public:
+  /// Keys and values get memory of their own.
   explicit kept_reader(bytes_view items) noexcept : in_{items} {}
+  /// Keys and small values are slices of `buffer`, in which `items` lie.
+  kept_reader(bytes_view items, bytes buffer) noexcept : in_{items}, buffer_{std::move(buffer)} {}
 
   /// Returns the next item. A `kept_part` with many objects comes in several pieces: memory is used again for each, so
   /// that reading is faster. Returns nothing at the end, and if the bytes are not an item.
@@ -45,11 +49,16 @@ public:
   [[nodiscard]] std::size_t left() const noexcept { return in_.left(); }
 
 private:
+  [[nodiscard]] bytes take_bytes(std::size_t size_max);
+  [[nodiscard]] bytes take_key();
+  void take_effect(object_effect& into);
+  void take_record(record& into);
   void take_objects(kept_part& into);
   [[nodiscard]] kept_part begin_part();
   [[nodiscard]] kept_item take_item();
 
   detail::reader in_;
+  bytes buffer_;
   std::size_t objects_left_ = 0;  // of the part in progress
 };
 

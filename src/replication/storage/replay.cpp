@@ -1,8 +1,10 @@
 #include "replication/storage/replay.hpp"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <map>
+#include <span>
 #include <utility>
 
 namespace artillery::replication {
@@ -11,13 +13,43 @@ namespace {
 /// Weight of the committed records that the replica gets back, for others that lack them.
 constexpr std::size_t recent_bytes_max = std::size_t{8} << 20U;
 
-}  // namespace
-
-replay::replay(store& into) : into_{into} {
-  into_.clear();
+/// Gives keys and values memory of their own, so that they keep no buffer alive.
+void detach_effects(record& kept) {
+  for (object_effect& each : kept.effects) {
+    each.key = each.key.compact();
+    each.value = each.value.compact();
+  }
 }
 
-void replay::add(kept_item what) {
+/// Keys that are about to be written. Their cache misses overlap if the store gets them together.
+class coming_keys {
+public:
+  [[nodiscard]] bool is_full() const noexcept { return count_ == keys_.size(); }
+  void add(const bytes& key) noexcept {
+    if (!is_full()) keys_[count_++] = key.text();
+  }
+  void prefetch(const direct_store* from) const noexcept {
+    if (from != nullptr) from->prefetch_commits(std::span{keys_}.first(count_));
+  }
+
+private:
+  std::array<std::string_view, direct_store::prefetched_max> keys_;
+  std::size_t count_ = 0;
+};
+
+}  // namespace
+
+replay::replay(store& into, direct_store* direct) : into_{into}, direct_{direct} {
+  into_.clear();
+  if (direct_ != nullptr) direct_->begin_load();
+}
+
+void replay::note_progress(std::uint64_t done, std::uint64_t all) {
+  if (direct_ == nullptr || into_.size() == 0) return;
+  direct_->expect_objects(static_cast<std::size_t>(all / std::max<std::uint64_t>(done / into_.size(), 1)));
+}
+
+void replay::add(kept_item&& what) {
   std::visit([this](auto&& item) { take(std::forward<decltype(item)>(item)); }, std::move(what));
 }
 
@@ -26,6 +58,8 @@ std::optional<restored> replay::finish() {
   complete_uncommitted();
   if (!is_sound_) return std::nullopt;
   if (stage_ == stage::checkpoint) begin({}, stage::whole);  // it is useless, as if the replica held nothing
+  if (direct_ != nullptr) direct_->end_load();
+  std::for_each(records_.begin(), records_.end(), detach_effects);
   const std::deque<session_row> rows = sessions_.rows();
   found_.sessions.assign(rows.begin(), rows.end());
   found_.records.assign(std::make_move_iterator(records_.begin()), std::make_move_iterator(records_.end()));
@@ -54,6 +88,7 @@ void replay::take(kept_record&& next) {
   const std::uint64_t newest = last().seq;
   if (next.record.seq > newest + 1) is_sound_ = false;
   if (stage_ == stage::untouched) stage_ = stage::whole;
+  if (stage_ == stage::copy) detach_effects(next.record);  // it waits for the end of the copy
   if (next.record.seq == newest + 1) records_.push_back(std::move(next.record));
   if (stage_ == stage::checkpoint) take(kept_committed{last().seq});  // a tail sends no others between the parts
 }
@@ -67,23 +102,46 @@ void replay::take(const kept_committed& upto) {
 /// may already have the effect of a later record. The parts of a checkpoint bring back nothing that was erased.
 void replay::apply_committed() {
   if (stage_ != stage::whole && stage_ != stage::checkpoint) return;
-  for (; !records_.empty() && records_.front().seq <= committed_; records_.pop_front()) {
-    record& next = records_.front();
-    for (object_effect& effect : next.effects) {
-      if (effect.is_suffix && !make_whole(effect, into_.fetch(effect.key.text()), appends_)) is_sound_ = false;
-    }
-    found_.recent.push(next);
-    found_.recent.trim(next.seq, recent_bytes_max);
-    sessions_.apply(next);
-    found_.base = next.version();
-    if (stage_ == stage::checkpoint && found_.in_engine) continue;
-    for (object_effect& effect : next.effects) {
-      if (next.seq <= newest_in_parts_ && into_.fetch(effect.key.text()).version.seq >= next.seq) continue;
-      stored written{next.version(), std::nullopt, effect.checksum};
-      if (effect.what == object_effect::kind::put) written.value = std::move(effect.value);
-      into_.apply_committed(effect.key.text(), written);
-    }
+  for (std::size_t loaded = 0; !records_.empty() && records_.front().seq <= committed_; --loaded) {
+    if (loaded == 0) loaded = prefetch_records();
+    apply(records_.front());
+    records_.pop_front();
   }
+}
+
+/// Loads the objects of the first records into the processor's cache. Returns the number of these records.
+std::size_t replay::prefetch_records() const {
+  coming_keys keys;
+  std::size_t count = 0;
+  for (auto next = records_.begin(); next != records_.end() && next->seq <= committed_ && !keys.is_full(); ++next) {
+    for (const object_effect& effect : next->effects) keys.add(effect.key);
+    ++count;
+  }
+  keys.prefetch(direct_);
+  return count;
+}
+
+void replay::apply(record& next) {
+  for (object_effect& effect : next.effects) {
+    if (effect.is_suffix && !make_whole(effect, into_.fetch(effect.key.text()), appends_)) is_sound_ = false;
+  }
+  found_.recent.push(next);
+  found_.recent.trim(next.seq, recent_bytes_max);
+  sessions_.apply(next);
+  found_.base = next.version();
+  if (stage_ == stage::checkpoint && found_.in_engine) return;
+  for (object_effect& effect : next.effects) {
+    if (next.seq <= newest_in_parts_ && into_.fetch(effect.key.text()).version.seq >= next.seq) continue;
+    stored written{next.version(), std::nullopt, effect.checksum};
+    if (effect.what == object_effect::kind::put) written.value = std::move(effect.value);
+    put(effect.key.text(), written);
+  }
+}
+
+/// A direct store copies small values.
+void replay::put(std::string_view key, stored& written) {
+  if (direct_ == nullptr && written.value) written.value = written.value->compact();
+  into_.apply_committed(key, written);
 }
 
 /// Gives the appends among the records that are not known to be committed their whole values.
@@ -114,11 +172,14 @@ void replay::take(kept_part&& part) {
   if (skips_copy_) return;
   if (stage_ != stage::checkpoint && stage_ != stage::copy) is_sound_ = false;
   for (session_row& row : part.sessions) sessions_.restore(std::move(row));
-  for (const object& each : part.objects) {
+  coming_keys keys;
+  for (const object& each : part.objects) keys.add(each.key);
+  keys.prefetch(direct_);
+  for (object& each : part.objects) {
     newest_in_parts_ = std::max(newest_in_parts_, each.newest.version.seq);
     const bool follows_records = stage_ == stage::checkpoint && each.newest.version.seq <= committed_;
     if (follows_records && into_.fetch(each.key.text()).version.seq >= each.newest.version.seq) continue;
-    into_.apply_committed(each.key.text(), each.newest);
+    put(each.key.text(), each.newest);
   }
 }
 

@@ -3,11 +3,13 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include "replication/chain/durability.hpp"
 #include "replication/chain/sessions.hpp"
 #include "replication/model/appends.hpp"
+#include "replication/store/direct_store.hpp"
 
 namespace artillery::replication {
 
@@ -20,10 +22,14 @@ namespace artillery::replication {
 /// in memory, so that a long log needs little of it.
 class replay {
 public:
-  /// Clears the store.
-  explicit replay(store& into);
+  /// Clears the store. `direct` is the short way into the same store, if it has one.
+  explicit replay(store& into, direct_store* direct = nullptr);
 
-  void add(kept_item what);
+  /// Small keys and values may be slices of a large buffer. Those that stay get memory of their own.
+  void add(kept_item&& what);
+  void add(const kept_item& what) { add(kept_item{what}); }
+  /// The items so far are `done` of `all` bytes. From that, the store can expect the number of objects.
+  void note_progress(std::uint64_t done, std::uint64_t all);
 
   /// False if the items so far contradict each other. No replica keeps such items, so some are missing.
   [[nodiscard]] bool is_sound() const noexcept { return is_sound_; }
@@ -65,9 +71,13 @@ private:
 
   void begin(const version& base, stage next);
   void apply_committed();
+  void apply(record& next);
+  void put(std::string_view key, stored& written);
+  [[nodiscard]] std::size_t prefetch_records() const;
   void complete_uncommitted();
 
   store& into_;
+  direct_store* direct_;
   restored found_;  // without sessions and records
   sessions sessions_{1, 0, 0};
   append_buffers appends_;

@@ -415,6 +415,32 @@ TEST_CASE("a segment that has become large is followed by another one", "[replic
   CHECK(numbers(restarted.log.found().data.records) == std::vector<std::uint64_t>{1, 2, 3, 4, 5, 6, 7});
 }
 
+TEST_CASE("a segment is read in parts, and damage in any of them is noticed", "[replication][storage][one_thread]") {
+  constexpr std::uint64_t count = 3000;
+  const auto value_of = [](std::uint64_t seq) { return std::string(400, static_cast<char>('a' + seq % 26)); };
+  simulated_disk disk;
+  {
+    process at{disk};
+    for (std::uint64_t seq = 1; seq <= count; ++seq) {
+      at.keep({kept_record{put(seq, std::to_string(seq), value_of(seq))}, kept_committed{std::min(seq, count / 2)}});
+      if (seq % 50 == 0) at.run();
+    }
+  }
+  {
+    process restarted{disk};
+    REQUIRE_FALSE(restarted.problem);
+    REQUIRE(restarted.records() == count / 2);
+    for (const record& each : restarted.log.found().data.records) {
+      REQUIRE(each.effects.front().value.text() == value_of(each.seq));
+      REQUIRE(each.effects.front().value.retained() == 400);
+      REQUIRE(restarted.objects.fetch(std::to_string(each.seq - count / 2)).value == value_of(each.seq - count / 2));
+    }
+  }
+  segment_of(disk).seen.at(GENERATE(1'000U, 262'200U, 700'000U)) ^= std::byte{1};
+  const process restarted{disk};
+  CHECK(restarted.problem.code == errc::damaged_data);
+}
+
 TEST_CASE("old files are removed also while there is always something to write", "[replication][storage]") {
   simulated_disk disk;
   process at{disk};

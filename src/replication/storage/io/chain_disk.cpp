@@ -14,10 +14,12 @@
 #include <vector>
 
 #include "artillery/error.hpp"
+#include "artillery/replication/memory_store.hpp"
 #include "replication/register/io/voter_directory.hpp"
 #include "replication/storage/io/interrupted_copy.hpp"
 #include "replication/storage/io/log_queue.hpp"
 #include "replication/storage/io/log_reader.hpp"
+#include "replication/store/direct_store.hpp"
 
 namespace artillery::replication {
 
@@ -218,7 +220,8 @@ disk_problem chain_disk::read(std::unique_ptr<net::log_files> files, const std::
   reader.cancel_on(log_->is_ending());
   contents& found = log_->found;
   try {
-    replay reads{into};
+    auto* const in_memory = dynamic_cast<memory_store*>(&into);
+    replay reads{into, in_memory == nullptr ? nullptr : &direct_store::of(*in_memory)};
     if (disk_problem problem = reader.read(reads, on_progress)) return problem;
     auto data = reads.finish();
     if (!data) return describe(log_fault::missing, "in " + path);

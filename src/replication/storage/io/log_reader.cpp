@@ -80,23 +80,43 @@ disk_problem log_reader::find_segments() {
   return {};
 }
 
-disk_problem log_reader::load(const segment& from) {
-  constexpr std::size_t piece_size = std::size_t{1} << 20U;
-  content_.resize(static_cast<std::size_t>(from.size));
-  for (std::size_t done = 0; done < content_.size();) {
+/// Moves the start of the window to the last group, and at least doubles its size.
+disk_problem log_reader::read_more(const segment& from) {
+  constexpr std::size_t piece_size = std::size_t{256} << 10U;
+  const bytes_view kept = window_.view().subspan(end_.last_at - window_at_);
+  window_at_ = end_.last_at;
+  const std::size_t in_file = std::max<std::size_t>(from.size, window_at_ + kept.size()) - window_at_;
+  const std::size_t wanted = std::min(in_file, 2 * kept.size() + piece_size);
+  std::swap(buffer_, former_);
+  if (!buffer_.sole_owner() || buffer_.capacity() < wanted) buffer_ = bytes_buffer{wanted};
+  std::copy(kept.begin(), kept.end(), buffer_.data());
+  has_read_all_ = wanted == in_file;
+  std::size_t size = kept.size();
+  while (size < wanted) {
     if (is_cancelled()) return cancelled_reading(path_);
-    const std::span<std::byte> piece{content_.data() + done, std::min(piece_size, content_.size() - done)};
+    const std::span piece{buffer_.data() + size, std::min(4 * piece_size, wanted - size)};
     std::size_t count = 0;
-    if (const auto error = files_.read(segment_name(from.number), done, piece, count))
+    if (const auto error = files_.read(segment_name(from.number), window_at_ + size, piece, count))
       return unreadable(from.number, error);
-    if (count < piece.size()) content_.resize(done + count);  // it was cut since it was listed
-    done += count;
+    size += count;
+    if (count == piece.size()) continue;
+    has_read_all_ = true;  // it was cut since it was listed
+    break;
+  }
+  window_ = buffer_.share(0, size);
+  return {};
+}
+
+/// Reads until a valid group begins at this place of the segment, or the segment ends. `found` refers to the window.
+disk_problem log_reader::find_group(const segment& from, std::size_t at, std::optional<found_group>& found) {
+  while (!(found = group_at(window_, at - window_at_, from.header.mark)) && !has_read_all_) {
+    if (disk_problem problem = read_more(from)) return problem;
   }
   return {};
 }
 
 bool log_reader::replay_group(const found_group& group, replay& into) {
-  kept_reader items{group.items};
+  kept_reader items{group.items, window_};
   group_summary summary;
   std::size_t before = items.left();
   while (auto item = items.next()) {
@@ -113,37 +133,48 @@ bool log_reader::replay_group(const found_group& group, replay& into) {
 }
 
 /// Reads groups up to the position at which the next segment begins. In the newest segment, they end with the first one
-/// that is not valid. If a later one is valid, that one was not the last.
+/// that is not valid.
 disk_problem log_reader::replay_segment(const segment& from, std::uint64_t ends_before, replay& into,
                                         const progress& on_progress) {
-  const bytes_view content{content_};
-  const std::uint64_t mark = from.header.mark;
   std::size_t at = segment_header_size;
   end_.last_at = at;
+  window_at_ = at;
+  window_ = {};
+  has_read_all_ = false;
   while (end_.position < ends_before) {
-    const auto group = group_at(content, at, mark);
+    std::optional<found_group> group;
+    if (disk_problem problem = find_group(from, at, group)) return problem;
     const bool is_next = group && group->position == end_.position;
     if (!is_next || group->items.empty()) break;
-    if (at / heap_step != group->end / heap_step) extend_heap();
+    const std::size_t end = window_at_ + group->end;
+    if (at / heap_step != end / heap_step) extend_heap();
     if (!replay_group(*group, into))
       return is_cancelled() ? cancelled_reading(path_) : describe(log_fault::damaged, place(from.number, at));
-    end_.last_at = at;
-    at = group->end;
+    end_.last_at = std::exchange(at, end);
     ++end_.position;
+    into.note_progress(bytes_read_ + at, bytes_in_all_);
     if (on_progress) on_progress(bytes_read_ + at, bytes_in_all_);  // this takes longer than reading the file
   }
-  bytes_read_ += content.size();
+  bytes_read_ += from.size;
   end_.size = at;
   end_.needed.resize(at);
-  const bool is_newest = from.number == segments_.back().number;
-  if (!is_newest && end_.position == ends_before) return {};
-  if (!is_newest || has_later_group(content, at, mark, end_.position))
+  if (from.number == segments_.back().number) return check_end(from, at);
+  return end_.position == ends_before ? disk_problem{} : describe(log_fault::damaged, place(from.number, at));
+}
+
+/// Examines what follows the last valid group of the newest segment. If a later one is valid, that was not the last.
+disk_problem log_reader::check_end(const segment& from, std::size_t at) {
+  while (!has_read_all_) {
+    if (disk_problem problem = read_more(from)) return problem;
+  }
+  const bytes_view after = window_.view().subspan(at - window_at_);
+  if (has_later_group(after, 0, from.header.mark, end_.position))
     return describe(log_fault::damaged, place(from.number, at));
-  const auto proof = group_at(content, at, mark);
-  const auto rest = content.subspan(proof && proof->items.empty() ? proof->end : at);
+  const auto proof = group_at(after, 0, from.header.mark);
+  const auto rest = after.subspan(proof && proof->items.empty() ? proof->end : 0);
   const bool is_free_space = std::all_of(rest.begin(), rest.end(), [](std::byte each) { return each == std::byte{0}; });
   torn_ = is_free_space ? 0 : rest.size();
-  const auto last = content.subspan(end_.last_at, at - end_.last_at);
+  const auto last = window_.view().subspan(end_.last_at - window_at_, at - end_.last_at);
   end_.last.assign(last.begin(), last.end());
   return {};
 }
@@ -159,7 +190,6 @@ disk_problem log_reader::read(replay& into, const progress& on_progress) {
   for (std::size_t i = 0; i < segments_.size(); ++i) {
     const bool is_newest = i + 1 == segments_.size();
     end_.needed.begin(segments_[i].number);
-    if (disk_problem problem = load(segments_[i])) return problem;
     const std::uint64_t ends_before =
         is_newest ? std::numeric_limits<std::uint64_t>::max() : segments_[i + 1].header.position;
     if (disk_problem problem = replay_segment(segments_[i], ends_before, into, on_progress)) return problem;

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,7 +56,9 @@ private:
 
   [[nodiscard]] disk_problem find_segments();
   [[nodiscard]] disk_problem read_header(segment& of);
-  [[nodiscard]] disk_problem load(const segment& from);
+  [[nodiscard]] disk_problem read_more(const segment& from);
+  [[nodiscard]] disk_problem find_group(const segment& from, std::size_t at, std::optional<found_group>& found);
+  [[nodiscard]] disk_problem check_end(const segment& from, std::size_t at);
   [[nodiscard]] disk_problem replay_segment(const segment& from, std::uint64_t ends_before, replay& into,
                                             const progress& on_progress);
   [[nodiscard]] bool replay_group(const found_group& group, replay& into);
@@ -75,8 +78,13 @@ private:
   bool accepts_any_ = false;  // until the first header was read
   const std::atomic<bool>* cancelled_ = nullptr;
 
-  std::vector<segment> segments_;   // that are needed, ascending
-  std::vector<std::byte> content_;  // of the segment that is read
+  std::vector<segment> segments_;  // that are needed, ascending
+  // The window on the segment that is read. It is small, so that it stays in the processor's cache.
+  bytes window_;
+  bytes_buffer buffer_;        // its memory
+  bytes_buffer former_;        // that of the window before, which the newest records may still share
+  std::size_t window_at_ = 0;  // in the segment
+  bool has_read_all_ = false;  // up to the end of the segment
   std::uint64_t bytes_read_ = 0;
   std::uint64_t bytes_in_all_ = 0;
   std::uint64_t torn_ = 0;
