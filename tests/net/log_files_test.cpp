@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -79,4 +80,25 @@ TEST_CASE("a log has what was written to it in pieces of any size, also where it
   REQUIRE(found.size() >= expected.size());
   found.resize(expected.size());  // a write after the last one may remain
   CHECK((found == expected));
+}
+
+TEST_CASE("a large file is gone at once and frees its space in steps, unless it has another name", "[net][log]") {
+  constexpr std::size_t size = std::size_t{2} << 20U;
+  const support::scratch_directory scratch;
+  std::unique_ptr<log_files> files;
+  REQUIRE_FALSE(net::open_log_files(scratch.file("chain"), files));
+  const std::array content{bytes{std::string(size, 'x')}};
+  REQUIRE_FALSE(files->create_beside("log", content));
+  const bool is_saved = GENERATE(false, true);
+  if (is_saved) std::filesystem::create_hard_link(scratch.file("chain/log"), scratch.file("saved"));
+
+  REQUIRE_FALSE(files->remove_gradually("log"));
+  CHECK_FALSE(std::filesystem::exists(scratch.file("chain/log")));
+  int steps = 0;
+  while (files->free_some(size / 4)) ++steps;
+  CHECK(steps == (is_saved ? 0 : 4));
+  if (is_saved) CHECK(std::filesystem::file_size(scratch.file("saved")) == size);
+
+  CHECK_FALSE(files->remove_gradually("log"));
+  CHECK_FALSE(files->free_some(size / 4));
 }

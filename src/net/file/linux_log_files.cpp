@@ -31,6 +31,9 @@ constexpr std::size_t pieces_at_once_max = 64;
 constexpr std::size_t prepared_size = std::size_t{256} << 10U;
 constexpr std::size_t small_write_max = std::size_t{32} << 10U;
 
+/// A file of up to this size is freed at once.
+constexpr std::uint64_t small_file_max = std::uint64_t{512} << 10U;
+
 class linux_log_files final : public log_files {
 public:
   explicit linux_log_files(locked_directory directory) noexcept : directory_{std::move(directory)} {}
@@ -59,6 +62,8 @@ public:
   std::optional<std::uint64_t> free_space() override;
   std::error_code reserve(std::uint64_t size) override;
   std::uint64_t reserved() override;
+  std::error_code remove_gradually(const std::string& name) override;
+  bool free_some(std::uint64_t size) override;
 
 private:
   void close() noexcept {
@@ -75,14 +80,22 @@ private:
     const open_file spare{
         ::openat(directory_.handle(), spare_name, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, reserve_mode)};
   }
+  void free_rest() {
+    if (!removed_) return;
+    removed_.reset();
+    unfreed_ = 0;
+    if (reserved() != 0) keep_spare();  // only now is the inode free
+  }
   void prepare();
   [[nodiscard]] std::error_code copy(const std::string& name, int folder);
   [[nodiscard]] std::error_code fill_folder(std::span<const std::string> names, const std::string& folder);
 
   locked_directory directory_;
   int file_ = -1;
-  std::uint64_t written_ = 0;   // end of the last write
-  std::uint64_t prepared_ = 0;  // end of the zeroes after it; 0: there were none yet
+  std::uint64_t written_ = 0;         // end of the last write
+  std::uint64_t prepared_ = 0;        // end of the zeroes after it; 0: there were none yet
+  std::optional<open_file> removed_;  // has no name any more
+  std::uint64_t unfreed_ = 0;         // its size
 };
 
 std::error_code linux_log_files::list(std::vector<file>& into) {
@@ -227,6 +240,32 @@ std::error_code linux_log_files::remove(const std::string& name) {
   return {};
 }
 
+/// The space of a file without a name remains while it is open. Nobody may ever see the file shortened: neither through
+/// another link, nor after a power failure that brings its name back.
+std::error_code linux_log_files::remove_gradually(const std::string& name) {
+  free_rest();
+  const int handle =
+      removed_.emplace(::openat(directory_.handle(), name.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC)).handle();
+  const std::error_code error = remove(name);
+  struct stat about{};
+  const bool is_gradual = !error && ::fstat(handle, &about) == 0 && about.st_nlink == 0 &&
+                          std::cmp_greater(about.st_size, small_file_max) && ::fsync(directory_.handle()) == 0;
+  if (is_gradual) {
+    unfreed_ = static_cast<std::uint64_t>(about.st_size);
+  } else {
+    free_rest();
+  }
+  return error;
+}
+
+bool linux_log_files::free_some(std::uint64_t size) {
+  if (!removed_) return false;
+  constexpr std::uint64_t block_size = 4096;  // a cut within a block would write it
+  unfreed_ = (unfreed_ - std::min(unfreed_, size)) / block_size * block_size;
+  if (unfreed_ == 0 || ::ftruncate(removed_->handle(), static_cast<off_t>(unfreed_)) != 0) free_rest();
+  return true;
+}
+
 std::error_code linux_log_files::set_aside(std::span<const std::string> names, const std::string& prefix,
                                            std::string& folder) {
   ARTILLERY_FAIL_POINT("log.set_aside", return last_file_error());
@@ -295,7 +334,7 @@ std::error_code linux_log_files::save_in_folder(std::span<const std::string> nam
 std::optional<std::uint64_t> linux_log_files::free_space() {
   struct statvfs about{};
   if (::fstatvfs(directory_.handle(), &about) != 0 || about.f_blocks == 0) return std::nullopt;
-  return std::uint64_t{about.f_bavail} * about.f_frsize;
+  return std::uint64_t{about.f_bavail} * about.f_frsize + unfreed_;
 }
 
 std::error_code linux_log_files::reserve(std::uint64_t size) {
@@ -312,6 +351,7 @@ std::error_code linux_log_files::reserve(std::uint64_t size) {
   };
   const std::uint64_t before = reserved();
   if (size <= before) return cut_to(size);
+  free_rest();  // it counts as free
   // Not `posix_fallocate`, which writes every block if the file system cannot allocate.
   const std::error_code error = call_whole([&] { return ::fallocate(kept.handle(), 0, 0, static_cast<off_t>(size)); });
   if (error) static_cast<void>(cut_to(before));

@@ -64,6 +64,12 @@ public:
   /// Returns the space that this file occupies.
   [[nodiscard]] virtual std::uint64_t reserved() = 0;
 
+  /// Like `remove`, but the file's space may stay in use until `free_some` has freed it. Freeing a large file at once
+  /// can hold up all syncs on its disk for a tenth of a second.
+  [[nodiscard]] virtual std::error_code remove_gradually(const std::string& name) { return remove(name); }
+  /// Frees this many bytes of that space. Returns false if none was left.
+  virtual bool free_some(std::uint64_t /*size*/) { return false; }
+
 protected:
   log_files() = default;
   log_files(const log_files&) = default;

@@ -134,21 +134,22 @@ log_queue::next log_queue::write_next() {
     return next::wait;
   }
   measure();
-  if (space_) publish(space_->wrote(current_->items.size(), writer_->needed()));
+  const std::size_t size = current_->items.size();
+  if (space_) publish(space_->wrote(size, writer_->needed()));
   synced_ += current_->items.items();
-  waiting_bytes_.fetch_sub(current_->items.size() - group_header_size, std::memory_order_relaxed);
+  waiting_bytes_.fetch_sub(size - group_header_size, std::memory_order_relaxed);
   drop_group();
   if (is_full_ && on_.free_again) on_.free_again();
   is_full_ = false;
   if (on_.synced) on_.synced(synced_);
-  writer_->remove_unneeded();  // also if there is always something to write
+  writer_->remove_unneeded(size);  // also if there is always something to write
   return next::step;
 }
 
 /// The current group could not be written, since something is used up.
 log_queue::next log_queue::wait_for_room(std::error_code error) {
   if (space_ && net::is_disk_full(error)) {
-    if (writer_->remove_unneeded() || space_->release(current_->items.size())) return next::step;
+    if (writer_->remove_unneeded(current_->items.size()) || space_->release(current_->items.size())) return next::step;
     publish({.log = bytes_since_copy(), .copy = copy_bytes(), .free = 0, .is_blocked = true});
     on_.measured();
   }

@@ -1,5 +1,6 @@
 #include "replication/storage/io/log_writer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -129,15 +130,19 @@ void log_writer::prove() {
 }
 
 /// An error is ignored: the file is tried again after the next start.
-bool log_writer::remove_unneeded() {
+bool log_writer::remove_unneeded(std::uint64_t written) {
+  // This much takes about as long as a sync. After a large group, more must go, or the disk would fill up.
+  constexpr std::uint64_t freed_min = std::uint64_t{512} << 10U;
+  constexpr std::uint64_t freed_for_each_written = 4;
   if (!is_resumed_) return false;
+  if (files_.free_some(std::max(freed_min, freed_for_each_written * written))) return true;
   if (!end_.leftover.empty()) {
-    static_cast<void>(files_.remove(end_.leftover.back()));
+    static_cast<void>(files_.remove_gradually(end_.leftover.back()));
     end_.leftover.pop_back();
     return true;
   }
   const auto unneeded = end_.needed.take_unneeded();
-  if (unneeded) static_cast<void>(files_.remove(segment_name(*unneeded)));
+  if (unneeded) static_cast<void>(files_.remove_gradually(segment_name(*unneeded)));
   return unneeded.has_value();
 }
 

@@ -29,8 +29,9 @@ public:
 
   /// Call it when no group waits. Writes that the last group was synced, for a reader that finds it damaged.
   void prove();
-  /// Removes one file that is no longer needed. Returns false if there is none.
-  bool remove_unneeded();
+  /// Removes one file that is no longer needed, or frees a part of its space. Returns false if there is none.
+  /// `written`: size of the group that was just written, if any.
+  bool remove_unneeded(std::uint64_t written = 0);
 
   [[nodiscard]] const needed_segments& needed() const noexcept { return end_.needed; }
 
