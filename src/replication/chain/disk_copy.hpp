@@ -58,11 +58,24 @@ public:
   /// A piece of this size was written. It is on disk once this item is.
   void wrote_piece(std::uint64_t item, std::uint64_t weight, time_point now) noexcept {
     piece_ = item;
+    wrote_at_ = now;
+    hurried_ = 0;
     next_at_ = std::max(next_at_, now) + time_for(weight);
   }
   [[nodiscard]] std::uint64_t piece() const noexcept { return piece_; }
   /// This many bytes more may follow at once.
-  void hurry(std::uint64_t weight) noexcept { next_at_ -= time_for(weight); }
+  void hurry(std::uint64_t weight) noexcept {
+    next_at_ -= time_for(weight);
+    hurried_ += weight;
+  }
+  /// Returns the size of the next piece. Writes wait for the sync of a piece, so it is small. It is larger only if the
+  /// copy would otherwise fall behind the writes, or below a quarter of its bandwidth since syncs are slow.
+  [[nodiscard]] std::size_t piece_size(std::size_t size_max, time_point now) const noexcept {
+    constexpr std::uint64_t size_min = std::uint64_t{64} << 10U;
+    const auto waited = static_cast<std::uint64_t>((now - wrote_at_) / std::chrono::microseconds{1});
+    const std::uint64_t wanted = std::max({size_min, hurried_, waited * bytes_per_microsecond / 4});
+    return static_cast<std::size_t>(std::min<std::uint64_t>(wanted, size_max));
+  }
   /// Returns whether it is too early for the next piece. `waits_until` is then the time to ask again.
   [[nodiscard]] bool is_early(time_point now) noexcept {
     waits_until_ = next_at_ > now ? std::optional{next_at_} : std::nullopt;
@@ -77,9 +90,11 @@ public:
   std::uint64_t copying = 0;  ///< number of the copy of one part that is in progress; 0: none
 
 private:
-  /// Returns how long this many bytes may take: 64 MB a second leave most of a disk's bandwidth to writes.
+  /// 64 MB a second leave most of a disk's bandwidth to writes.
+  static constexpr std::uint64_t bytes_per_microsecond = 64;
+
+  /// Returns how long this many bytes may take.
   [[nodiscard]] static duration time_for(std::uint64_t weight) noexcept {
-    constexpr std::uint64_t bytes_per_microsecond = 64;
     return std::chrono::microseconds{weight / bytes_per_microsecond};
   }
 
@@ -89,6 +104,8 @@ private:
   std::string from_;            ///< where the rest of that part begins
   std::deque<object> objects_;  ///< copied last: still to be written
   std::uint64_t piece_ = 0;     ///< item with the piece that was written last
+  time_point wrote_at_{};       ///< that piece
+  std::uint64_t hurried_ = 0;   ///< bytes since then
   time_point next_at_{};
   std::optional<time_point> waits_until_;
 };

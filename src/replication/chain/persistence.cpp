@@ -106,7 +106,8 @@ void persistence::continue_copy(const ledger& data, copy_id& next_copy, const re
   if (data.commit() < disk_copy_.base().seq && !mutant(mutation::copies_uncommitted)) return;
   if (disk_copy_.copying != 0 || !disk_.has(disk_copy_.piece()) || disk_copy_.is_early(step.now)) return;
   std::size_t weight = 0;
-  if (auto objects = disk_copy_.next_objects(step.config.append_bytes_max, weight); !objects.empty()) {
+  const std::size_t weight_max = disk_copy_.piece_size(step.config.append_bytes_max, step.now);
+  if (auto objects = disk_copy_.next_objects(weight_max, weight); !objects.empty()) {
     persist(kept_part{{}, std::move(objects)}, step);
     space_.copy_grows(weight);
     return disk_copy_.wrote_piece(disk_.items(), weight, step.now);

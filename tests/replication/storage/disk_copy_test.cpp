@@ -21,3 +21,20 @@ TEST_CASE("a copy pauses between its pieces, and less if the log grows", "[repli
   CHECK_FALSE(copy.is_early(now + 750ms));
   CHECK_FALSE(copy.waits_until());
 }
+
+TEST_CASE("the pieces of a copy are small, unless there are many writes or the disk is slow",
+          "[replication][storage]") {
+  constexpr std::size_t size_max = 256'000;
+  const time_point now{1h};
+  disk_copy copy;
+  copy.begin({1, 5}, 1);
+  copy.wrote_piece(7, 0, now);
+  CHECK(copy.piece_size(size_max, now + 1ms) == 65'536);
+  CHECK(copy.piece_size(1, now + 1ms) == 1);
+  CHECK(copy.piece_size(size_max, now + 10ms) == 160'000);
+  CHECK(copy.piece_size(size_max, now + 1s) == size_max);
+  copy.hurry(100'000);
+  CHECK(copy.piece_size(size_max, now + 1ms) == 100'000);
+  copy.wrote_piece(8, 100'000, now + 1ms);
+  CHECK(copy.piece_size(size_max, now + 2ms) == 65'536);
+}
