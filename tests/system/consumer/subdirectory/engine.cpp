@@ -4,5 +4,5 @@
 #include <artillery/error.hpp>
 
 std::error_code start_engine() {
-  return artillery::errc::not_running;
+  return make_error_code(artillery::errc::not_running);
 }

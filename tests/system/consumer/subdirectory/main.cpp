@@ -4,5 +4,5 @@
 #include "engine.hpp"
 
 int main() {
-  return start_engine() == artillery::errc::not_running ? 0 : 1;
+  return start_engine() == make_error_code(artillery::errc::not_running) ? 0 : 1;
 }
