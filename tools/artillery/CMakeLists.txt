@@ -95,6 +95,7 @@ add_library(artillery_command STATIC
   redis/object_calls.cpp
   redis/object_commands.cpp
   redis/object_steps.cpp
+  redis/put_run.cpp
   redis/reply_writer.cpp
   redis/request_reader.cpp
   redis/subscription_commands.cpp
@@ -190,6 +191,7 @@ artillery_program(artillery
     control/server/table_request.cpp
     control/server/talk_request.cpp
     main.cpp
+    redis/server/put_gatherer.cpp
     redis/server/redis_server.cpp
     redis/server/redis_service.cpp
     redis/server/redis_session.cpp

@@ -3,9 +3,11 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
@@ -48,10 +50,16 @@ public:
   [[nodiscard]] virtual artillery::replication::local_read try_read(std::string_view key) const = 0;
   virtual void read(artillery::bytes key, read_done done) = 0;
   virtual void write(artillery::replication::write what, write_done done) = 0;
+  /// Like `write`, for a put without a condition. It may share a request with those of other conversations.
+  virtual void put(artillery::replication::write what, std::function<void(std::error_code)> done) {
+    write(std::move(what), [done = std::move(done)](std::error_code error, const auto& /*result*/) { done(error); });
+  }
 
   // A chain with replicas of an older release answers the following calls with `errc::unsupported_version`.
-  // With many chains, the keys of the next two calls must be in one slot. The others cover all chains.
+  // With many chains, the keys of the next three calls must be in one slot. The others cover all chains.
 
+  /// See `object_operations::async_put_some`.
+  virtual void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) = 0;
   /// Reads the objects at one moment.
   virtual void read_together(std::vector<artillery::bytes> keys, objects_done done) = 0;
   virtual void transact(artillery::replication::transaction what, transaction_done done) = 0;
