@@ -13,7 +13,7 @@ root=$scratch/root
 
 apt-config dump Acquire >"$scratch/apt.conf"
 # Like Debian's slim images, the system installs no documents but the files `copyright`.
-mmdebstrap --quiet --mode=root --variant=apt --skip=cleanup/apt --aptopt="$scratch/apt.conf" --dpkgopt=force-unsafe-io \
+mmdebstrap --quiet --mode=root --variant=apt --include=mount --skip=cleanup/apt --aptopt="$scratch/apt.conf" --dpkgopt=force-unsafe-io \
   --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-include=/usr/share/doc/*/copyright' "$1" "$root"
 
 mkdir -p "$root"/{downloads,srv/artillery}
