@@ -14,10 +14,10 @@ namespace artillery::replication {
 
 /// Default store of a replica. The store keeps all objects in memory, and loses them when the process ends.
 ///
-/// An object needs memory for its key, its value and about 100 more bytes. Values of up to `inline_value_size_max`
-/// bytes are copied next to their keys. A small value can therefore be read with its key from one block of memory, and
-/// keeps no other memory alive. Larger values are not copied: the store shares their memory. Older versions of an
-/// object are linked behind the newest version, and need memory only while they exist.
+/// An object needs memory for its key, its value and about 35 more bytes. Values of up to `inline_value_size_max`
+/// bytes are copied next to their keys, into pages of up to 8 KiB. Such a value keeps its page alive once it is read:
+/// call `bytes::compact` on one that you keep for long. Larger values are not copied: the store shares their memory.
+/// Older versions of an object need memory only while they exist.
 ///
 /// Thread safety: as described for `store`. Readers and the writer synchronise with spin locks, which are held only
 /// briefly. The locks make no system call, unless the thread that holds a lock was preempted.

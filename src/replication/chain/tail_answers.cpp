@@ -13,20 +13,18 @@ void tail_answers::forget(std::uint64_t stream) {
 
 void tail_answers::note_committed(const record& done, const placement& place) {
   if (has_others_) return;
-  const bool may_answer = due_.empty() && place.is_tail() && !place.is_head() && done.is_only_open_write();
+  const bool may_answer = !due_ && place.is_tail() && !place.is_head() && done.is_only_open_write();
   const auto listener = may_answer ? streams_.find(done.session) : streams_.end();
   has_others_ = listener == streams_.end();
   if (has_others_) return;
-  due_.push_back({listener->second,
-                  {.result = done.result, .session = done.session, .outcome = done.outcome, .number = done.number}});
+  due_ = {listener->second,
+          {.result = done.result, .session = done.session, .outcome = done.outcome, .number = done.number}};
 }
 
 bool tail_answers::flush(bool may_answer, const replica_step& step) {
-  const bool answers = may_answer && !has_others_ && !due_.empty();
-  if (answers) {
-    for (const answer& each : due_) step.send(each.stream, each.reply);
-  }
-  due_.clear();
+  const bool answers = may_answer && !has_others_ && due_.has_value();
+  if (answers) step.send(due_->stream, due_->reply);
+  due_.reset();
   has_others_ = false;
   return answers;
 }

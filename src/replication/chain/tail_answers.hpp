@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <map>
-#include <vector>
+#include <optional>
 
 #include "base/state_hash.hpp"
 #include "replication/replica_step.hpp"
@@ -13,8 +13,8 @@ namespace artillery::replication {
 /// Lets the tail answer a writer at the commit, which is one message sooner than the head can. The head still answers
 /// later, so nothing depends on these answers.
 ///
-/// Only clients that wait for a single write gain from this. If a batch of commits has any other record, the tail tells
-/// the head instead, which answers all writers.
+/// The tail answers only a record that is committed alone, and only to a client that waits for no other write. Under
+/// more load it tells the head instead: an answer on the stream of its request saves TCP's own acknowledgements.
 class tail_answers {
 public:
   /// The client on this stream writes in this session from now on.
@@ -22,7 +22,7 @@ public:
   void forget(std::uint64_t stream);
 
   void note_committed(const record& done, const placement& place);
-  /// Sends the answers to the records since the last call, if `may_answer`. Returns whether each of them got one.
+  /// Sends the answer to the only record since the last call, if `may_answer`. Returns whether it has done so.
   [[nodiscard]] bool flush(bool may_answer, const replica_step& step);
 
   void hash(detail::state_hash& into) const;
@@ -34,7 +34,7 @@ private:
   };
 
   std::map<std::uint64_t, std::uint64_t> streams_;  // by session; at most one for each client
-  std::vector<answer> due_;
+  std::optional<answer> due_;
   bool has_others_ = false;  // a record since the last flush gets no answer here
 };
 
