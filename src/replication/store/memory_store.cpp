@@ -421,7 +421,7 @@ std::vector<object> memory_store::scan(const key_range& range, key_order order, 
 void memory_store::clear() {
   if (size() == 0) return;
   std::vector<shard> tables(shards_count);
-  std::list<cleared_records> taken(1);
+  std::list<table::cleared_records> taken(1);
   table_->sorted.clear();
   for (std::size_t part = 0; part < shards_count; ++part) {
     const writing guard{table_->locks, part};
