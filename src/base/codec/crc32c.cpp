@@ -5,14 +5,14 @@
 #include <cstring>
 #include <utility>
 
-// ARTILLERY_CRC_TARGET is defined if the processor may have the instruction. Functions with it may use that.
+// ARTILLERY_CRC_FEATURE is the compiler's name for the instruction, if the processor may have one.
 #if defined(__x86_64__)
 #include <nmmintrin.h>
-#define ARTILLERY_CRC_TARGET __attribute__((target("sse4.2")))
+#define ARTILLERY_CRC_FEATURE "sse4.2"
 #elif defined(__aarch64__) && defined(__linux__)
 #include <arm_acle.h>
 #include <sys/auxv.h>
-#define ARTILLERY_CRC_TARGET __attribute__((target("+crc")))
+#define ARTILLERY_CRC_FEATURE "+crc"
 #endif
 
 namespace artillery::detail {
@@ -38,15 +38,15 @@ std::uint64_t word_at(bytes_view data, std::size_t at) noexcept {
   return std::endian::native == std::endian::little ? word : __builtin_bswap64(word);
 }
 
-#if defined(ARTILLERY_CRC_TARGET)
+#if defined(ARTILLERY_CRC_FEATURE)
 #if defined(__x86_64__)
 bool has_instruction() noexcept {
   return __builtin_cpu_supports("sse4.2");
 }
-ARTILLERY_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) noexcept {
+[[gnu::target(ARTILLERY_CRC_FEATURE)]] std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) noexcept {
   return _mm_crc32_u64(crc, word);
 }
-ARTILLERY_CRC_TARGET std::uint32_t add_byte(std::uint32_t crc, std::byte next) noexcept {
+[[gnu::target(ARTILLERY_CRC_FEATURE)]] std::uint32_t add_byte(std::uint32_t crc, std::byte next) noexcept {
   return _mm_crc32_u8(crc, std::to_integer<std::uint8_t>(next));
 }
 #else
@@ -54,10 +54,10 @@ bool has_instruction() noexcept {
   static const bool has_it = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
   return has_it;
 }
-ARTILLERY_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) noexcept {
+[[gnu::target(ARTILLERY_CRC_FEATURE)]] std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) noexcept {
   return __crc32cd(static_cast<std::uint32_t>(crc), word);
 }
-ARTILLERY_CRC_TARGET std::uint32_t add_byte(std::uint32_t crc, std::byte next) noexcept {
+[[gnu::target(ARTILLERY_CRC_FEATURE)]] std::uint32_t add_byte(std::uint32_t crc, std::byte next) noexcept {
   return __crc32cb(crc, std::to_integer<std::uint8_t>(next));
 }
 #endif
@@ -97,7 +97,8 @@ std::uint64_t shifted(std::uint64_t crc) noexcept {
   return sum;
 }
 
-ARTILLERY_CRC_TARGET std::uint32_t crc32c_by_instruction(bytes_view data, std::uint32_t start) noexcept {
+[[gnu::target(ARTILLERY_CRC_FEATURE)]] std::uint32_t crc32c_by_instruction(bytes_view data,
+                                                                           std::uint32_t start) noexcept {
   std::uint64_t crc = ~start;
   for (; data.size() >= 3 * stretch; data = data.subspan(3 * stretch)) {
     std::uint64_t second = 0;
@@ -130,7 +131,7 @@ std::uint32_t crc32c_portable(bytes_view data, std::uint32_t start) noexcept {
 }
 
 std::uint32_t crc32c(bytes_view data, std::uint32_t start) noexcept {
-#if defined(ARTILLERY_CRC_TARGET)
+#if defined(ARTILLERY_CRC_FEATURE)
   if (has_instruction()) return crc32c_by_instruction(data, start);
 #endif
   return crc32c_portable(data, start);
