@@ -1,11 +1,10 @@
 # cpack runs this script before it makes the packages. It adds what only Debian's packages have, and moves files to the
 # places that Debian's programs read.
-cmake_policy(VERSION 3.25)
 set(command "${CPACK_TEMPORARY_DIRECTORY}/command")
 set(development "${CPACK_TEMPORARY_DIRECTORY}/development")
 set(document_folders "${development}/usr/share/doc/libartillery-dev")
 
-if("command" IN_LIST CPACK_COMPONENTS_ALL)
+if(EXISTS "${command}")
   list(APPEND document_folders "${command}/usr/share/doc/artillery")
   file(MAKE_DIRECTORY "${command}/etc/default")
   file(COPY_FILE "${CMAKE_CURRENT_LIST_DIR}/artillery.default" "${command}/etc/default/artillery")
