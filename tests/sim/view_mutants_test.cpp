@@ -151,6 +151,7 @@ std::optional<std::string> read_behind_an_early_end() {
 std::optional<std::string> read_before_the_tail_hears() {
   simulated_healing_chain chain{{.length = 3, .authority_timeout = 60ms}};
   chain.put("k", "1");
+  chain.world.run_for(5ms);  // until the object is clean at the head
   const std::uint64_t epoch = chain.newest().epoch;
   chain.on_question = [](std::size_t node, const auto&) -> delay { return node == 0 ? std::nullopt : delay{at_once}; };
   chain.on_answer = [](std::size_t node, const auto&) -> delay { return node == 2 ? 30ms : at_once; };
