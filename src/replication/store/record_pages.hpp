@@ -29,7 +29,7 @@ struct slot {
   std::uint32_t size = 0;
 };
 
-/// The memory of a `memory_store`: pages with slots of one size each. A slot costs one byte, where a block of its own
+/// The memory of a `memory_store`: pages with slots of one size each. A slot costs two bytes, where a block of its own
 /// would cost about 32 for the allocator and the reference count.
 ///
 /// Readers share a page as a whole. So a released slot is used again only after its page was seen without a reader.
@@ -209,10 +209,16 @@ private:
     return at(id);
   }
 
-  /// The first pages of a size are small, so that a small store needs little memory.
+  /// Returns the number of slots for a new page. The first pages are small, so that a small store needs little memory.
+  /// Later ones have several sizes in turn: otherwise no page would fit into the rest of a hole in the heap.
+  [[nodiscard]] static std::size_t slots_for(const size_class& of, std::size_t size) noexcept {
+    constexpr std::size_t sizes = 4;
+    const std::size_t most = std::min({of.slots / 2 + 2, std::size_t{slots_max}, page_bytes_max / size});
+    return std::max<std::size_t>(most * (sizes - of.pages % sizes) / sizes, 1);
+  }
+
   [[gnu::noinline]] void add_page(size_class& of, std::size_t size) {
-    const std::size_t slots =
-        std::min({of.slots / 2 + 2, std::size_t{slots_max}, std::max(page_bytes_max, size) / size});
+    const std::size_t slots = slots_for(of, size);
     if (of.open.capacity() == of.pages) of.open.reserve(2 * of.pages + 1);
     bytes_buffer memory{slots * size};
     const std::uint32_t number = removed_ == no_page ? count_++ : std::exchange(removed_, page_at(removed_).position);
