@@ -191,7 +191,6 @@ artillery_program(artillery
     control/server/table_request.cpp
     control/server/talk_request.cpp
     main.cpp
-    redis/server/put_gatherer.cpp
     redis/server/redis_server.cpp
     redis/server/redis_service.cpp
     redis/server/redis_session.cpp

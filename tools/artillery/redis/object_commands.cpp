@@ -110,7 +110,7 @@ void exists(conversation& in, const arguments& request) {
 void set_object(conversation& in, const key_value& object) {
   in.run(conversation::effect::writes, object.key,
          [&of = in.chain(), put = put_of(object)](conversation::finish finish) mutable {
-           of.put(std::move(put), [finish = std::move(finish)](std::error_code error) {
+           of.write(std::move(put), [finish = std::move(finish)](std::error_code error, const auto& /*result*/) {
              finish([&](reply_writer to) { reply_to_put(error, to); });
            });
          });

@@ -11,7 +11,7 @@
 
 namespace tool::redis {
 
-/// Plain SETs that have arrived together. They go to the chain as one request, which keeps their order.
+/// Plain SETs that a client has sent in a row. They go to the chain as one request, which keeps their order.
 class put_run {
 public:
   /// A larger value is written alone, which copies it less often.

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 #include <system_error>
-#include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
@@ -50,10 +49,6 @@ public:
   [[nodiscard]] virtual artillery::replication::local_read try_read(std::string_view key) const = 0;
   virtual void read(artillery::bytes key, read_done done) = 0;
   virtual void write(artillery::replication::write what, write_done done) = 0;
-  /// Like `write`, for a put without a condition. It may share a request with those of other conversations.
-  virtual void put(artillery::replication::write what, std::function<void(std::error_code)> done) {
-    write(std::move(what), [done = std::move(done)](std::error_code error, const auto& /*result*/) { done(error); });
-  }
 
   // A chain with replicas of an older release answers the following calls with `errc::unsupported_version`.
   // With many chains, the keys of the next three calls must be in one slot. The others cover all chains.

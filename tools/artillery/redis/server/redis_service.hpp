@@ -13,7 +13,6 @@
 
 #include "artillery/chains/watch_all.hpp"
 #include "artillery/node.hpp"
-#include "redis/server/put_gatherer.hpp"
 #include "redis/server/send_batch.hpp"
 #include "redis/service.hpp"
 
@@ -38,9 +37,6 @@ public:
   [[nodiscard]] artillery::replication::local_read try_read(std::string_view key) const override;
   void read(artillery::bytes key, read_done done) override;
   void write(artillery::replication::write what, write_done done) override;
-  void put(artillery::replication::write what, put_gatherer::put_done done) override {
-    puts_.put(std::move(what), std::move(done));
-  }
   void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) override;
   void read_together(std::vector<artillery::bytes> keys, objects_done done) override;
   void transact(artillery::replication::transaction what, transaction_done done) override;
@@ -78,7 +74,6 @@ private:
   std::shared_ptr<running_watch> watch_;  ///< null: there is none
   std::uint64_t keys_ = 0;                ///< as last counted
   artillery::time_point next_count_at_{};
-  put_gatherer puts_{*this, executor_};
   send_batch batch_;
   bool is_notifying_ = false;
 };
