@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -405,6 +406,9 @@ public:
   /// wait for other nodes. If the result is `inconclusive`, call `async_read` instead: the object is being written, or
   /// this node is not a replica of a chain in force.
   [[nodiscard]] replication::local_read try_read(std::string_view key) const;
+  /// Like `try_read` for each key, but faster. `into` must be as long as `keys`. Each key is read at its own moment
+  /// during the call.
+  void try_read(std::span<const std::string_view> keys, std::span<replication::local_read> into) const;
 
   /// Call this before a direct read of the engine in `node_config::objects`: see
   /// `replication::replica::async_engine_barrier`. At a spare node, it ends with `errc::not_serving`.

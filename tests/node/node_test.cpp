@@ -97,6 +97,11 @@ TEST_CASE("a node with default settings serves reads and writes from its own cha
   CHECK(found.local);
   CHECK(one.node->try_read("k").value.text() == "v");
   CHECK(one.node->try_read("other").absent());
+  const std::array<std::string_view, 2> keys{"other", "k"};
+  std::array<replication::local_read, 2> both;
+  one.node->try_read(keys, both);
+  CHECK(both[0].absent());
+  CHECK(both[1].value.text() == "v");
   REQUIRE(one.last<node_started>() != nullptr);
   CHECK(one.node->chain()->replicas.size() == 1);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <initializer_list>
 #include <optional>
 #include <utility>
@@ -97,6 +98,17 @@ void ban_names(const context& at, std::string_view rule, std::initializer_list<b
   }
 }
 
+/// For a function whose name is also a plain word, which variables may have.
+void ban_call(const context& at, std::string_view rule, const std::string& function, std::string_view why) {
+  const std::string& code = at.text.code;
+  for (std::size_t hit = code.find(function + '('); hit != std::string::npos;
+       hit = code.find(function + '(', hit + 1)) {
+    const char before = hit == 0 ? ' ' : code[hit - 1];
+    if (before == '_' || std::isalnum(static_cast<unsigned char>(before)) != 0) continue;
+    at.report(line_of(code, hit), rule, function + ": " + std::string{why});
+  }
+}
+
 void ban_headers(const context& at, std::string_view rule, std::initializer_list<std::string_view> headers,
                  std::string_view why) {
   for (const inclusion& used : at.text.inclusions) {
@@ -158,8 +170,8 @@ bool is_class_header(std::string_view path) {
 }
 
 bool may_include_asio(std::string_view path) {
-  return starts_with_any(path, {"src/net/", "src/sim_driver/", "include/artillery/detail/"}) ||
-         is_class_header(path) || is_binding(path);
+  return starts_with_any(path, {"src/net/", "src/sim_driver/", "include/artillery/detail/"}) || is_class_header(path) ||
+         is_binding(path);
 }
 
 void check_asio(const context& at) {
@@ -359,12 +371,12 @@ void check_polite(const context& at) {
              {"fprintf", true},
              {"vprintf", true},
              {"vfprintf", true},
-             {"puts", true},
              {"fputs", true},
              {"putchar", true},
              {"perror", true},
              {"syslog", true}},
             "the library prints nothing; give it to the log sink");
+  ban_call(at, "polite", "puts", "the library prints nothing; give it to the log sink");
   ban_names(at, "polite",
             {{"std::abort", true},
 

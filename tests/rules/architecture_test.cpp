@@ -224,6 +224,8 @@ TEST_CASE("library code that prints, exits, handles signals or starts threads is
       {"src/net/driver.cpp", "#include <iostream>", "polite"},
       {"src/net/driver.cpp", "void f() { std::cerr << 1; }", "polite"},
       {"src/node/io/node.cpp", "void f() { std::printf(\"x\"); }", "polite"},
+      {"src/node/io/node.cpp", "void f() { std::puts(\"x\"); }", "polite"},
+      {"src/node/io/node.cpp", "void f() { puts(\"x\"); }", "polite"},
       {"src/node/io/node.cpp", "void f() { std::abort(); }", "polite"},
       {"src/net/driver.cpp", "void f() { std::thread t{g}; }", "polite"},
       {"src/net/driver.cpp", "#include <csignal>", "polite"},

@@ -41,14 +41,18 @@ public:
   std::size_t puts_at_once = 1024;
   std::size_t series = 0;              ///< number of calls of `put_some`
   std::string refused_key = "(none)";  ///< the store is full for its puts
+  std::string dirty_key;               ///< `try_read` cannot answer for it
   std::error_code fault;
   handler<change_batch> watcher;
 
   [[nodiscard]] local_read try_read(std::string_view key) const override {
-    if (!reads_locally) return {};
+    if (!reads_locally || key == dirty_key) return {};
     const auto found = objects_.find(std::string{key});
     if (found == objects_.end()) return {.what = local_read::outcome::absent, .value = {}, .version = {}};
     return {.what = local_read::outcome::found, .value = found->second.value, .version = found->second.version};
+  }
+  void try_read_each(std::span<const std::string_view> keys, std::span<local_read> into) const override {
+    for (std::size_t i = 0; i < keys.size(); ++i) into[i] = try_read(keys[i]);
   }
   void read(bytes key, read_done done) override {
     begin([this, key, done = std::move(done)] {

@@ -1,4 +1,4 @@
-// SETs that arrive together go to the chain as one request.
+// SETs that arrive together go to the chain as one request. GETs are looked up together.
 #include <string>
 #include <vector>
 
@@ -133,4 +133,34 @@ TEST_CASE("runs of SETs count for the limit of unfinished requests", "[redis][ru
   while (one.chain.waiting() != 0) one.chain.answer_next();
   CHECK(one.replies() == times_ok(sent));
   CHECK_FALSE(one.talk().is_full());
+}
+
+TEST_CASE("GETs that arrive together are answered in their order, however many they are", "[redis][runs]") {
+  redis_fakes::client one;
+  std::vector<std::string> gets;
+  std::string values;
+  for (int i = 10; i < 50; ++i) {
+    const std::string number = std::to_string(i);
+    if (i % 3 != 0) one.say("SET " + number + " " + number);
+    gets.push_back("GET " + number);
+    values += i % 3 != 0 ? "$2\r\n" + number + "\r\n" : "$-1\r\n";
+  }
+  CHECK(one.say_together(gets) == values);
+}
+
+TEST_CASE("GETs in a row do not see the SETs that follow them", "[redis][runs]") {
+  redis_fakes::client one;
+  one.say_together({"SET a 1", "SET b 1"});
+  one.chain.answers_at_once = false;
+  one.chain.dirty_key = "b";
+  CHECK(one.say_together({"GET a", "GET b", "GET a", "SET a 2", "SET b 2", "GET a"}) == "$1\r\n1\r\n");
+  REQUIRE(one.chain.waiting() == 1);  // the read of b
+  while (one.chain.waiting() != 0) one.chain.answer_next();
+  CHECK(one.replies() == "$1\r\n1\r\n$1\r\n1\r\n" + times_ok(2) + "$1\r\n2\r\n");
+}
+
+TEST_CASE("GETs in a row are queued after MULTI", "[redis][runs]") {
+  redis_fakes::client one;
+  CHECK(one.say_together({"GET a", "MULTI", "GET a", "GET b", "DISCARD"}) ==
+        "$-1\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n+OK\r\n");
 }

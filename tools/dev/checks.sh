@@ -23,6 +23,8 @@ check_parts=(
   "failovers      watches over 100 failovers of real processes"
   "kubernetes     the Helm chart with a real control plane, and agents in namespaces"
   "packages       the Debian packages in a clean Debian"
+  "bare-debian    README's program from the package and by FetchContent, and the wheel, in a bare Debian 12 and 13"
+  "ports          the port for vcpkg and the recipe for Conan"
   "debian-13      README's two commands in a bare Debian 13"
   "newest         README's two commands with conda-forge's newest compiler and libraries"
   "libcxx         the fast tier with conda-forge's newest clang++ and libc++"
@@ -161,6 +163,24 @@ check_newer_headers() {
   conda_install "$root/$logs/newer-openssl" 'openssl>=4'
   ./dev build quick artillery_base
   tests/dependencies/newer-headers.sh build/quick "$logs/newer-libraries/include" "$logs/newer-openssl/include"
+}
+
+check_bare_debian() {
+  ((EUID == 0)) || skip "runs this check without root"
+  need mmdebstrap debian-archive-keyring
+  ./dev package
+  ./dev wheel
+  tests/system/packages/bare-debian.sh bookworm build/wheel/*.whl build/packages/libartillery-dev_*.deb
+  tests/system/packages/bare-debian.sh trixie build/wheel/*.whl
+}
+
+check_ports() {
+  skip_without_conda
+  local tool
+  for tool in vcpkg conan; do
+    conda_install "$root/$logs/$tool" "$tool"
+    tests/system/packages/package-managers.sh "$tool" "$logs/$tool" discovery tls
+  done
 }
 
 check_debian_13() {

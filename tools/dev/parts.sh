@@ -14,8 +14,8 @@ allowed_skips=(
   "chaos_tests: a process finds what it had synced after a power cut, and perhaps more"            # needs root
   "consumer: the systemd unit is valid, and confines the agent"                                    # needs systemd-analyze
   "network: *"                                       # needs root, iproute2, nftables and network namespaces
-  split packages debian-13 kubernetes                # need root, and namespaces
-  newer-headers newest libcxx aarch64 workflow       # need micromamba or conda
+  split packages bare-debian debian-13 kubernetes    # need root, and namespaces
+  newer-headers ports newest libcxx aarch64 workflow # need micromamba or conda
 )
 
 is_allowed_skip() {

@@ -158,7 +158,7 @@ std::vector<double> overheads_of(const place& at, std::uint16_t port, pid_t serv
   };
   // Buffers and queues of a fixed size do not count. Overwrites of a few objects fill them.
   constexpr payload few{.keys = 1000};
-  const double before = resident_after(few, 100'000);
+  const double before = resident_after(few, 200'000);
   std::vector<double> found;
   for (std::size_t step = 1, held = 0; step <= steps; ++step) {
     const std::size_t count = objects * (steps + step) / (2 * steps);

@@ -14,7 +14,7 @@ namespace artillery::replication {
 
 /// Default store of a replica. The store keeps all objects in memory, and loses them when the process ends.
 ///
-/// An object needs memory for its key, its value and about 35 more bytes. Values of up to `inline_value_size_max`
+/// An object needs memory for its key, its value and about 40 more bytes. Values of up to `inline_value_size_max`
 /// bytes are copied next to their keys, into pages of up to 8 KiB. Such a value keeps its page alive once it is read:
 /// call `bytes::compact` on one that you keep for long. Larger values are not copied: the store shares their memory.
 /// Older versions of an object need memory only while they exist.

@@ -142,6 +142,12 @@ replication::local_read node::try_read(std::string_view key) const {
   return replica == nullptr ? replication::local_read{} : replica->try_read(key);
 }
 
+void node::try_read(std::span<const std::string_view> keys, std::span<replication::local_read> into) const {
+  const detail::node_modules& modules = impl_->modules();
+  if (modules.chains == nullptr && modules.replica != nullptr) return modules.replica->try_read(keys, into);
+  for (std::size_t i = 0; i < std::min(keys.size(), into.size()); ++i) into[i] = try_read(keys[i]);
+}
+
 std::optional<replication::view> node::chain() const {
   return impl_->chain();
 }

@@ -40,9 +40,9 @@ bytes encode_series(std::span<const key_value> puts) {
 
 bytes first_of_series(bytes_view plan, std::size_t count) {
   series_reader all = series_reader::open(plan).value();
-  std::vector<key_value> puts(count);
-  for (key_value& each : puts) each = all.take();
-  return encode_series(puts);
+  std::vector<key_value> first(count);
+  for (key_value& each : first) each = all.take();
+  return encode_series(first);
 }
 
 std::size_t puts_of_series(bytes_view plan) noexcept {

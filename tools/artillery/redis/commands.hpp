@@ -6,6 +6,7 @@
 
 #include "artillery/replication/types.hpp"
 #include "redis/evaluation.hpp"
+#include "redis/get_run.hpp"
 #include "redis/request_reader.hpp"
 #include "redis/slot_set.hpp"
 #include "redis/words.hpp"
@@ -54,6 +55,8 @@ struct command {
 
 // object_commands.cpp
 void get(conversation& in, const arguments& request);
+/// Carries out these GETs. Needs valid keys, and `conversation::can_read_now`.
+void get_each(conversation& in, const get_run& run);
 void set(conversation& in, const arguments& request);
 /// Carries out a SET without options.
 void set_object(conversation& in, const artillery::replication::key_value& object);

@@ -12,8 +12,8 @@
 namespace tool::redis {
 
 void conversation::handle(const arguments& request, bool has_more) {
-  if ((has_more || !run_.empty()) && joins_run(request)) {
-    if (!has_more || run_.is_full()) end_input();
+  if ((has_more || !puts_.empty() || !gets_.empty()) && (joins_puts(request) || joins_gets(request))) {
+    if (!has_more || puts_.is_full() || gets_.is_full()) end_input();
     return;
   }
   end_input();
@@ -31,34 +31,61 @@ void conversation::handle(const arguments& request, bool has_more) {
   }
 }
 
-/// Adds the request to the run, if it is a plain SET that `dispatch` would carry out.
-bool conversation::joins_run(const arguments& request) {
+/// Whether `dispatch` would carry out a command on objects now.
+bool conversation::takes_objects() {
+  return !has_failed_select_ && !transaction_.queued && !only_listens();
+}
+
+bool conversation::joins_puts(const arguments& request) {
   static constexpr std::string_view name = "set";
   if (request.size() != 3 || !is_word(request[0], name) || request[2].size() > put_run::value_size_max) return false;
-  if (!forms_runs_ || has_failed_select_ || transaction_.queued || only_listens()) return false;
+  if (!forms_runs_ || !takes_objects()) return false;
+  start_gets();
   // Writes to different chains must not wait for each other.
   using artillery::replication::slot_of_key;
-  if (service_.has_many_chains() && !run_.empty() && slot_of_key(run_.front().key) != slot_of_key(request[1]))
-    end_input();
+  if (service_.has_many_chains() && !puts_.empty() && slot_of_key(puts_.front().key) != slot_of_key(request[1]))
+    start_puts();
   record_->note_command(name);
-  run_.add(request[1], request[2]);
+  puts_.add(request[1], request[2]);
+  return true;
+}
+
+bool conversation::joins_gets(const arguments& request) {
+  static constexpr std::string_view name = "get";
+  if (request.size() != 2 || !is_word(request[0], name) || !is_valid_key(request[1]) || !takes_objects()) return false;
+  start_puts();
+  if (!can_read_now()) return false;
+  record_->note_command(name);
+  gets_.add(request[1]);
   return true;
 }
 
 void conversation::end_input() {
-  if (run_.empty()) return;
-  size_ = run_.bytes();
-  if (run_.size() == 1) {
-    set_object(*this, run_.front());
-    return run_.clear();
+  start_puts();
+  start_gets();
+}
+
+void conversation::start_gets() {
+  if (gets_.empty()) return;
+  size_ = 0;  // keys are small
+  get_each(*this, gets_);
+  gets_.clear();
+}
+
+void conversation::start_puts() {
+  if (puts_.empty()) return;
+  size_ = puts_.bytes();
+  if (puts_.size() == 1) {
+    set_object(*this, puts_.front());
+    return puts_.clear();
   }
   const std::uint64_t number = add_task(effect::writes, {});
   std::vector<std::size_t>& hashes = place_of(number).hashes_of_run;
-  hashes.reserve(run_.size());
-  for (const auto& each : run_.puts()) hashes.push_back(std::hash<std::string_view>{}(each.key));
+  hashes.reserve(puts_.size());
+  for (const auto& each : puts_.puts()) hashes.push_back(std::hash<std::string_view>{}(each.key));
   further_puts_ += hashes.size();
-  put_run whole = run_;  // a copy, since `run_` keeps its memory
-  run_.clear();
+  put_run whole = puts_;  // a copy, since `puts_` keeps its memory
+  puts_.clear();
   start(number, [&to = service_, whole = std::move(whole)](const finish& then) mutable {
     write_run(to, std::move(whole), [then](const std::vector<std::error_code>& outcomes, bool was_together) {
       if (const auto in = then.owner()) in->forms_runs_ = was_together;

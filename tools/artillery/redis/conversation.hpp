@@ -14,6 +14,7 @@
 
 #include "artillery/endpoint.hpp"
 #include "redis/evaluation.hpp"
+#include "redis/get_run.hpp"
 #include "redis/put_run.hpp"
 #include "redis/reply_writer.hpp"
 #include "redis/request_reader.hpp"
@@ -43,7 +44,7 @@ public:
 
   /// `has_more`: further requests may have arrived. `end_input` must then follow the last one.
   void handle(const arguments& request, bool has_more = false);
-  /// Starts the writes that have waited for further requests.
+  /// Starts the SETs or GETs that have waited for further requests.
   void end_input();
   /// A request above a limit came.
   void refuse_large();
@@ -212,7 +213,11 @@ private:
     return places_[static_cast<std::size_t>(number - first_place_)];
   }
   [[nodiscard]] bool has_many_replies() const noexcept { return ready_.size() + early_ >= replies_max; }
-  [[nodiscard]] bool joins_run(const arguments& request);
+  [[nodiscard]] bool takes_objects();
+  [[nodiscard]] bool joins_puts(const arguments& request);
+  [[nodiscard]] bool joins_gets(const arguments& request);
+  void start_puts();
+  void start_gets();
   void dispatch(const arguments& request);
   [[nodiscard]] bool crosses_slots(const command& what, const arguments& request) const noexcept;
   void overrun();
@@ -234,7 +239,8 @@ private:
   std::size_t early_ = 0;          ///< size of the replies in `places_`
   std::deque<task> waiting_;
   written_keys writing_;
-  put_run run_;                   ///< has no place yet
+  put_run puts_;                  ///< have no place yet
+  get_run gets_;                  ///< likewise; one of the two is empty
   std::size_t further_puts_ = 0;  ///< of the runs that wait or run
   bool forms_runs_ = true;
   std::size_t reading_ = 0;

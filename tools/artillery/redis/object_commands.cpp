@@ -1,6 +1,8 @@
+#include <array>
 #include <cstdint>
 #include <cstring>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -13,6 +15,7 @@ namespace {
 
 using artillery::bytes;
 using artillery::replication::key_value;
+using artillery::replication::local_read;
 using artillery::replication::read_result;
 
 std::vector<bytes> keys_of(const arguments& request) {
@@ -25,19 +28,23 @@ void write_value(reply_writer to, const std::optional<bytes>& value) {
   size ? to.error(large_value_error(*size)) : to.text(value->text());
 }
 
-/// Reads the first key of the request, and replies with what `write` makes of the value.
-void read_one(conversation& in, const arguments& request, void (*write)(reply_writer, const std::optional<bytes>&)) {
-  if (!is_valid_key(request[1])) return in.reply([&](reply_writer to) { write(to, std::nullopt); });
-  if (in.can_read_now()) {
-    const auto here = in.chain().try_read(request[1]);
-    if (here.found()) return in.reply([&](reply_writer to) { write(to, here.value); });
-    if (here.absent()) return in.reply([&](reply_writer to) { write(to, std::nullopt); });
-  }
-  in.run(conversation::effect::reads, {}, [&of = in.chain(), key = bytes{request[1]}, write](const auto& finish) {
-    of.read(key, [finish, write](std::error_code error, const read_result& found) {
+using value_writer = void (*)(reply_writer, const std::optional<bytes>&);
+
+/// Replies with what `write` makes of the value. Asks the chain, unless `here` has the answer.
+void reply_with_value(conversation& in, std::string_view key, local_read here, value_writer write) {
+  if (here.found()) return in.reply([&](reply_writer to) { write(to, std::move(here.value)); });
+  if (here.absent()) return in.reply([&](reply_writer to) { write(to, std::nullopt); });
+  in.run(conversation::effect::reads, {}, [&of = in.chain(), owned = bytes{key}, write](const auto& finish) {
+    of.read(owned, [finish, write](std::error_code error, const read_result& found) {
       finish([&](reply_writer to) { error ? explain(error, to) : write(to, found.value); });
     });
   });
+}
+
+/// Reads the first key of the request.
+void read_one(conversation& in, const arguments& request, value_writer write) {
+  if (!is_valid_key(request[1])) return in.reply([&](reply_writer to) { write(to, std::nullopt); });
+  reply_with_value(in, request[1], in.can_read_now() ? in.chain().try_read(request[1]) : local_read{}, write);
 }
 
 void write_count(reply_writer to, std::uint64_t count) {
@@ -70,6 +77,14 @@ void write_if_absent(conversation& in, const key_value& object, void (*reply)(re
 
 void get(conversation& in, const arguments& request) {
   read_one(in, request, write_value);
+}
+
+void get_each(conversation& in, const get_run& run) {
+  std::array<std::string_view, get_run::keys_max> keys;
+  std::array<local_read, get_run::keys_max> found;
+  for (std::size_t i = 0; i < run.size(); ++i) keys[i] = run[i];
+  in.chain().try_read_each(std::span{keys}.first(run.size()), std::span{found}.first(run.size()));
+  for (std::size_t i = 0; i < run.size(); ++i) reply_with_value(in, keys[i], std::move(found[i]), write_value);
 }
 
 void size_of(conversation& in, const arguments& request) {

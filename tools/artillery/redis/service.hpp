@@ -47,6 +47,9 @@ public:
 
   /// Reads from this process alone, if that is possible now.
   [[nodiscard]] virtual artillery::replication::local_read try_read(std::string_view key) const = 0;
+  /// Likewise for several keys, which is faster. `into` has a place for each.
+  virtual void try_read_each(std::span<const std::string_view> keys,
+                             std::span<artillery::replication::local_read> into) const = 0;
   virtual void read(artillery::bytes key, read_done done) = 0;
   virtual void write(artillery::replication::write what, write_done done) = 0;
 

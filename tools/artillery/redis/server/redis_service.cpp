@@ -46,6 +46,14 @@ artillery::replication::local_read redis_service::try_read(std::string_view key)
   return result;
 }
 
+void redis_service::try_read_each(std::span<const std::string_view> keys,
+                                  std::span<artillery::replication::local_read> into) const {
+  const http::stopwatch timed{http::operation_kind::read, keys.size()};
+  node_.try_read(keys, into);
+  const auto is_answer = [](const artillery::replication::local_read& each) { return each.found() || each.absent(); };
+  if (std::ranges::any_of(into, is_answer)) timed.stop();
+}
+
 void redis_service::read(artillery::bytes key, read_done done) {
   node_.async_read(std::move(key), artillery::replication::strong,
                    timed_on(executor_, http::operation_kind::read, std::move(done)));

@@ -35,6 +35,8 @@ public:
       : service{of_agent}, node_{node}, executor_{std::move(executor)}, facts_{facts}, clients_{clients} {}
 
   [[nodiscard]] artillery::replication::local_read try_read(std::string_view key) const override;
+  void try_read_each(std::span<const std::string_view> keys,
+                     std::span<artillery::replication::local_read> into) const override;
   void read(artillery::bytes key, read_done done) override;
   void write(artillery::replication::write what, write_done done) override;
   void put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) override;
