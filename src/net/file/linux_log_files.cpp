@@ -149,7 +149,10 @@ std::error_code linux_log_files::read(const std::string& name, std::uint64_t off
     if (read == 0) break;
     count += static_cast<std::size_t>(read);
   }
-  return {};
+  // A file that was removed meanwhile may have been shortened: see `remove_gradually`.
+  struct stat about{};
+  const bool is_removed = count < into.size() && ::fstat(from.handle(), &about) == 0 && about.st_nlink == 0;
+  return is_removed ? std::make_error_code(std::errc::no_such_file_or_directory) : std::error_code{};
 }
 
 std::error_code linux_log_files::create(const std::string& name, std::span<const bytes> contents) {
@@ -240,8 +243,8 @@ std::error_code linux_log_files::remove(const std::string& name) {
   return {};
 }
 
-/// The space of a file without a name remains while it is open. Nobody may ever see the file shortened: neither through
-/// another link, nor after a power failure that brings its name back.
+/// The space of a file without a name remains while it is open. The shortened file must never have a name: neither
+/// another link, nor one that a power failure brings back.
 std::error_code linux_log_files::remove_gradually(const std::string& name) {
   free_rest();
   const int handle =

@@ -112,7 +112,10 @@ struct memory_store::table final : direct_store {
   void defer_freeing(bool defers) noexcept override { defers_freeing = defers; }
   [[nodiscard]] store_usage unfreed() const noexcept override;
   void free_some() noexcept override;
-  void begin_load() noexcept override { sorted.suspend(); }
+  void begin_load() noexcept override {
+    expected = 0;  // an earlier load may have failed
+    sorted.suspend();
+  }
   void expect_objects(std::size_t count) noexcept override { expected = count; }
   void end_load() override;
 };

@@ -53,14 +53,11 @@ private:
 class stopwatch {
 public:
   stopwatch() noexcept = default;
-  /// `count`: the operations that are carried out together.
-  explicit stopwatch(operation_kind kind, std::uint64_t count = 1) noexcept : kind_{kind} {
+  explicit stopwatch(operation_kind kind) noexcept : kind_{kind} {
     thread_local std::array<std::uint64_t, 2> skipped{};
     const std::uint64_t stride = latency_of(kind).stride();
     std::uint64_t& since_sample = skipped[static_cast<std::size_t>(kind)];
-    if (stride == 0) return;
-    since_sample += count;
-    if (since_sample < stride) return;
+    if (stride == 0 || ++since_sample < stride) return;
     weight_ = std::exchange(since_sample, 0);
     begun_ = artillery::clock::now();
   }
@@ -71,9 +68,9 @@ public:
     return writes ? stopwatch{operation_kind::write} : stopwatch{};
   }
 
-  /// Counts the operation.
-  void stop() const noexcept {
-    if (weight_ != 0) latency_of(kind_).add(artillery::clock::now() - begun_, weight_);
+  /// Counts the operation, or so many that were carried out together.
+  void stop(std::uint64_t count = 1) const noexcept {
+    if (weight_ != 0) latency_of(kind_).add(artillery::clock::now() - begun_, weight_ * count);
   }
   /// Returns a completion handler that counts the operation, and then calls `done`.
   template <class Handler>

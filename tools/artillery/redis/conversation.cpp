@@ -39,7 +39,11 @@ bool conversation::takes_objects() {
 bool conversation::joins_puts(const arguments& request) {
   static constexpr std::string_view name = "set";
   if (request.size() != 3 || !is_word(request[0], name) || request[2].size() > put_run::value_size_max) return false;
-  if (!forms_runs_ || !takes_objects()) return false;
+  if (!takes_objects()) return false;
+  if (single_puts_left_ != 0) {
+    --single_puts_left_;
+    return false;
+  }
   start_gets();
   // Writes to different chains must not wait for each other.
   using artillery::replication::slot_of_key;
@@ -83,12 +87,13 @@ void conversation::start_puts() {
   std::vector<std::size_t>& hashes = place_of(number).hashes_of_run;
   hashes.reserve(puts_.size());
   for (const auto& each : puts_.puts()) hashes.push_back(std::hash<std::string_view>{}(each.key));
-  further_puts_ += hashes.size();
+  puts_in_runs_ += hashes.size();
   put_run whole = puts_;  // a copy, since `puts_` keeps its memory
   puts_.clear();
   start(number, [&to = service_, whole = std::move(whole)](const finish& then) mutable {
     write_run(to, std::move(whole), [then](const std::vector<std::error_code>& outcomes, bool was_together) {
-      if (const auto in = then.owner()) in->forms_runs_ = was_together;
+      constexpr std::size_t puts_between_tries = 10'000;
+      if (const auto in = then.owner(); in != nullptr && !was_together) in->single_puts_left_ = puts_between_tries;
       then([&](reply_writer out) {
         for (const std::error_code& each : outcomes) reply_to_put(each, out);
       });
@@ -230,7 +235,7 @@ void conversation::ended(std::uint64_t number) {
   held_ -= done.held;
   if (done.what == effect::reads) --reading_;
   if (done.what == effect::writes) writing_.remove(number);
-  further_puts_ -= done.hashes_of_run.size();
+  puts_in_runs_ -= done.hashes_of_run.size();
   if (done.what == effect::both) is_alone_ = false;
   const bool was_first = number == first_place_;
   for (; !places_.empty() && !places_.front().text.empty(); places_.pop_front(), ++first_place_) {

@@ -28,9 +28,9 @@ struct command;
 /// One client's requests and their replies. It does no input or output of its own.
 ///
 /// The replies come in the order of the requests. A read sees the writes that the client sent before it, and no later
-/// ones. Consecutive reads run at the same time, and so do consecutive writes of different objects. Consecutive
-/// plain SETs that arrive together go to the chain as one request. None of this depends on the order of calls in a
-/// chain, so it also holds with many chains.
+/// ones. Consecutive reads run at the same time, and so do consecutive writes of different objects. A `put_run`
+/// counts as one write of all its objects. None of this depends on the order of calls in a chain, so it also holds with
+/// many chains.
 class conversation : public std::enable_shared_from_this<conversation> {
 public:
   /// `on_reply` is called when `take_replies` has something new that no call of `handle` caused. `addresses`: see
@@ -56,7 +56,7 @@ public:
 
   /// Whether the client has to read replies, or wait, before more of its requests are handled.
   [[nodiscard]] bool is_full() const noexcept {
-    return places_.size() + further_puts_ >= unfinished_max || held_ >= held_max || has_many_replies() || is_paused_;
+    return places_.size() + puts_in_runs_ >= unfinished_max || held_ >= held_max || has_many_replies() || is_paused_;
   }
   /// The connection must end when all replies are sent.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
@@ -130,6 +130,8 @@ public:
     }
     fill(places_.emplace_back(place{.spoken = spoken_}), write);
   }
+  /// Whether further replies should wait until the client has read some.
+  [[nodiscard]] bool has_many_replies() const noexcept { return ready_.size() + early_ >= replies_max; }
   /// Whether a read may take effect now, before the replies to earlier requests.
   [[nodiscard]] bool can_read_now() const noexcept { return waiting_.empty() && writing_.empty() && !is_alone_; }
 
@@ -212,7 +214,6 @@ private:
   [[nodiscard]] place& place_of(std::uint64_t number) {
     return places_[static_cast<std::size_t>(number - first_place_)];
   }
-  [[nodiscard]] bool has_many_replies() const noexcept { return ready_.size() + early_ >= replies_max; }
   [[nodiscard]] bool takes_objects();
   [[nodiscard]] bool joins_puts(const arguments& request);
   [[nodiscard]] bool joins_gets(const arguments& request);
@@ -239,10 +240,10 @@ private:
   std::size_t early_ = 0;          ///< size of the replies in `places_`
   std::deque<task> waiting_;
   written_keys writing_;
-  put_run puts_;                  ///< have no place yet
-  get_run gets_;                  ///< likewise; one of the two is empty
-  std::size_t further_puts_ = 0;  ///< of the runs that wait or run
-  bool forms_runs_ = true;
+  put_run puts_;                      ///< have no place yet
+  get_run gets_;                      ///< likewise; one of the two is empty
+  std::size_t puts_in_runs_ = 0;      ///< that wait or run
+  std::size_t single_puts_left_ = 0;  ///< until a run is tried again, if the chain took none
   std::size_t reading_ = 0;
   std::size_t size_ = 0;   ///< of the request that is being handled
   std::size_t held_ = 0;   ///< size of the requests that wait or run

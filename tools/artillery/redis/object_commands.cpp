@@ -84,7 +84,8 @@ void get_each(conversation& in, const get_run& run) {
   std::array<local_read, get_run::keys_max> found;
   for (std::size_t i = 0; i < run.size(); ++i) keys[i] = run[i];
   in.chain().try_read_each(std::span{keys}.first(run.size()), std::span{found}.first(run.size()));
-  for (std::size_t i = 0; i < run.size(); ++i) reply_with_value(in, keys[i], std::move(found[i]), write_value);
+  for (std::size_t i = 0; i < run.size(); ++i)
+    reply_with_value(in, keys[i], in.has_many_replies() ? local_read{} : std::move(found[i]), write_value);
 }
 
 void size_of(conversation& in, const arguments& request) {

@@ -28,7 +28,9 @@ public:
   void go_on() {
     const auto rest = std::span{puts_}.subspan(outcomes_.size());
     if (rest.empty()) return done_(outcomes_, is_together_);
-    if (is_together_ && rest.size() > 1) {
+    // A full store refuses most puts. Each refusal would send all others again.
+    const bool was_refused = !outcomes_.empty() && outcomes_.back();
+    if (is_together_ && rest.size() > 1 && !was_refused) {
       return to_.put_some(rest, [self = shared_from_this()](std::error_code error, std::size_t count) {
         if (error != artillery::errc::unsupported_version) return self->ended(error, count);
         self->is_together_ = false;

@@ -48,10 +48,10 @@ artillery::replication::local_read redis_service::try_read(std::string_view key)
 
 void redis_service::try_read_each(std::span<const std::string_view> keys,
                                   std::span<artillery::replication::local_read> into) const {
-  const http::stopwatch timed{http::operation_kind::read, keys.size()};
+  const http::stopwatch timed{http::operation_kind::read};
   node_.try_read(keys, into);
   const auto is_answer = [](const artillery::replication::local_read& each) { return each.found() || each.absent(); };
-  if (std::ranges::any_of(into, is_answer)) timed.stop();
+  timed.stop(static_cast<std::uint64_t>(std::ranges::count_if(into, is_answer)));
 }
 
 void redis_service::read(artillery::bytes key, read_done done) {
@@ -64,8 +64,12 @@ void redis_service::write(artillery::replication::write what, write_done done) {
 }
 
 void redis_service::put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) {
-  const http::stopwatch timed{http::operation_kind::write, puts.size()};
-  node_.async_put_some(puts, asio::bind_executor(executor_, timed.stop_before(std::move(done))));
+  const http::stopwatch timed{http::operation_kind::write};
+  auto ended = [timed, done = std::move(done)](std::error_code error, std::size_t count) {
+    timed.stop(error ? 1 : count);
+    done(error, count);
+  };
+  node_.async_put_some(puts, asio::bind_executor(executor_, std::move(ended)));
 }
 
 void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
