@@ -92,6 +92,13 @@ TEST_CASE("a SET that is refused in a run gets its error, and the others go on",
   CHECK(one.say("EXISTS a b c") == ":2\r\n");
 }
 
+TEST_CASE("a full store does not get a run of SETs again for each refusal", "[redis][runs]") {
+  redis_fakes::client one;
+  one.chain.refused_key = "b";
+  CHECK(one.say_together(std::vector<std::string>(20, "SET b 1")).starts_with("-OOM"));
+  CHECK(one.chain.series == 1);
+}
+
 TEST_CASE("the rest of a run of SETs fails at once if the chain does not answer", "[redis][runs]") {
   redis_fakes::client one;
   one.chain.answers_at_once = false;
@@ -111,6 +118,9 @@ TEST_CASE("a chain of an older release gets the SETs of a run one by one", "[red
   CHECK(one.say_together({"SET a 1", "SET b 2", "SET a 3", "GET a"}) == times_ok(3) + "$1\r\n3\r\n");
   CHECK(one.say_together({"SET a 4", "SET b 5"}) == times_ok(2));
   CHECK(one.chain.series == 1);
+  one.chain.is_older_release = false;  // after the upgrade
+  for (int i = 0; i < 110; ++i) one.say_together(std::vector<std::string>(100, "SET a 6"));
+  CHECK(one.chain.series > 1);
 }
 
 TEST_CASE("with many chains, a run of SETs ends with its slot", "[redis][runs]") {
@@ -163,4 +173,14 @@ TEST_CASE("GETs in a row are queued after MULTI", "[redis][runs]") {
   redis_fakes::client one;
   CHECK(one.say_together({"GET a", "MULTI", "GET a", "GET b", "DISCARD"}) ==
         "$-1\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n+OK\r\n");
+}
+
+TEST_CASE("GETs in a row hold no more replies than single ones", "[redis][runs]") {
+  redis_fakes::client one;
+  constexpr std::size_t size = 600'000;
+  one.say("SET a " + std::string(size, 'x'));
+  std::size_t received = one.say_together(std::vector<std::string>(10, "GET a")).size();
+  CHECK(received / size == 2);
+  for (std::string more = one.replies(); !more.empty(); more = one.replies()) received += more.size();
+  CHECK(received / size == 10);
 }
