@@ -179,6 +179,7 @@ TEST_CASE("GETs in a row hold no more replies than single ones", "[redis][runs]"
   redis_fakes::client one;
   constexpr std::size_t size = 600'000;
   one.say("SET a " + std::string(size, 'x'));
+  one.chain.answers_at_once = false;  // reads of the chain would all be under way together
   std::size_t received = one.say_together(std::vector<std::string>(10, "GET a")).size();
   CHECK(received / size == 2);
   for (std::string more = one.replies(); !more.empty(); more = one.replies()) received += more.size();

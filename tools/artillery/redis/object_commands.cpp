@@ -30,14 +30,27 @@ void write_value(reply_writer to, const std::optional<bytes>& value) {
 
 using value_writer = void (*)(reply_writer, const std::optional<bytes>&);
 
+void read_from_chain(service& of, bytes key, value_writer write, const conversation::finish& finish) {
+  of.read(std::move(key), [finish, write](std::error_code error, const read_result& found) {
+    finish([&](reply_writer to) { error ? explain(error, to) : write(to, found.value); });
+  });
+}
+
 /// Replies with what `write` makes of the value. Asks the chain, unless `here` has the answer.
 void reply_with_value(conversation& in, std::string_view key, local_read here, value_writer write) {
   if (here.found()) return in.reply([&](reply_writer to) { write(to, std::move(here.value)); });
   if (here.absent()) return in.reply([&](reply_writer to) { write(to, std::nullopt); });
   in.run(conversation::effect::reads, {}, [&of = in.chain(), owned = bytes{key}, write](const auto& finish) {
-    of.read(owned, [finish, write](std::error_code error, const read_result& found) {
-      finish([&](reply_writer to) { error ? explain(error, to) : write(to, found.value); });
-    });
+    read_from_chain(of, owned, write, finish);
+  });
+}
+
+/// Reads when the client has taken some replies. A read in this process ends at once, so that few values pile up.
+void get_later(conversation& in, std::string_view key) {
+  in.run(conversation::effect::reads, {}, [&of = in.chain(), owned = bytes{key}](const auto& finish) {
+    const local_read here = of.try_read(owned.text());
+    if (!here.found()) return read_from_chain(of, owned, write_value, finish);
+    finish([&](reply_writer to) { write_value(to, here.value); });
   });
 }
 
@@ -85,7 +98,7 @@ void get_each(conversation& in, const get_run& run) {
   for (std::size_t i = 0; i < run.size(); ++i) keys[i] = run[i];
   in.chain().try_read_each(std::span{keys}.first(run.size()), std::span{found}.first(run.size()));
   for (std::size_t i = 0; i < run.size(); ++i)
-    reply_with_value(in, keys[i], in.has_many_replies() ? local_read{} : std::move(found[i]), write_value);
+    in.has_many_replies() ? get_later(in, keys[i]) : reply_with_value(in, keys[i], std::move(found[i]), write_value);
 }
 
 void size_of(conversation& in, const arguments& request) {
