@@ -141,7 +141,8 @@ TEST_CASE("after a power cut, only machines in memory load a snapshot", "[log][s
 TEST_CASE("entries in flight are applied once and in order when any replica fails", "[log][sim]") {
   const std::size_t victim = GENERATE(0U, 1U, 2U);
   log_scene scene{log_kind::in_memory};
-  scene.world.schedule(scene.world.now() + 50ms, [&] { scene.cluster.kill(scene.at(victim), true); });
+  // The chain is busy by then. The silent head of an idle one is replaced only at about the timeout of the entries.
+  scene.world.schedule(scene.world.now() + 80ms, [&] { scene.cluster.kill(scene.at(victim), true); });
   scene.write((victim + 1) % 3, 100);
   REQUIRE(scene.at(victim).process == nullptr);
   scene.converge();
