@@ -88,7 +88,7 @@ private:
   bool sent_opened_ = false;  // `tail_opened` of the last acknowledgement
   std::uint64_t head_ = 0;    // at the tail: the stream on which the head asks for watermarks
 
-  // These only choose the moment of an acknowledgement, and whether the head is told before it.
+  // These only decide when the tail acknowledges, and whether it first sends `committed` to the head.
   bool is_awaited_above_ = false;  // the commit of a record that is not passed on or acknowledged yet
   std::uint64_t answerable_ = 0;   // at the tail: the writers up to here need no acknowledgement for their answers
   std::uint64_t last_commit_ = 0;  // likewise: at the last flush
