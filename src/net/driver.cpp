@@ -202,6 +202,8 @@ struct driver_base::state final : stream_hub::observer {
   std::atomic<std::uint64_t> datagrams_unread{0};
   phase current_phase = phase::idle;
   bool in_core = false;
+  bool is_holding_streams = false;
+  std::optional<time_point> last_held_step;  // the timer is not armed for it yet
   std::shared_ptr<driver_base> batch_keeps;  // set while the frames of a read are handled
   time_point batch_began;
   bool is_batch_empty = true;
@@ -494,7 +496,11 @@ bool driver_base::run_step(step what, void* context) {
     own.poison(unexpected.what(), "an exception of the binding", 0);
     return false;
   }
-  if (own.current_phase == state::phase::running) own.arm_timer(now);
+  if (own.is_holding_streams) {
+    own.last_held_step = now;
+  } else if (own.current_phase == state::phase::running) {
+    own.arm_timer(now);
+  }
   return true;
 }
 
@@ -566,6 +572,7 @@ void driver_base::send(const connection& to, bytes_view header, std::span<const 
 }
 
 void driver_base::hold_streams() {
+  state_->is_holding_streams = true;
   if (state_->streams != nullptr) state_->streams->hold();
 }
 
@@ -573,8 +580,12 @@ void driver_base::read_while_congested(std::uint64_t number) {
   if (state_->streams != nullptr) state_->streams->read_while_congested(number);
 }
 
+/// The peer need not wait until the next deadline is found and the timer is set, which may take a system call.
 void driver_base::send_held() {
-  if (state_->streams != nullptr) state_->streams->send_held();
+  auto& own = *state_;
+  own.is_holding_streams = false;
+  if (own.streams != nullptr) own.streams->send_held();
+  if (const auto now = std::exchange(own.last_held_step, std::nullopt); now && running()) own.arm_timer(*now);
 }
 
 void driver_base::open(std::uint64_t number, const endpoint& to) {

@@ -76,6 +76,21 @@ TEST_CASE("a write is acknowledged only when it is on the disk of every replica"
   CHECK(chain.read("k", 0) == "2");
 }
 
+TEST_CASE("the first writes wait for the disks, even if a founder fails before the chain is in use",
+          "[replication][durable]") {
+  const std::size_t failing = GENERATE(0U, 1U, 2U);
+  healing_chain_setup setup = with_disks(3);
+  setup.runs_for = 0ms;
+  simulated_healing_chain chain{setup};
+  chain.crash(failing);
+  const auto head = [&]() -> const auto& { return chain.replica(failing == 0 ? 1 : 0).core(); };
+
+  const auto first = chain.begin_put("k", "1");
+  REQUIRE(chain.world.run_until([&] { return head().log().last_seq() != 0; }, 5s));
+  CHECK(head().in_force().storage != artillery::replication::storage_mode::memory);
+  CHECK(chain.written(first));
+}
+
 TEST_CASE("after a power failure of all replicas, the chain restarts with every acknowledged write",
           "[replication][durable]") {
   const std::size_t length = GENERATE(1U, 2U, 3U);
@@ -245,6 +260,21 @@ TEST_CASE("a chain with a replica of an older release stays in memory, and store
   for (std::size_t i = 0; i < 3; ++i) chain.restart(i);
   REQUIRE(chain.grows_to(3));
   CHECK(chain.read("k", older) == "1");
+}
+
+TEST_CASE("a new chain with a replica of an older release takes writes, even if another founder fails",
+          "[replication][durable]") {
+  const std::size_t failing = GENERATE(0U, 1U, 2U, 3U);
+  const std::size_t older = (failing + GENERATE(1U, 2U, 3U)) % 4;
+  healing_chain_setup setup = with_disks(4);
+  setup.runs_for = 0ms;
+  setup.adapt = [older](std::size_t node, auto&, auto& how) { how.is_older = node == older; };
+  simulated_healing_chain chain{setup};
+  chain.crash(failing);
+
+  chain.put("k", "1");
+  CHECK(chain.order().size() == 3);
+  CHECK(chain.newest().storage == artillery::replication::storage_mode::memory);
 }
 
 TEST_CASE("a chain on disks does not admit a node of an older release, and another node gets its place",

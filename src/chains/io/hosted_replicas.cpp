@@ -58,7 +58,7 @@ hosted_replicas::hosted_replicas(const node_config& node, const config& chains, 
       post_{std::move(post)},
       clients_{clients},
       notify_{std::move(notify)},
-      port_{std::make_shared<replica_port>(on_strand.strand().get_inner_executor(), node, [this, post = post_] {
+      port_{std::make_shared<replica_port>(on_strand.strand().get_inner_executor().given(), node, [this, post = post_] {
         post([this] {
           clients_.set_port(port_->bound());
           notify_.changed();

@@ -129,7 +129,7 @@ private:
 
   net::strand strand_;
   asio::any_io_executor any_strand_{strand_};
-  asio::any_io_executor user_executor_{strand_.get_inner_executor()};
+  asio::any_io_executor user_executor_{strand_.get_inner_executor().given()};
   std::size_t waiting_max_;
   std::size_t value_size_max_;
   std::atomic<std::uint64_t> next_{1};

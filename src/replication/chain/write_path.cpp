@@ -64,11 +64,20 @@ bool has_damaged_value(const write_request& request) {
   return has_value && detail::crc32c(request.value) != request.checksum;
 }
 
+/// Whether the first write waits for a view with disks. Only the head can propose that, but any replica may have ended
+/// the first epoch, for example to drop a founder.
+bool awaits_disks(const write_step& step) noexcept {
+  if (step.data.log().last_seq() != 0 || step.place.waits_for_disks() || !step.place.follows_views()) return false;
+  const bool have_all_reported = step.limits.effects_max != 0;
+  return have_all_reported ? step.limits.disks == disks_in_chain::some : step.durable.disk().on_disk();
+}
+
 bool window_takes(const record& next, const write_step& step) noexcept {
   if (mutant(mutation::no_window)) return true;
   // After a restart, this replica would not know an epoch that is not on disk, and could assign a place twice.
   if (step.place.is_short_of(step.config.replicas_min) || !step.durable.disk().knows_epoch()) return false;
   if (step.place.is_new_chain() || step.durable.has_lost_records(step.data, step.place)) return false;
+  if (awaits_disks(step)) return false;
   // A record of about the window's size would otherwise wait until nobody else writes.
   constexpr std::size_t counted_max = std::size_t{4} << 20U;
   return step.data.log().empty() ||
