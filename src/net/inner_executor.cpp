@@ -28,6 +28,12 @@ execution::blocking_t inner_executor::query(execution::blocking_t /*property*/) 
                     target_);
 }
 
+execution::outstanding_work_t inner_executor::query(execution::outstanding_work_t /*property*/) const noexcept {
+  return std::visit(
+      [](const auto& each) -> execution::outstanding_work_t { return asio::query(each, execution::outstanding_work); },
+      target_);
+}
+
 template <class Property>
 inner_executor inner_executor::with(Property property) const {
   return std::visit(

@@ -47,6 +47,8 @@ public:
   }
   [[nodiscard]] asio::execution_context& query(asio::execution::context_t /*property*/) const noexcept;
   [[nodiscard]] asio::execution::blocking_t query(asio::execution::blocking_t /*property*/) const noexcept;
+  [[nodiscard]] asio::execution::outstanding_work_t query(
+      asio::execution::outstanding_work_t /*property*/) const noexcept;
   [[nodiscard]] inner_executor require(asio::execution::blocking_t::never_t property) const;
   [[nodiscard]] inner_executor require(asio::execution::blocking_t::possibly_t property) const;
   [[nodiscard]] inner_executor require(asio::execution::outstanding_work_t::tracked_t property) const;

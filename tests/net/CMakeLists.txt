@@ -11,6 +11,7 @@ artillery_test(net_tests
     frame_decoder_test.cpp
     handshake_gate_test.cpp
     host_lookup_test.cpp
+    inner_executor_test.cpp
     interfaces_test.cpp
     locked_directory_test.cpp
     log_files_test.cpp
