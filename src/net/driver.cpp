@@ -203,7 +203,7 @@ struct driver_base::state final : stream_hub::observer {
   phase current_phase = phase::idle;
   bool in_core = false;
   bool is_holding_streams = false;
-  std::optional<time_point> last_held_step;  // the timer is not armed for it yet
+  bool is_timer_outdated = false;            // by a step while the streams were held
   std::shared_ptr<driver_base> batch_keeps;  // set while the frames of a read are handled
   time_point batch_began;
   bool is_batch_empty = true;
@@ -497,7 +497,7 @@ bool driver_base::run_step(step what, void* context) {
     return false;
   }
   if (own.is_holding_streams) {
-    own.last_held_step = now;
+    own.is_timer_outdated = true;
   } else if (own.current_phase == state::phase::running) {
     own.arm_timer(now);
   }
@@ -585,7 +585,7 @@ void driver_base::send_held() {
   auto& own = *state_;
   own.is_holding_streams = false;
   if (own.streams != nullptr) own.streams->send_held();
-  if (const auto now = std::exchange(own.last_held_step, std::nullopt); now && running()) own.arm_timer(*now);
+  if (std::exchange(own.is_timer_outdated, false) && running()) own.arm_timer(clock::now());
 }
 
 void driver_base::open(std::uint64_t number, const endpoint& to) {

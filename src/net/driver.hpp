@@ -212,7 +212,12 @@ protected:
   template <class Function>
   void send_at_once(Function&& function) {
     hold_streams();
-    function();
+    try {
+      function();
+    } catch (...) {
+      send_held();  // it also arms the timer
+      throw;
+    }
     send_held();
   }
 

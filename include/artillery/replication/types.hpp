@@ -350,10 +350,10 @@ struct replica_config {
   /// chains. All such replicas of a machine renew their leases at the same moments, so that an authority can batch
   /// them.
   bool is_one_of_many = false;
-  /// Maximum time for which the tail of a chain without disks holds back an acknowledgement (default: 1 ms; at most
+  /// Maximum time for which the tail of a chain without disks holds back an acknowledgement (default: 4 ms; at most
   /// 1 s). It does so only while writes follow each other closely, and no watch or read waits for them. Writers never
   /// wait for it. Objects stay dirty at the other replicas for that time. 0 turns it off.
-  duration ack_delay_max = std::chrono::milliseconds{1};
+  duration ack_delay_max = std::chrono::milliseconds{4};
 
   /// Checks the configuration, as `replica::async_run` does. Returns a description of the first problem, for example
   /// "sessions_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
