@@ -29,6 +29,7 @@ acceptor::acceptor(std::uint32_t cluster, voter_state durable, time_point starte
     : cluster_{cluster}, state_{std::move(durable)}, started_{started} {
   if (mutant(register_mutation::forgets_promise_on_restart)) state_.promised = state_.accepted;
   durable_ = state_;
+  note_value();
 }
 
 void acceptor::write_anew(network_effects& out) {
@@ -126,6 +127,7 @@ void acceptor::write_failed(time_point now, network_effects& out) {
   std::deque<waiting_answer> waiting = std::exchange(waiting_, {});
   if (!durable_) return;
   state_ = *durable_;
+  note_value();
   for (waiting_answer& each : waiting) {
     if (!each.answer) take(each.to, std::move(each.question), now, out);
   }
@@ -345,7 +347,12 @@ register_reply acceptor::reply_to(const register_request& question) const {
   return answer;
 }
 
+void acceptor::note_value() {
+  has_first_view_ = genesis_of(state_.value) == state_.genesis;
+}
+
 void acceptor::persist(network_effects& out) {
+  note_value();
   const std::array file{bytes::copy(encode_voter(state_))};
   writes_.push_back({++last_, state_});
   out.persist(last_, file);

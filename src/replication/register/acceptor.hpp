@@ -72,6 +72,8 @@ public:
 
   /// The newest state. It may not be on disk yet.
   [[nodiscard]] const voter_state& state() const noexcept { return state_; }
+  /// Whether the accepted view is still the one with which the chain was founded.
+  [[nodiscard]] bool has_first_view() const noexcept { return has_first_view_; }
   /// Whether the last write failed. No ballot is answered before a write succeeds.
   [[nodiscard]] bool is_failing() const noexcept { return rewrite_at_.has_value(); }
   /// Whether the newest state is on disk.
@@ -118,11 +120,13 @@ private:
   [[nodiscard]] bool leaps(const register_request& question) noexcept;
   void write_failed(time_point now, network_effects& out);
   void changed() noexcept { is_changed_ = true; }
+  void note_value();
   void persist(network_effects& out);
   void send(const connection& to, const register_reply& answer, network_effects& out);
 
   std::uint32_t cluster_;
   voter_state state_;
+  bool has_first_view_ = false;  // follows from `state_`, but takes long to find
   time_point started_;
   std::vector<last_yes> yeses_;               // in the order of their requests
   time_point forgotten_ = time_point::min();  // every yes up to this time counts as said to every replica

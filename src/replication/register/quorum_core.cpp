@@ -40,10 +40,11 @@ std::vector<member> without_incarnations(std::vector<member> voters) {
 }
 
 /// Whether the chain of this voter is past its founding. The first view of a forced chain lists `unknown_reader`.
-bool is_past_founding(const voter_state& vote) {
+bool is_past_founding(const acceptor& voter) {
+  const voter_state& vote = voter.state();
   const std::vector<replica_id>& readers = vote.value.readers;
   const bool is_forced = std::find(readers.begin(), readers.end(), unknown_reader) != readers.end();
-  return vote.is_founded() && (is_forced || genesis_of(vote.value) != vote.genesis);
+  return vote.is_founded() && (is_forced || !voter.has_first_view());
 }
 
 }  // namespace
@@ -312,7 +313,7 @@ quorum_status quorum_core::status() const {
   now.epoch = vote.value.epoch;
   now.voted_genesis = vote.genesis;
   for (const member& one : vote.value.voters) now.voters.push_back(one.id.node);
-  now.has_served = is_past_founding(vote);
+  now.has_served = is_past_founding(*voter);
   return now;
 }
 
