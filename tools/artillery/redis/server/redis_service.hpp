@@ -54,6 +54,10 @@ public:
 
   [[nodiscard]] const asio::any_io_executor& executor() const noexcept { return executor_; }
   void client_ended() noexcept { --clients_; }
+  /// Notes that this client is served. Returns whether another one was served last.
+  [[nodiscard]] bool follows_other_client(const void* client) noexcept {
+    return std::exchange(last_, client) != client;
+  }
   /// Returns null unless notifications are being passed to their connections.
   [[nodiscard]] send_batch* open_batch() noexcept { return is_notifying_ ? &batch_ : nullptr; }
 
@@ -76,6 +80,7 @@ private:
   std::shared_ptr<running_watch> watch_;  ///< null: there is none
   std::uint64_t keys_ = 0;                ///< as last counted
   artillery::time_point next_count_at_{};
+  const void* last_ = nullptr;  ///< the client that was served last
   send_batch batch_;
   bool is_notifying_ = false;
 };

@@ -68,8 +68,20 @@ void redis_session::proceed() {
   const bool ends = talk_->is_over() || is_at_end_;
   if (ends && !talk_->has_unfinished() && !is_sending_) return stop();
   if (ends) return;
-  if (!has_more_) return read();
+  if (!has_more_) return read_in_turn();
   if (is_sending_) read_ahead();
+}
+
+/// Asio first tries to read at once, which finds nothing so soon after a reply. On a busy thread, the next request has
+/// usually arrived when the other clients have had their turn.
+void redis_session::read_in_turn() {
+  if (is_reading_) return;
+  if (!service_.follows_other_client(this)) return read();
+  is_reading_ = true;
+  asio::post(socket_.get_executor(), [self = shared_from_this()] {
+    self->is_reading_ = false;
+    self->read();
+  });
 }
 
 /// Some clients send a whole pipeline before they read any reply. Unless the agent takes it, both wait for ever.

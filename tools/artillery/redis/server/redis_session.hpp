@@ -31,6 +31,7 @@ private:
   void handle_requests();
   bool handle_next();
   void read();
+  void read_in_turn();
   void read_ahead();
   bool send();
   bool send_with_others();
