@@ -73,7 +73,7 @@ std::uint64_t ledger::prefetch_commits(std::uint64_t watermark, const direct_sto
       if (count < keys.size() && each.ends_a_version()) keys[count++] = each.key.text();
     }
   }
-  if (count > 1) objects.prefetch_commits(std::span{keys}.first(count));
+  if (count > 1) objects.prefetch_keys(std::span{keys}.first(count));
   return seq;
 }
 

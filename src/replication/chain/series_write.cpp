@@ -75,7 +75,7 @@ void series_write::prefetch(const direct_store& objects) {
   std::array<std::string_view, direct_store::prefetched_max / 2> keys;
   std::size_t count = 0;
   for (auto ahead = puts_; ahead && !ahead->at_end() && count < keys.size();) keys[count++] = ahead->take().key;
-  objects.prefetch_commits(std::span{keys}.first(count));
+  objects.prefetch_keys(std::span{keys}.first(count));
   prefetched_ += count;
 }
 

@@ -29,7 +29,7 @@ public:
     if (!is_full()) keys_[count_++] = key.text();
   }
   void prefetch(const direct_store* from) const noexcept {
-    if (from != nullptr) from->prefetch_commits(std::span{keys_}.first(count_));
+    if (from != nullptr) from->prefetch_keys(std::span{keys_}.first(count_));
   }
 
 private:
@@ -45,8 +45,9 @@ replay::replay(store& into, direct_store* direct) : into_{into}, direct_{direct}
 }
 
 void replay::note_progress(std::uint64_t done, std::uint64_t all) {
-  if (direct_ == nullptr || into_.size() == 0) return;
-  direct_->expect_objects(static_cast<std::size_t>(all / std::max<std::uint64_t>(done / into_.size(), 1)));
+  const std::size_t so_far = into_.size() + records_.size();  // the records wait for their commit, or for a copy
+  if (direct_ == nullptr || so_far == 0) return;
+  direct_->expect_objects(static_cast<std::size_t>(all / std::max<std::uint64_t>(done / so_far, 1)));
 }
 
 void replay::add(kept_item&& what) {

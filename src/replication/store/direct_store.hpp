@@ -54,8 +54,8 @@ public:
   [[nodiscard]] virtual std::size_t payload_bytes() const noexcept = 0;
   /// Loads the objects of the first records into the processor's cache. Returns the number of these records.
   virtual std::size_t prefetch(std::span<const record> next) const noexcept { return next.size(); }
-  /// Loads what `commit_version` needs for these keys, of which there are at most `prefetched_max`.
-  virtual void prefetch_commits(std::span<const std::string_view> /*keys*/) const noexcept {}
+  /// Loads what `write` and `commit_version` need for these keys, of which there are at most `prefetched_max`.
+  virtual void prefetch_keys(std::span<const std::string_view> /*keys*/) const noexcept {}
   static constexpr std::size_t prefetched_max = 32;
   /// Returns the memory of the newest versions in bytes. Unlike that of all versions, it does not vary with the load.
   [[nodiscard]] virtual std::size_t footprint() const noexcept { return 0; }

@@ -107,7 +107,7 @@ struct memory_store::table final : direct_store {
   void expect_room(std::size_t more) const override;
   [[nodiscard]] std::size_t payload_bytes() const noexcept override { return weight.load(std::memory_order_relaxed); }
   std::size_t prefetch(std::span<const replication::record> next) const noexcept override;
-  void prefetch_commits(std::span<const std::string_view> keys) const noexcept override;
+  void prefetch_keys(std::span<const std::string_view> keys) const noexcept override;
   [[nodiscard]] std::size_t footprint() const noexcept override { return newest_bytes; }
   void defer_freeing(bool defers) noexcept override { defers_freeing = defers; }
   [[nodiscard]] store_usage unfreed() const noexcept override;
@@ -280,7 +280,11 @@ void memory_store::table::commit_version(std::string_view key, std::uint64_t seq
 
 void memory_store::table::end_load() {
   expected = 0;
-  for (std::size_t part = 0; part < shards_count; ++part) resize(part, shards[part].size());
+  // The expected number may have been too high. A little room is not worth reading all keys again.
+  for (std::size_t part = 0; part < shards_count; ++part) {
+    const std::size_t size = shards[part].size();
+    if (shards[part].groups() > shard::groups_for(size + size / 4, static_cast<std::uint8_t>(part))) resize(part, size);
+  }
   sorted.resume(counted());
 }
 
@@ -329,7 +333,7 @@ std::size_t memory_store::table::prefetch(std::span<const replication::record> n
   return taken;
 }
 
-void memory_store::table::prefetch_commits(std::span<const std::string_view> keys) const noexcept {
+void memory_store::table::prefetch_keys(std::span<const std::string_view> keys) const noexcept {
   std::array<std::uint64_t, prefetched_max> hashes;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     hashes[i] = hash(keys[i]);
