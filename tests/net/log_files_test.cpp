@@ -1,5 +1,7 @@
 #include "net/file/log_files.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -12,6 +14,7 @@
 #include "artillery/bytes.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
+#include "support/file_descriptor.hpp"
 #include "support/scratch_directory.hpp"
 
 using namespace artillery;
@@ -101,4 +104,21 @@ TEST_CASE("a large file is gone at once and frees its space in steps, unless it 
 
   CHECK_FALSE(files->remove_gradually("log"));
   CHECK_FALSE(files->free_some(size / 4));
+}
+
+TEST_CASE("a reader is told that a file is gone if it ends early since it is being freed", "[net][log]") {
+  const support::scratch_directory scratch;
+  std::unique_ptr<log_files> files;
+  REQUIRE_FALSE(net::open_log_files(scratch.file("chain"), files));
+  REQUIRE_FALSE(files->create("log", std::array{bytes{std::string(std::size_t{1} << 20U, 'x')}}));
+  // This name stands for a reader that has opened the file just before its removal.
+  const support::file_descriptor opened{::open(scratch.file("chain/log").c_str(), O_RDONLY | O_CLOEXEC)};
+  std::filesystem::create_symlink("/proc/self/fd/" + std::to_string(opened.number()), scratch.file("chain/opened"));
+  contents found(std::size_t{1} << 20U);
+  std::size_t count = 0;
+
+  REQUIRE_FALSE(files->remove_gradually("log"));
+  CHECK_FALSE(files->read("opened", 0, found, count));
+  REQUIRE(files->free_some(4096));
+  CHECK(files->read("opened", 0, found, count) == std::errc::no_such_file_or_directory);
 }
