@@ -82,7 +82,9 @@ public:
   void restart(std::size_t number) {
     kill(number);
     start(number, config_of(number));
-    REQUIRE(until([&] { return !at(number).local_endpoint().none(); }));
+    const bool listens = until([&] { return !at(number).local_endpoint().none(); });
+    INFO(errors_);
+    REQUIRE(listens);
   }
   void kill(std::size_t number) {
     processes_.at(number).reset();

@@ -131,9 +131,12 @@ TEST_CASE("requests fail without a majority of voters, and succeed once the majo
   const chosen_view first = voters.read(0).result().now;
   voters.kill(1);
   voters.kill(2);
+  // Otherwise the system could give the port to another test during the next seconds.
+  asio::ip::udp::socket keeps_port{voters.io(), {asio::ip::address_v4::loopback(), voters.places()[1].at.port()}};
   CHECK(voters.read(0).error() == errc::timed_out);
   CHECK(voters.renew(0, name_of(0), first.view.epoch) == errc::timed_out);
   CHECK(voters.swap(0, loopback_register::after(first, {0})).error() == errc::outcome_unknown);
+  keeps_port.close();
   voters.restart(1);
   CHECK_FALSE(voters.read(0).error());
   CHECK_FALSE(voters.read(1).error());
