@@ -30,10 +30,11 @@ std::optional<time_point> answer_due_at(const client_request& read, const peer_t
 }
 
 /// The head could never take a series whole that has more puts than it keeps results. After a lost answer, the client
-/// would repeat it in vain. `results_max` 0: not known.
+/// would repeat it in vain. `results_max` is 0 until the settings have arrived on a new link.
 void fit_series(client_request& op, std::uint64_t results_max) {
-  if (results_max == 0 || op.puts <= results_max || mutant(mutation::series_beyond_results)) return;
-  op.puts = static_cast<std::size_t>(results_max);
+  const std::uint64_t puts_max = std::max<std::uint64_t>(results_max, 1);
+  if (op.puts <= puts_max || mutant(mutation::series_beyond_results)) return;
+  op.puts = static_cast<std::size_t>(puts_max);
   op.what.value = first_of_series(op.what.value, op.puts);
   op.checksum = detail::crc32c(op.what.value);
 }
