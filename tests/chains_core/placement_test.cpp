@@ -164,3 +164,20 @@ TEST_CASE("a drain does not wait for an absent node that shares a chain with the
   while (fleet.now() < soon) fleet.tick();
   CHECK_FALSE(fleet.rows().wanted_of(0).has(partners[0]));
 }
+
+TEST_CASE("a node that was about to hand over its replicas replaces a lost one", "[chains][placement]") {
+  const std::size_t chains = GENERATE(4U, 5U, 6U, 8U);
+  const std::size_t stays = GENERATE(0U, 1U, 2U, 3U);
+  CAPTURE(chains, stays);
+  ideal_fleet fleet{chains, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 4, 0);
+  require_rest(fleet);
+  fleet.set_draining(all[stays], true);
+  fleet.tick();
+
+  fleet.set_present(all[(stays + 1) % all.size()], false);
+  fleet.set_draining(all[stays], false);
+
+  require_rest(fleet);
+  CHECK(fleet.replicas_at(all[stays]) == chains);
+}

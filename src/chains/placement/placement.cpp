@@ -29,6 +29,7 @@ placement::placement(const table_rows& table, const host_list& hosts, time_point
       if (!has_replica_at(view, each)) ++nodes_[each].moves;
     }
     for (const replication::member& each : view.replicas) {
+      nodes_[each.id.node].has_replica = true;
       if (!wanted.has(each.id.node)) ++nodes_[each.id.node].moves;
     }
   }
@@ -238,7 +239,7 @@ std::optional<node_id> placement::best_partner(const std::vector<node_id>& other
   std::optional<std::tuple<std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>> best;
   for (const auto& [id, node] : nodes_) {
     if (!node.has_room() || id == instead_of || std::ranges::count(others, id) != 0) continue;
-    if (is_urgent && node.is_busy() && node.chains.size() == node.moves) continue;
+    if (is_urgent && node.is_busy() && !node.has_replica) continue;
     const auto crowd =
         std::ranges::count_if(zones, [&zone = node.zone](const std::string* each) { return *each == zone; });
     const auto known = shared.find(id);
@@ -248,10 +249,12 @@ std::optional<node_id> placement::best_partner(const std::vector<node_id>& other
   return best ? std::optional{std::get<node_id>(*best)} : std::nullopt;
 }
 
-/// Returns nothing while one of the two nodes has enough moves.
+/// Returns nothing while one of the two nodes has enough moves. A node that still has its replica of the chain only
+/// keeps it. Its other moves may wait for that.
 std::optional<planned_move> placement::move(std::size_t chain, const node_id& from, const node_id& to) const {
   const bool is_source = has_replica_at(table_.view_of(chain), from);
-  if ((is_source && nodes_.at(from).is_busy()) || nodes_.at(to).is_busy()) return std::nullopt;
+  const bool is_target = !has_replica_at(table_.view_of(chain), to);
+  if ((is_source && nodes_.at(from).is_busy()) || (is_target && nodes_.at(to).is_busy())) return std::nullopt;
   std::vector<node_id> nodes = others_than(from, chain);
   nodes.push_back(to);
   return planned_move{chain, chains_.at(chain).nodes.front() == from ? with_best_head(std::move(nodes)) : nodes};

@@ -41,6 +41,7 @@ private:
     std::vector<std::size_t> chains{};
     std::size_t heads = 0;
     std::size_t moves = 0;
+    bool has_replica = false;  // in any view, wanted or not
 
     [[nodiscard]] bool has_room() const noexcept;
     [[nodiscard]] bool is_busy() const noexcept;
