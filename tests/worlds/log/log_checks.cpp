@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "artillery/error.hpp"
+#include "replication/client/chain_range.hpp"
 #include "replication/machines/disk_worker.hpp"
 
 namespace artillery::sim {
@@ -37,23 +38,27 @@ void log_checks::on_window(const machine& at, const logs::window_bounds& bounds,
 
 void log_checks::on_page(const machine& at, const logs::position& own, const logs::window_page& page) {
   on_window(at, page.bounds, page.epoch);
-  for (const logs::batch& each : page.batches) on_batch(each);
+  for (const logs::batch& each : page.batches) on_batch(each, page.epoch);
   if (!page.has_position)
     suspect(own.epoch, page.epoch, "the chain has lost entry " + std::to_string(own.index) + " of " + at.config.name);
 }
 
-void log_checks::on_batch(const logs::batch& committed) {
+void log_checks::on_batch(const logs::batch& committed, std::uint64_t seen_in) {
   const place before = place_of(committed.previous);
   const auto rivals = values_at(batches_, before);
-  if (std::ranges::count(rivals, committed.encoded, &logs::batch::encoded) > 0) return;
-  for (const logs::batch& each : rivals)
-    suspect(each.last.epoch, committed.last.epoch, "two entries have the index " + std::to_string(committed.first()));
-  batches_.emplace(before, committed);
+  const auto is_same = [&](const known_batch& each) { return each.batch.encoded == committed.encoded; };
+  if (std::ranges::any_of(rivals, is_same)) return;
+  // A forced chain commits the records that its replica had taken before. Their epochs do not show that.
+  const bool is_of_this_chain = replication::are_of_one_chain(committed.last.epoch, seen_in);
+  const std::uint64_t epoch = is_of_this_chain ? committed.last.epoch : seen_in;
+  for (const known_batch& each : rivals)
+    suspect(each.epoch, epoch, "two entries have the index " + std::to_string(committed.first()));
+  batches_.emplace(before, known_batch{committed, epoch});
   for (const replication::committed_entry& each : committed.entries_from(0)) {
     for (const known_entry& same : values_at(entries_, number_of_entry(each)))
-      suspect(same.epoch, committed.last.epoch,
+      suspect(same.epoch, epoch,
               "entry " + std::to_string(each.index) + " repeats entry " + std::to_string(same.index));
-    entries_.emplace(number_of_entry(each), known_entry{committed.last.epoch, each.index});
+    entries_.emplace(number_of_entry(each), known_entry{epoch, each.index});
   }
   const auto found = values_at(ends_, before);
   for (const hashed_state& each : std::vector<hashed_state>{found.begin(), found.end()}) add_states(committed, each);
@@ -65,7 +70,7 @@ void log_checks::add_states(const logs::batch& next, hashed_state state) {
     states_.emplace(state, number_of_entry(each));
   }
   ends_.emplace(place_of(next.last), state);
-  for (const logs::batch& later : values_at(batches_, place_of(next.last))) add_states(later, state);
+  for (const known_batch& later : values_at(batches_, place_of(next.last))) add_states(later.batch, state);
 }
 
 // --- what users see ---

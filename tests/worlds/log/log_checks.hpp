@@ -31,7 +31,8 @@ public:
 
   // --- what the chain says ---
   void on_window(const machine& at, const logs::window_bounds& bounds, std::uint64_t epoch);
-  void on_batch(const logs::batch& committed);
+  /// `seen_in`: the epoch of the replica that reports it.
+  void on_batch(const logs::batch& committed, std::uint64_t seen_in);
   void on_page(const machine& at, const logs::position& own, const logs::window_page& page);
   [[nodiscard]] const progress& newest() const noexcept { return newest_; }
 
@@ -50,6 +51,10 @@ public:
 
 private:
   using place = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;  // index, epoch, log
+  struct known_batch {
+    logs::batch batch;
+    std::uint64_t epoch = 0;  // of the chain that has committed it
+  };
   struct known_entry {
     std::uint64_t epoch = 0;
     std::uint64_t index = 0;
@@ -69,7 +74,7 @@ private:
 
   node_checks& of_nodes_;
   progress newest_;
-  std::multimap<place, logs::batch> batches_;  // by the place before them
+  std::multimap<place, known_batch> batches_;  // by the place before them
   std::multimap<place, hashed_state> ends_{
       {place{}, hashed_state{}}};  // of the batches whose predecessors are all known
   std::map<hashed_state, std::uint64_t> states_{{hashed_state{}, 0}};  // with the number of the last entry

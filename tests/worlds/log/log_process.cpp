@@ -24,8 +24,9 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
       workers_{where, node.modules(), on, checks, random, [this](const log_input& what) { input(what); }} {
   node.modules().ask_replica([this](replica_program& replica, auto&&...) {
     replica.on_log_committed = [this](const logs::window_bounds& bounds, const std::optional<logs::batch>& appended) {
-      checks_.on_window(on_, bounds, node_.modules().replica()->core().in_force().epoch);
-      if (appended) checks_.on_batch(*appended);
+      const std::uint64_t epoch = node_.modules().replica()->core().in_force().epoch;
+      checks_.on_window(on_, bounds, epoch);
+      if (appended) checks_.on_batch(*appended, epoch);
       node_.modules().post([this, bounds, appended] {
         input([&](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
       });
