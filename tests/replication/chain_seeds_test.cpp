@@ -26,7 +26,7 @@ std::map<std::string, std::uint64_t> run_seeds(std::uint64_t first, std::uint64_
 
 TEST_CASE("simulated chains pass all checks under random faults, and every kind of fault occurs",
           "[replication][seeds]") {
-  const auto sums = run_seeds(1, 300);
+  const auto sums = run_seeds(1, 350);
   CHECK(sums.at("operations") > 100'000);
   CHECK(sums.at("dirty_reads") > 10'000);
   CHECK(sums.at("local_reads") > 50'000);
