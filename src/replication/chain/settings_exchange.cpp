@@ -57,9 +57,10 @@ storage_mode settings_exchange::next_storage(const placement& place) const noexc
 }
 
 void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds,
-                                const replica_step& step) const {
+                                const replica_step& step) {
   if (speaks < stream_version_with_settings) return;
   const rear_report least = limits(feeds, step.place);
+  if (least != spread_) has_sent_other_ = true;
   std::vector<std::uint64_t> tags;
   for (const auto& [name, value] : step.config.tags) {
     if (tags.size() < settings_tags_max) tags.push_back(routing::tagged(name, value).tag());
@@ -78,8 +79,9 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
 
 void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
   const rear_report now = limits(feeds, step.place);
-  if (now == spread_) return;
-  const bool concerns_clients = now.takes != spread_.takes || now.disks != spread_.disks;
+  const bool has_sent_other = std::exchange(has_sent_other_, false);
+  if (now == spread_ && !has_sent_other) return;
+  const bool concerns_clients = has_sent_other || now.takes != spread_.takes || now.disks != spread_.disks;
   spread_ = now;
   for (const accepted_link& link : links.accepted()) {
     const bool has_use = link.key == links.predecessor() || (link.role == link_role::client && concerns_clients);
@@ -87,8 +89,7 @@ void settings_exchange::spread(const link_table& links, const learner_feeds& fee
   }
 }
 
-void settings_exchange::spread_tags(const link_table& links, const learner_feeds& feeds,
-                                    const replica_step& step) const {
+void settings_exchange::spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
   for (const accepted_link& link : links.accepted()) {
     if (link.role == link_role::client && link.version >= stream_version_with_plans)
       send_to(link.key, link.version, feeds, step);

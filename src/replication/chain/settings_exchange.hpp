@@ -34,10 +34,10 @@ public:
   // --- sending ---
 
   /// Sends the settings to a peer that speaks this version, if it can read them.
-  void send_to(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds, const replica_step& step) const;
+  void send_to(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds, const replica_step& step);
   /// If what this replica reports has changed, sends it to the predecessor and the clients.
   void spread(const link_table& links, const learner_feeds& feeds, const replica_step& step);
-  void spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& step) const;
+  void spread_tags(const link_table& links, const learner_feeds& feeds, const replica_step& step);
 
   // --- receiving ---
 
@@ -64,6 +64,8 @@ private:
   space_report own_space_;
   rear_report behind_;  // last report of the successor
   rear_report spread_;  // last sent to the predecessor and the clients
+  /// A single peer has got another report since then. It needs the next one, even if that equals `spread_` again.
+  bool has_sent_other_ = false;
   std::vector<known_difference> differences_;
   std::vector<replica_id> without_storage_;  // peers of a release that stores nothing
 };
