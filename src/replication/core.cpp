@@ -784,7 +784,8 @@ void core::doubt_lease(const step_context& given) {
 // --- proposing a view (R1) ---
 
 void core::propose(view next, const replica_step& step) {
-  // Any step may end the first epoch, such as one that drops a founder. The first writes must wait for the disks, too.
+  // Any step may end the first epoch, such as one that drops a founder. By way of `syncing`, the chain could not
+  // restart by itself after a power failure in between.
   const bool has_first_writes = config_.is_one_of_many && place_.is_new_chain() && next.storage == storage_mode::memory;
   if (has_first_writes && persistence_.disk().on_disk()) next.storage = storage_mode::disk;
   authority_.propose(next, step);

@@ -91,6 +91,27 @@ TEST_CASE("the first writes wait for the disks, even if a founder fails before t
   CHECK(chain.written(first));
 }
 
+TEST_CASE("a head without a disk takes no first write until it knows whether the others have one",
+          "[replication][durable]") {
+  healing_chain_setup setup = with_disks(4);
+  setup.runs_for = 0ms;
+  setup.without_disk = 0;
+  simulated_healing_chain chain{setup};
+  chain.crash(3);
+  const auto& head = chain.replica(0).core();
+  const auto first = chain.begin_put("k", "1");
+
+  REQUIRE(chain.world.run_until([&] { return chain.order().size() == 3; }, 5s));
+  chain.world.hold(chain.host(1), chain.host(0));
+  chain.world.run_for(80ms);
+  REQUIRE(head.in_force().replicas.size() == 3);
+  CHECK(head.log().last_seq() == 0);
+
+  chain.world.heal();
+  CHECK(chain.written(first));
+  CHECK(head.in_force().storage != artillery::replication::storage_mode::memory);
+}
+
 TEST_CASE("after a power failure of all replicas, the chain restarts with every acknowledged write",
           "[replication][durable]") {
   const std::size_t length = GENERATE(1U, 2U, 3U);

@@ -31,6 +31,7 @@ struct healing_chain_setup {
   std::function<void(std::size_t, artillery::replication::replica_config&, artillery::sim::replica_driving&)> adapt =
       {};
   artillery::sim::replica_disk::engines engines = artillery::sim::replica_disk::engines::by_seed;
+  std::optional<std::size_t> without_disk = {};  ///< node that does not use its disk
 };
 
 /// A chain in virtual time whose view changes, with one client, for scenarios. Crashed replicas stay down until
@@ -53,6 +54,7 @@ public:
   explicit simulated_healing_chain(const setup& with)
       : adapt_{with.adapt},
         unreachable_{with.unreachable},
+        without_disk_{with.without_disk},
         authority_{world, genesis(with), {}, 1, [this](const auto& who, const auto& told) { pass_answer(who, told); }} {
     const std::size_t length = with.length;
     const std::size_t spares = with.spares;
@@ -323,7 +325,7 @@ private:
     artillery::replication::replica_config config = config_;
     config.self = {node(i), incarnation};
     artillery::sim::replica_callers callers;
-    if (!disks_.empty()) callers.disk = disks_[i];
+    if (!disks_.empty() && i != without_disk_) callers.disk = disks_[i];
     callers.on_read = [this](auto request, std::error_code error, const auto& result) {
       if (!error) reads_[request] = text_of(result);
       ended_reads_[request] = {error, result};
@@ -381,6 +383,7 @@ private:
   artillery::replication::replica_config config_;
   decltype(healing_chain_setup::adapt) adapt_;
   std::optional<std::size_t> unreachable_;
+  std::optional<std::size_t> without_disk_;
   std::vector<artillery::sim::host> replicas_;
   artillery::sim::plain_authority authority_;
   artillery::sim::host client_ = 0;

@@ -65,11 +65,11 @@ bool has_damaged_value(const write_request& request) {
 }
 
 /// Whether the first write waits for a view with disks. Only the head can propose that, but any replica may have ended
-/// the first epoch, for example to drop a founder.
+/// the first epoch, for example to drop a founder. Until all have reported, any of them may have a disk.
 bool awaits_disks(const write_step& step) noexcept {
   if (step.data.log().last_seq() != 0 || step.place.waits_for_disks() || !step.place.follows_views()) return false;
   const bool have_all_reported = step.limits.effects_max != 0;
-  return have_all_reported ? step.limits.disks == disks_in_chain::some : step.durable.disk().on_disk();
+  return !have_all_reported || step.limits.disks == disks_in_chain::some;
 }
 
 bool window_takes(const record& next, const write_step& step) noexcept {
