@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "catch.hpp"
+#include "replication/model/reserved.hpp"
 #include "replication/simulated_chain.hpp"
 
 using namespace artillery;
@@ -137,6 +138,17 @@ TEST_CASE("a series reaches the head through another replica", "[replication][se
   CHECK(chain.series({"a", "b", "c"}).numbers.at(0) == 3);
   CHECK(chain.replica(1).core().counters().forwarded_writes > 0);
   CHECK(chain.written() == "abc");
+}
+
+TEST_CASE("a series that reaches the head through another replica learns why it is refused", "[replication][series]") {
+  series_chain chain;
+  chain.world.cut(chain.client_host(), chain.host(0));
+  chain.world.cut(chain.host(0), chain.client_host());
+  REQUIRE_FALSE(chain.write(write::erase("k")).error);  // now the client writes through another replica
+
+  const bytes reserved = session_key(session_id{1});
+  const std::vector<key_value> puts{{reserved.text(), "a"}, {"k", "b"}};
+  CHECK(chain.end_write(chain.begin_plan(encode_series(puts))).error == errc::invalid_argument);
 }
 
 TEST_CASE("only the head must know series", "[replication][series]") {

@@ -63,7 +63,7 @@ void series_write::store_failed(const store_failure& why, const write_step& step
 }
 
 void series_write::answer(asker who, const write_step& step) const {
-  if (!has_progress_ && refusal_ != reply_status::ok) return write_path::refuse(who, refusal_, step);
+  if (!has_progress_ && refusal_ != reply_status::ok) return write_path::refuse_series(who, refusal_, step);
   const bool is_refused = !has_progress_ && is_refused_by_session_;
   const sessions::lookup found = look_up(is_refused ? done_ : done_ - 1, step);
   if (!has_progress_ && found.is_repetition()) ++step.counters.duplicate_writes;

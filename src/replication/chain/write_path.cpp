@@ -281,6 +281,12 @@ void write_path::refuse(const asker& who, reply_status status, const write_step&
   refuse_write(who, status, step);
 }
 
+void write_path::refuse_series(const asker& who, reply_status status, const write_step& step) {
+  if (status != reply_status::invalid) return refuse(who, status, step);
+  step.send(who.stream,
+            write_reply{.request = who.request, .status = status, .result = {}, .outcome = outcome_of_series(0)});
+}
+
 void write_path::answer_from_session(const asker& who, const sessions::lookup& earlier, bool is_acked_by_head,
                                      const write_step& step) {
   // A client no longer waits for these answers. But the replicas that forwarded the write keep a place for each.

@@ -62,6 +62,8 @@ public:
 
   static void answer(const asker& who, const record& done, const replica_step& step);
   static void refuse(const asker& who, reply_status status, const write_step& step);
+  /// `invalid` gets the count 0. That tells it apart from the answer of a release that cannot decode a series.
+  static void refuse_series(const asker& who, reply_status status, const write_step& step);
   /// R10: answers a request that is not fresh, now or at the commit of its record.
   static void answer_from_session(const asker& who, const sessions::lookup& earlier, bool is_acked_by_head,
                                   const write_step& step);

@@ -569,11 +569,23 @@ void client_core::write_answered(client_peer& from, const bytes& frame, time_poi
   if (reply->status == reply_status::ok) session_.on_write_answered();  // even if the write was given up
   client_request* op = requests_.find(reply->request);
   if (op == nullptr || op->is_read) return;
+  if (is_unknown_to_head(*op, *reply, from)) {
+    refuse_unsupported(*op, peers_.has_view() ? view().replicas.front().id.node : from.node, out);
+    return pump(now, out);
+  }
   if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
   const bool may_grow = op->puts != 0 && op->has_stray && !is_whole_series(*op, *reply);
   if (!may_grow || mutant(mutation::partial_series_is_final)) return written(*op, *reply, now, out);
   // Another attempt may still add puts. Only a repetition under the same numbers can tell.
   if (op->state == request_phase::sent) requests_.retry_later(*op, now, random_);
+}
+
+/// Release 054ca21f cannot decode a transaction of more than 256 operations, an append to the log, or a series.
+bool client_core::is_unknown_to_head(const client_request& op, const write_reply& reply,
+                                     const client_peer& from) const {
+  if (reply.status != reply_status::invalid || !op.is_encoded || op.has_stray || !reply.outcome.empty()) return false;
+  return op.is_of_log || (op.puts != 0 && &from != peers_.head()) ||
+         from.stream.version < stream_version_with_large_records;
 }
 
 void client_core::tail_answered(write_reply reply, time_point now, client_effects& out) {
@@ -608,14 +620,6 @@ void client_core::refused(client_request& op, reply_status status, const client_
                           client_effects& out) {
   switch (status) {
     case reply_status::invalid:
-      // Release 054ca21f cannot decode a transaction of more than 256 operations, an append to the log, or a series.
-      if (!op.is_read && op.is_encoded && !op.has_stray &&
-          (op.is_of_log || (op.puts != 0 && &from != peers_.head()) ||
-           from.stream.version < stream_version_with_large_records)) {
-        refuse_unsupported(op, peers_.has_view() ? view().replicas.front().id.node : from.node, out);
-        return pump(now, out);
-      }
-      [[fallthrough]];
     case reply_status::too_large:
     case reply_status::full:
     case reply_status::disk_full:

@@ -143,6 +143,8 @@ private:
   void poll_answered(client_request& poll, query_result&& result, client_effects& out);
   void end_poll(const client_request& poll, client_effects& out);
   void write_answered(client_peer& from, const bytes& frame, time_point now, client_effects& out);
+  [[nodiscard]] bool is_unknown_to_head(const client_request& op, const write_reply& reply,
+                                        const client_peer& from) const;
   void tail_answered(write_reply reply, time_point now, client_effects& out);
   void written(client_request& op, const write_reply& reply, time_point now, client_effects& out);
   void refused(client_request& op, reply_status status, const client_peer& from, time_point now, client_effects& out);
