@@ -6,6 +6,7 @@
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
 #include "chains/diagnosis.hpp"
+#include "chains/placement/placement.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 #include "worlds/chains/placement_rules.hpp"
 
@@ -180,4 +181,27 @@ TEST_CASE("a node that was about to hand over its replicas replaces a lost one",
 
   require_rest(fleet);
   CHECK(fleet.replicas_at(all[stays]) == chains);
+}
+
+TEST_CASE("a lost node is replaced by one that still has the replica, if all others are busy", "[chains][placement]") {
+  ideal_fleet fleet{6, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 7);
+  require_rest(fleet);
+  artillery::chains::table_rows rows = fleet.rows();
+  fleet.set_present(all[6], false);
+  fleet.tick();
+
+  // Nodes 4 and 5 were handing over two chains each to node 6.
+  const std::vector<std::vector<std::size_t>> wanted{{0, 1, 6}, {0, 1, 6}, {2, 3, 6}, {2, 3, 6}, {4, 0, 1}, {5, 2, 3}};
+  const std::vector<std::vector<std::size_t>> held{{0, 1, 4}, {0, 1, 4}, {2, 3, 5}, {2, 3, 5}, {4, 0, 1}, {5, 2, 3}};
+  for (std::size_t chain = 0; chain < wanted.size(); ++chain) {
+    for (std::size_t place = 0; place < 3; ++place) {
+      rows.wanted.at(chain).nodes.at(place) = all[wanted[chain][place]];
+      rows.views.at(chain).view.replicas.at(place).id.node = all[held[chain][place]];
+    }
+  }
+
+  const auto next = artillery::chains::placement{rows, fleet.hosts(), fleet.now()}.next_move();
+  REQUIRE(next);
+  CHECK(std::ranges::count(next->nodes, all[held.at(next->chain).back()]) == 1);
 }

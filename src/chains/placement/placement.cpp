@@ -132,7 +132,18 @@ std::optional<planned_move> placement::replace_node() const {
       // A chain that lacks a copy does not wait for a new node: its first moves may be stuck.
       const auto to = best_partner(others_than(id, chain), id, !node.is_present);
       if (auto next = to ? move(chain, id, *to) : std::nullopt) return next;
+      if (auto next = node.is_present ? std::nullopt : keep_replica(chain, id)) return next;
     }
+  }
+  return std::nullopt;
+}
+
+/// Wants a replica again that was being handed over. Its node is busy for as long as it waits for the absent one.
+std::optional<planned_move> placement::keep_replica(std::size_t chain, const node_id& absent) const {
+  for (const replication::member& each : table_.view_of(chain).replicas) {
+    const node_id& holder = each.id.node;
+    if (std::ranges::count(chains_.at(chain).nodes, holder) == 0 && nodes_.at(holder).has_room())
+      return move(chain, absent, holder);
   }
   return std::nullopt;
 }
