@@ -2,6 +2,7 @@
 
 import socket
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
@@ -146,6 +147,15 @@ def late_replies():
     check(replies_to(b"SET a 1\r\n" * 3000) == b"+OK\r\n" * 3000, "more requests than the agent handles at once")
 
 
+def unread_replies(client):
+    """Requests are carried out although their client closes the connection without reading a reply."""
+    with connect() as link:
+        link.sendall(b"INCR unread\r\n" * 100)
+    deadline = time.monotonic() + 30
+    while client.get("unread") != b"100":
+        check(time.monotonic() < deadline, "all requests of a closed connection are carried out")
+
+
 def greeted():
     link = connect()
     link.sendall(b"PING\r\n")
@@ -161,5 +171,6 @@ scans(user)
 notifications(user)
 many_subscribers(user)
 late_replies()
+unread_replies(user)
 disturb(agent, greeted, lambda: user.get("k"), b"GET large\r\n",
         b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000, idle_mebibytes=60)

@@ -107,7 +107,9 @@ TEST_CASE("the rest of a run of SETs fails at once if the chain does not answer"
   one.chain.answer_next();
   one.chain.fault = artillery::errc::outcome_unknown;
   one.chain.answer_next();
-  const std::string unknown = "-ERR the outcome is unknown: the write may or may not have happened\r\n";
+  const std::string unknown =
+      "-ERR the outcome is unknown: the write may or may not have happened, since the chain did not confirm it. Read "
+      "the key before you repeat it, and see `artillery status`\r\n";
   CHECK(one.replies() == "+OK\r\n" + unknown + unknown);
   CHECK(one.chain.waiting() == 0);
 }

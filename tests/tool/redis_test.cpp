@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -205,11 +206,56 @@ TEST_CASE("errors of the chain name their cause to Redis clients", "[redis]") {
       {errc::invalid_argument, "-ERR invalid key"},
       {errc::outcome_unknown, "-ERR the outcome is unknown"},
       {errc::timed_out, "-CLUSTERDOWN the chain does not answer"},
+      {errc::not_running, "-ERR this agent is stopping"},
       {errc::too_large, "-ERR the data is larger than its limit"},
   }));
   one.chain.fault = fault;
   for (const char* line : {"GET a", "SET a 1", "MGET a b", "DEL a", "SET a 1 XX", "INCR a", "SCAN 0", "DBSIZE"})
     CHECK(one.say(line).starts_with(expected));
+}
+
+TEST_CASE("WAIT confirms no copies after a write that the chain did not confirm", "[redis]") {
+  client one;
+  one.chain.fault = GENERATE(errc::outcome_unknown, errc::timed_out);
+  const std::string write =
+      GENERATE("SET a 1", "SET a 1 NX", "INCR a", "DEL a", "MSET a 1 b 1", "GETSET a 1", "FLUSHDB");
+  REQUIRE(one.say(write).starts_with('-'));
+  one.chain.fault = {};
+  one.say("SET b 1");
+  CHECK(one.say("WAIT 2 100") == ":0\r\n");
+  one.say("MGET a b");
+  CHECK(one.say("WAIT 2 100") == ":0\r\n");
+
+  one.say(write);
+  CHECK(one.say("WAIT 2 100") == ":2\r\n");
+}
+
+TEST_CASE("WAIT confirms the copies after a failed read, and after a refused write", "[redis]") {
+  client one;
+  one.chain.fault = errc::timed_out;
+  REQUIRE(one.say("MGET a b").starts_with("-CLUSTERDOWN"));
+  one.chain.fault = errc::store_full;
+  REQUIRE(one.say("SET a 1").starts_with("-OOM"));
+  CHECK(one.say("WAIT 2 100") == ":2\r\n");
+}
+
+TEST_CASE("if the chain does not answer a request, those behind it fail at once", "[redis]") {
+  client one;
+  one.chain.answers_at_once = false;
+  one.chain.fault = errc::outcome_unknown;
+  one.say_together(
+      {"INCR a", "INCR a", "GET a", "SET a 1", "SET b 1", "MGET a b", "PING", "WAIT 2 0", "INFO keyspace"});
+  one.chain.answer_next();
+
+  CHECK(one.chain.waiting() == 0);
+  std::string codes;
+  std::istringstream replies{one.replies()};
+  for (std::string line; std::getline(replies, line);) codes += line.substr(0, 2);
+  CHECK(codes.starts_with("-E-C-C-C-C-C+P:0$"));
+
+  one.chain.fault = {};
+  one.chain.answers_at_once = true;
+  CHECK(one.say("INCR a") == ":1\r\n");
 }
 
 TEST_CASE("Redis clients choose the version of the protocol", "[redis]") {

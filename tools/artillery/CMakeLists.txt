@@ -88,6 +88,7 @@ add_library(artillery_command STATIC
   redis/connection_commands.cpp
   redis/conversation.cpp
   redis/cursor_table.cpp
+  redis/error_replies.cpp
   redis/evaluation.cpp
   redis/glob.cpp
   redis/keyspace_commands.cpp

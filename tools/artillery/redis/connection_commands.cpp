@@ -195,15 +195,16 @@ void wait_for_replicas(conversation& in, const arguments& request) {
       return reply_error(in, "ERR value is not an integer or out of range: WAIT replicas milliseconds");
   }
   // Earlier writes of this connection count only once they are acknowledged.
-  in.run(conversation::effect::both, {}, [&of = in.chain()](const auto& finish) {
-    finish([&](reply_writer to) { to.number(static_cast<std::int64_t>(of.further_copies())); });
+  in.run_in_any_case(conversation::effect::reads_alone, [&in](const auto& finish) {
+    const std::size_t copies = in.report_doubt() ? 0 : in.chain().further_copies();
+    finish([&](reply_writer to) { to.number(static_cast<std::int64_t>(copies)); });
   });
 }
 
 void info(conversation& in, const arguments& request) {
   const info_sections wanted{request};
   if (!wanted.has("keyspace")) return in.reply([&](reply_writer to) { to.plain_text(wanted.of(in.chain().info())); });
-  in.run(conversation::effect::reads, {}, [&of = in.chain(), wanted](const conversation::finish& finish) {
+  in.run_in_any_case(conversation::effect::reads, [&of = in.chain(), wanted](const conversation::finish& finish) {
     of.keyspace_info([&of, wanted, finish](const std::string& lines) {
       finish([&](reply_writer to) { to.plain_text(wanted.of(of.info() + "\r\n# Keyspace\r\n" + lines)); });
     });

@@ -7,6 +7,7 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/slots.hpp"
 #include "redis/commands.hpp"
+#include "redis/error_replies.hpp"
 #include "redis/object_calls.hpp"
 
 namespace tool::redis {
@@ -94,7 +95,7 @@ void conversation::start_puts() {
     write_run(to, std::move(whole), [then](const std::vector<std::error_code>& outcomes, bool was_together) {
       constexpr std::size_t puts_between_tries = 10'000;
       if (const auto in = then.owner(); in != nullptr && !was_together) in->single_puts_left_ = puts_between_tries;
-      then([&](reply_writer out) {
+      then(outcomes.back(), [&](reply_writer out) {
         for (const std::error_code& each : outcomes) reply_to_put(each, out);
       });
     });
@@ -205,6 +206,7 @@ bool conversation::may_begin(place& next) const {
   switch (next.what) {
     case effect::reads: return writing_.empty() && reading_ < reading_max;
     case effect::writes: return reading_ == 0 && !writing_.has_any(next.hashes());
+    case effect::reads_alone:
     case effect::both: return reading_ == 0 && writing_.empty();
   }
   return false;
@@ -216,7 +218,7 @@ bool conversation::try_begin(std::uint64_t number) {
   if (!may_begin(next)) return false;
   if (next.what == effect::reads) ++reading_;
   if (next.what == effect::writes) writing_.add(number, next.hashes());
-  if (next.what == effect::both) is_alone_ = true;
+  if (next.runs_alone()) is_alone_ = true;
   return true;
 }
 
@@ -225,9 +227,30 @@ void conversation::begin_tasks() {
   while (!waiting_.empty() && try_begin(waiting_.front().number)) {
     const task next = std::move(waiting_.front());
     waiting_.pop_front();
-    next.work(finish{*this, next.number});
+    const bool is_given_up = missed_.is_given_up(next.number) && place_of(next.number).may_be_given_up;
+    is_given_up ? give_up(next.number) : next.work(finish{*this, next.number});
   }
   is_beginning_ = false;
+}
+
+void conversation::give_up(std::uint64_t number) {
+  const std::size_t requests = place_of(number).hashes().size();
+  if (place_of(number).writes()) missed_.note_missed_write();
+  finish{*this, number}([requests](reply_writer to) {
+    for (std::size_t i = 0; i < requests; ++i)
+      to.error(
+          "CLUSTERDOWN the chain did not answer an earlier request, so this one was not tried, and nothing was "
+          "changed: see `artillery status`");
+  });
+}
+
+void conversation::note_outcome(std::uint64_t number, std::error_code outcome) {
+  const bool writes = place_of(number).writes();
+  if (!outcome && writes) missed_.note_confirmed_write();
+  if (!outcome || !is_missed_answer(outcome)) return;
+  if (writes) missed_.note_missed_write();
+  // With many chains, the requests that wait may be for other ones.
+  if (!service_.has_many_chains()) missed_.give_up_before(first_place_ + places_.size());
 }
 
 void conversation::ended(std::uint64_t number) {
@@ -236,7 +259,7 @@ void conversation::ended(std::uint64_t number) {
   if (done.what == effect::reads) --reading_;
   if (done.what == effect::writes) writing_.remove(number);
   puts_in_runs_ -= done.hashes_of_run.size();
-  if (done.what == effect::both) is_alone_ = false;
+  if (done.runs_alone()) is_alone_ = false;
   const bool was_first = number == first_place_;
   for (; !places_.empty() && !places_.front().text.empty(); places_.pop_front(), ++first_place_) {
     ready_ += places_.front().text;
@@ -245,38 +268,6 @@ void conversation::ended(std::uint64_t number) {
   if (places_.empty()) is_paused_ = false;
   begin_tasks();
   if (was_first) on_reply_();
-}
-
-void explain(std::error_code why, reply_writer to, std::string_view problem) {
-  using artillery::errc;
-  if (why == errc::not_a_number) return static_cast<void>(to.error(not_an_integer));
-  if (why == errc::number_overflow) return static_cast<void>(to.error(sum_overflows));
-  if (why == errc::unsupported_version)
-    return static_cast<void>(
-        to.error("ERR a replica of the chain runs an older release, which lacks this command: upgrade all replicas"));
-  if (why == errc::store_full || why == errc::disk_full) return static_cast<void>(to.error("OOM " + why.message()));
-  if (why == errc::table_mismatch) return static_cast<void>(to.error("CLUSTERDOWN " + why.message()));
-  if (!problem.empty()) return static_cast<void>(to.error(std::string{"ERR "} += problem));
-  if (why == errc::invalid_argument) return static_cast<void>(to.error(invalid_key_error()));
-  if (why == std::errc::message_size)
-    return static_cast<void>(to.error("ERR the values have more than " + std::to_string(values_size_max >> 20U) +
-                                      " MiB together: read fewer keys at once"));
-  if (why == errc::outcome_unknown)
-    return static_cast<void>(to.error("ERR the outcome is unknown: the write may or may not have happened"));
-  if (why == errc::timed_out || why == errc::not_serving)
-    return static_cast<void>(
-        to.error("CLUSTERDOWN the chain does not answer, and nothing was changed: see `artillery "
-                 "status`"));
-  to.error("ERR " + why.message());
-}
-
-void reply_to_put(std::error_code outcome, reply_writer to) {
-  outcome ? explain(outcome, to) : static_cast<void>(to.encoded("+OK\r\n"));
-}
-
-void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased) {
-  if (erased == 0) return explain(why, to);
-  to.error("ERR only a part of the keys was erased, at least " + std::to_string(erased) + ": " + why.message());
 }
 
 }  // namespace tool::redis

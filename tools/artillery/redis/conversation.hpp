@@ -15,6 +15,7 @@
 #include "artillery/endpoint.hpp"
 #include "redis/evaluation.hpp"
 #include "redis/get_run.hpp"
+#include "redis/missed_answers.hpp"
 #include "redis/put_run.hpp"
 #include "redis/reply_writer.hpp"
 #include "redis/request_reader.hpp"
@@ -110,6 +111,8 @@ public:
   void end() noexcept { is_over_ = true; }
   [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
   [[nodiscard]] transaction_state& transaction() noexcept { return transaction_; }
+  /// See `missed_answers::report_doubt`.
+  [[nodiscard]] bool report_doubt() noexcept { return missed_.report_doubt(); }
   /// Call it before the first subscription. Other conversations never ask the notifier.
   void may_have_subscriptions() noexcept { may_be_subscribed_ = true; }
   /// Whether the client can only subscribe and unsubscribe, since RESP2 does not mark messages as such.
@@ -137,8 +140,9 @@ public:
 
   enum class effect : std::uint8_t {
     reads,
-    writes,  ///< without a read
-    both
+    reads_alone,  ///< no other task runs meanwhile
+    writes,       ///< without a read
+    both          ///< also runs alone
   };
 
   /// Ends a task with its reply. Does nothing if the conversation has ended.
@@ -153,6 +157,15 @@ public:
       in->fill(in->place_of(number_), write);
       in->ended(number_);
     }
+    /// Likewise after a call of the service, which has ended with `outcome`.
+    template <class Write>
+    void operator()(std::error_code outcome, const Write& write) const {
+      const auto in = in_.lock();
+      if (in == nullptr) return;
+      in->note_outcome(number_, outcome);
+      in->fill(in->place_of(number_), write);
+      in->ended(number_);
+    }
     /// Returns null if the conversation has ended.
     [[nodiscard]] std::shared_ptr<conversation> owner() const noexcept { return in_.lock(); }
 
@@ -162,16 +175,23 @@ public:
   };
 
   /// Runs `work(finish)` when the order of requests permits it. `work` calls `finish` once, to reply. `key`: of the
-  /// object that is written.
+  /// object that is written. If the chain does not answer an earlier request, this one fails without being run.
   template <class Work>
   void run(effect what, std::string_view key, Work work) {
     start(add_task(what, key), std::move(work));
+  }
+  /// Like `run`, but also after a request that the chain did not answer.
+  template <class Work>
+  void run_in_any_case(effect what, Work work) {
+    const std::uint64_t number = add_task(what, {});
+    place_of(number).may_be_given_up = false;
+    start(number, std::move(work));
   }
   /// Runs `work` alone, and handles no further request meanwhile. So `work` may change how requests are handled.
   template <class Work>
   void run_and_pause(Work work) {
     is_paused_ = true;
-    run(effect::both, {}, std::move(work));
+    run_in_any_case(effect::reads_alone, std::move(work));
   }
 
 private:
@@ -187,11 +207,14 @@ private:
   struct place {
     protocol spoken;
     effect what = effect::reads;
+    bool may_be_given_up = true;
     std::size_t key_hash = 0;
     std::vector<std::size_t> hashes_of_run = {};  ///< in place of `key_hash`
     std::size_t held = 0;                         ///< size of the request
     std::string text = {};                        ///< empty until the reply is ready
 
+    [[nodiscard]] bool writes() const noexcept { return what == effect::writes || what == effect::both; }
+    [[nodiscard]] bool runs_alone() const noexcept { return what == effect::reads_alone || what == effect::both; }
     [[nodiscard]] std::span<std::size_t> hashes() noexcept {
       return hashes_of_run.empty() ? std::span{&key_hash, 1} : std::span{hashes_of_run};
     }
@@ -226,6 +249,8 @@ private:
   [[nodiscard]] bool may_begin(place& next) const;
   [[nodiscard]] bool try_begin(std::uint64_t number);
   void begin_tasks();
+  void give_up(std::uint64_t number);
+  void note_outcome(std::uint64_t number, std::error_code outcome);
   void ended(std::uint64_t number);
 
   service& service_;
@@ -240,6 +265,7 @@ private:
   std::size_t early_ = 0;          ///< size of the replies in `places_`
   std::deque<task> waiting_;
   written_keys writing_;
+  missed_answers missed_;
   put_run puts_;                      ///< have no place yet
   get_run gets_;                      ///< likewise; one of the two is empty
   std::size_t puts_in_runs_ = 0;      ///< that wait or run
@@ -247,7 +273,7 @@ private:
   std::size_t reading_ = 0;
   std::size_t size_ = 0;   ///< of the request that is being handled
   std::size_t held_ = 0;   ///< size of the requests that wait or run
-  bool is_alone_ = false;  ///< a task with both effects runs
+  bool is_alone_ = false;  ///< a task runs that must do so alone
   bool has_failed_select_ = false;
   bool is_beginning_ = false;
   bool is_paused_ = false;  ///< until all tasks have ended
@@ -258,12 +284,5 @@ private:
   bool is_closed_ = false;
   artillery::endpoint local_;
 };
-
-/// Replies with the reason why a call of the service failed. `problem`: the cause in the words of the library.
-void explain(std::error_code why, reply_writer to, std::string_view problem = {});
-/// Replies to a SET without options.
-void reply_to_put(std::error_code outcome, reply_writer to);
-/// Like `explain`, for a call that has erased some objects before it failed.
-void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased);
 
 }  // namespace tool::redis

@@ -8,6 +8,7 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/options.hpp"
 #include "redis/conversation.hpp"
+#include "redis/error_replies.hpp"
 #include "redis/object_calls.hpp"
 #include "redis/words.hpp"
 #include "redis/workspace.hpp"
@@ -110,10 +111,12 @@ private:
   }
 
   void succeed() {
-    end([&](reply_writer to) { to.encoded(replies_); });
+    leave_turn();
+    finish_({}, [&](reply_writer to) { to.encoded(replies_); });
   }
   void fail(std::error_code why, std::string_view problem = {}) {
-    end([&](reply_writer to) { explain(why, to, problem); });
+    leave_turn();
+    finish_(why, [&](reply_writer to) { explain(why, to, problem); });
   }
   void refuse_size() {
     refuse("ERR a transaction may change " + std::to_string(transaction::operations_max) + " keys, and read " +
@@ -126,8 +129,11 @@ private:
   }
   template <class Write>
   void end(const Write& write) {
-    if (turn_) service_.turns().leave(*turn_);
+    leave_turn();
     finish_(write);
+  }
+  void leave_turn() {
+    if (turn_) service_.turns().leave(*turn_);
   }
 
   service& service_;
@@ -153,13 +159,15 @@ evaluation_order order_for(step only, protocol spoken) {
 
 void write_directly(service& to, step what, protocol spoken, const conversation::finish& finish) {
   transaction direct = *std::exchange(what.direct, std::nullopt);
-  to.transact(std::move(direct), [&to, what = std::move(what), spoken, finish](std::error_code error,
-                                                                               const transaction_result& result) {
-    // Some steps also work with the plain reads and writes of an older release.
-    if (error == artillery::errc::unsupported_version)
-      return std::make_shared<evaluation>(to, order_for(what, spoken), finish)->start();
-    finish([&](reply_writer out) { error ? explain(error, out, result.problem) : what.reply_to_direct(out, result); });
-  });
+  to.transact(std::move(direct),
+              [&to, what = std::move(what), spoken, finish](std::error_code error, const transaction_result& result) {
+                // Some steps also work with the plain reads and writes of an older release.
+                if (error == artillery::errc::unsupported_version)
+                  return std::make_shared<evaluation>(to, order_for(what, spoken), finish)->start();
+                finish(error, [&](reply_writer out) {
+                  error ? explain(error, out, result.problem) : what.reply_to_direct(out, result);
+                });
+              });
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "redis/commands.hpp"
 #include "redis/conversation.hpp"
+#include "redis/error_replies.hpp"
 #include "redis/glob.hpp"
 #include "redis/object_calls.hpp"
 
@@ -78,7 +79,7 @@ private:
     });
   }
   void fail(std::error_code why) {
-    finish_([&](reply_writer to) { explain(why, to); });
+    finish_(why, [&](reply_writer to) { explain(why, to); });
   }
 
   service& service_;
@@ -94,7 +95,7 @@ private:
 void list_matches(conversation& in, key_listing::wishes wanted) {
   if (wanted.pattern.size() > pattern_size_max)
     throw command_error{"ERR a pattern may have " + std::to_string(pattern_size_max) + " bytes"};
-  in.run(conversation::effect::both, {}, [&of = in.chain(), wanted = std::move(wanted)](const auto& finish) {
+  in.run(conversation::effect::reads_alone, {}, [&of = in.chain(), wanted = std::move(wanted)](const auto& finish) {
     std::make_shared<key_listing>(of, wanted, finish)->start();
   });
 }
@@ -140,7 +141,7 @@ void scan_keys(conversation& in, const arguments& request) {
 void count_keys(conversation& in, const arguments& /*request*/) {
   in.run(conversation::effect::reads, {}, [&of = in.chain()](const auto& finish) {
     of.count_objects([finish](std::error_code error, const artillery::replication::count_result& result) {
-      finish([&](reply_writer to) {
+      finish(error, [&](reply_writer to) {
         error ? explain(error, to) : static_cast<void>(to.number(static_cast<std::int64_t>(result.count)));
       });
     });
@@ -152,7 +153,7 @@ void flush_keys(conversation& in, const arguments& request) {
     throw command_error{syntax_error};
   in.run(conversation::effect::both, {}, [&of = in.chain()](const auto& finish) {
     of.erase_objects([&of, finish](std::error_code error, const artillery::replication::erase_result& result) {
-      finish([&](reply_writer to) {
+      finish(error, [&](reply_writer to) {
         if (error && of.has_many_chains())
           return static_cast<void>(to.error(
               "ERR only a part of the keys was erased, or none, since a chain has failed (see `artillery status`): " +

@@ -8,6 +8,7 @@
 
 #include "redis/commands.hpp"
 #include "redis/conversation.hpp"
+#include "redis/error_replies.hpp"
 #include "redis/object_calls.hpp"
 
 namespace tool::redis {
@@ -32,7 +33,7 @@ using value_writer = void (*)(reply_writer, const std::optional<bytes>&);
 
 void read_from_chain(service& of, bytes key, value_writer write, const conversation::finish& finish) {
   of.read(std::move(key), [finish, write](std::error_code error, const read_result& found) {
-    finish([&](reply_writer to) { error ? explain(error, to) : write(to, found.value); });
+    finish(error, [&](reply_writer to) { error ? explain(error, to) : write(to, found.value); });
   });
 }
 
@@ -81,7 +82,7 @@ void write_if_absent(conversation& in, const key_value& object, void (*reply)(re
   in.run(conversation::effect::writes, object.key,
          [&of = in.chain(), put = std::move(put), reply](conversation::finish finish) mutable {
            of.write(std::move(put), [finish = std::move(finish), reply](std::error_code error, const auto& done) {
-             finish([&](reply_writer to) { error ? explain(error, to) : reply(to, done.applied); });
+             finish(error, [&](reply_writer to) { error ? explain(error, to) : reply(to, done.applied); });
            });
          });
 }
@@ -114,9 +115,9 @@ void type_of(conversation& in, const arguments& request) {
 
 /// Runs alone, so that a connection collects only one large reply at a time.
 void get_many(conversation& in, const arguments& request) {
-  in.run(conversation::effect::both, {}, [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
+  in.run(conversation::effect::reads_alone, {}, [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
     read_all(of, keys, [finish](std::error_code error, const values& found) {
-      finish([&](reply_writer to) {
+      finish(error, [&](reply_writer to) {
         if (error) return explain(error, to);
         for (const std::optional<bytes>& each : found) {
           if (each && large_size(*each)) return write_value(to, each);
@@ -131,7 +132,7 @@ void get_many(conversation& in, const arguments& request) {
 void exists(conversation& in, const arguments& request) {
   in.run(conversation::effect::reads, {}, [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
     count_all(of, keys, [finish](std::error_code error, std::size_t count) {
-      finish([&](reply_writer to) { error ? explain(error, to) : write_count(to, count); });
+      finish(error, [&](reply_writer to) { error ? explain(error, to) : write_count(to, count); });
     });
   });
 }
@@ -140,7 +141,7 @@ void set_object(conversation& in, const key_value& object) {
   in.run(conversation::effect::writes, object.key,
          [&of = in.chain(), put = put_of(object)](conversation::finish finish) mutable {
            of.write(std::move(put), [finish = std::move(finish)](std::error_code error, const auto& /*result*/) {
-             finish([&](reply_writer to) { reply_to_put(error, to); });
+             finish(error, [&](reply_writer to) { reply_to_put(error, to); });
            });
          });
 }
@@ -161,7 +162,7 @@ void erase(conversation& in, const arguments& request) {
   const auto what = request.size() == 2 ? conversation::effect::writes : conversation::effect::both;
   in.run(what, request[1], [&of = in.chain(), keys = keys_of(request)](const auto& finish) {
     erase_all(of, keys, [finish](std::error_code error, std::size_t count) {
-      finish([&](reply_writer to) { error ? explain_partial(error, to, count) : write_count(to, count); });
+      finish(error, [&](reply_writer to) { error ? explain_partial(error, to, count) : write_count(to, count); });
     });
   });
 }

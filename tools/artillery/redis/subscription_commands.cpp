@@ -5,6 +5,7 @@
 
 #include "redis/commands.hpp"
 #include "redis/conversation.hpp"
+#include "redis/error_replies.hpp"
 #include "redis/glob.hpp"
 
 namespace tool::redis {
@@ -41,7 +42,7 @@ void subscribe(conversation& in, const arguments& request) {
       [&all, kind = topic_of(request),
        names = std::vector<std::string>(request.begin() + 1, request.end())](const conversation::finish& finish) {
         all.prepare([finish, kind, names](std::error_code error) {
-          finish([&](reply_writer to) {
+          finish(error, [&](reply_writer to) {
             error ? explain(error, to) : add_subscriptions(*finish.owner(), kind, names, to);
           });
         });

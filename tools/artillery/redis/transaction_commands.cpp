@@ -5,6 +5,7 @@
 
 #include "redis/commands.hpp"
 #include "redis/conversation.hpp"
+#include "redis/error_replies.hpp"
 #include "redis/object_calls.hpp"
 
 namespace tool::redis {
@@ -86,7 +87,7 @@ void watch_keys(conversation& in, const arguments& request) {
   in.run_and_pause([&of = in.chain(), keys = std::move(keys)](const conversation::finish& finish) {
     read_snapshot(of, keys, [finish](std::error_code error, const auto& found) {
       if (const auto alive = finish.owner()) note_versions(*alive, error, found);
-      finish([&](reply_writer to) { error ? explain(error, to) : static_cast<void>(to.simple("OK")); });
+      finish(error, [&](reply_writer to) { error ? explain(error, to) : static_cast<void>(to.simple("OK")); });
     });
   });
 }

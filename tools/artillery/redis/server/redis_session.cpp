@@ -151,7 +151,8 @@ void redis_session::batch_sent(std::size_t count) {
     asio::post(socket_.get_executor(), [self = shared_from_this()] { self->proceed_soon(); });
 }
 
-/// Sends the rest of `outgoing_` when the system takes it. Returns true if there is none.
+/// Sends the rest of `outgoing_` when the system takes it. Returns true if there is none. If the client is gone, its
+/// replies are dropped. Its requests that have arrived are still carried out, until a read finds the end.
 bool redis_session::finish_sending(std::size_t sent) {
   if (sent == outgoing_.size()) {
     forget_sent();
@@ -159,10 +160,9 @@ bool redis_session::finish_sending(std::size_t sent) {
   }
   is_sending_ = true;
   asio::async_write(socket_, asio::buffer(outgoing_) + sent,
-                    [self = shared_from_this()](std::error_code error, std::size_t) {
+                    [self = shared_from_this()](std::error_code /*error*/, std::size_t) {
                       self->is_sending_ = false;
                       self->forget_sent();
-                      if (error) return self->stop();
                       self->proceed();
                     });
   return false;
