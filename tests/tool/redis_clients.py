@@ -150,10 +150,12 @@ def late_replies():
 def unread_replies(client):
     """Requests are carried out although their client closes the connection without reading a reply."""
     with connect() as link:
-        link.sendall(b"INCR unread\r\n" * 100)
+        link.sendall(b"CLIENT SETNAME gone\r\n" + b"INCR unread\r\n" * 100)
     deadline = time.monotonic() + 30
     while client.get("unread") != b"100":
         check(time.monotonic() < deadline, "all requests of a closed connection are carried out")
+    while any(each["name"] == "gone" for each in client.client_list()):
+        check(time.monotonic() < deadline, "the connection then ends")
 
 
 def greeted():

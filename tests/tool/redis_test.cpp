@@ -223,7 +223,7 @@ TEST_CASE("WAIT confirms no copies after a write that the chain did not confirm"
   one.chain.fault = {};
   one.say("SET b 1");
   CHECK(one.say("WAIT 2 100") == ":0\r\n");
-  one.say("MGET a b");
+  for (const char* line : {"MGET a b", "GETDEL absent", "MULTI", "GET a", "EXEC"}) one.say(line);
   CHECK(one.say("WAIT 2 100") == ":0\r\n");
 
   one.say(write);
@@ -234,6 +234,8 @@ TEST_CASE("WAIT confirms the copies after a failed read, and after a refused wri
   client one;
   one.chain.fault = errc::timed_out;
   REQUIRE(one.say("MGET a b").starts_with("-CLUSTERDOWN"));
+  for (const char* line : {"MULTI", "GET a"}) one.say(line);
+  REQUIRE(one.say("EXEC").starts_with("-CLUSTERDOWN"));
   one.chain.fault = errc::store_full;
   REQUIRE(one.say("SET a 1").starts_with("-OOM"));
   CHECK(one.say("WAIT 2 100") == ":2\r\n");

@@ -99,7 +99,7 @@ private:
   }
 
   void commit(transaction changes) {
-    if (changes.on_success().empty()) return succeed();
+    if (changes.on_success().empty()) return end([&](reply_writer to) { to.encoded(replies_); });
     if (changes.on_success().size() > transaction::operations_max ||
         changes.conditions().size() > transaction::conditions_max)
       return refuse_size();
@@ -185,7 +185,9 @@ void perform(conversation& in, step what) {
 }
 
 void perform_together(conversation& in, std::vector<step> steps, watched_keys watched) {
-  evaluate_in_order(in, conversation::effect::both, {std::move(steps), std::move(watched), true, in.spoken()});
+  const bool only_reads = std::ranges::all_of(steps, &step::only_reads);
+  evaluate_in_order(in, only_reads ? conversation::effect::reads_alone : conversation::effect::both,
+                    {std::move(steps), std::move(watched), true, in.spoken()});
 }
 
 }  // namespace tool::redis

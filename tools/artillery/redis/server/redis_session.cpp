@@ -154,13 +154,14 @@ void redis_session::batch_sent(std::size_t count) {
 /// Sends the rest of `outgoing_` when the system takes it. Returns true if there is none. If the client is gone, its
 /// replies are dropped. Its requests that have arrived are still carried out, until a read finds the end.
 bool redis_session::finish_sending(std::size_t sent) {
-  if (sent == outgoing_.size()) {
+  if (sent == outgoing_.size() || is_gone_) {
     forget_sent();
     return true;
   }
   is_sending_ = true;
   asio::async_write(socket_, asio::buffer(outgoing_) + sent,
-                    [self = shared_from_this()](std::error_code /*error*/, std::size_t) {
+                    [self = shared_from_this()](std::error_code error, std::size_t) {
+                      self->is_gone_ = static_cast<bool>(error);
                       self->is_sending_ = false;
                       self->forget_sent();
                       self->proceed();
