@@ -146,7 +146,7 @@ command_build() {
 command_clean() {
   local preset
   for preset in "$@"; do
-    is_preset "$preset" || wrong_use "clean knows the presets $presets, not '$preset'"
+    is_preset "$preset" || [[ "$preset" == tuned ]] || wrong_use "clean knows the trees $presets tuned, not '$preset'"
   done
   if (($# == 0)); then
     rm -rf build

@@ -23,6 +23,7 @@ check_parts=(
   "failovers      watches over 100 failovers of real processes"
   "kubernetes     the Helm chart with a real control plane, and agents in namespaces"
   "packages       the Debian packages in a clean Debian"
+  "tuned          the same with the command of ./dev tune"
   "bare-debian    README's program from the package and by FetchContent, and the wheel, in a bare Debian 12 and 13"
   "ports          the port for vcpkg and the recipe for Conan"
   "debian-13      README's two commands in a bare Debian 13"
@@ -44,6 +45,7 @@ check_upgrades() { ./dev test release --tier long -L upgrade; }
 check_split() { ./dev endurance split; }
 check_failovers() { ./dev endurance model failovers 100; }
 check_packages() { ./dev package --test; }
+check_tuned() { ./dev package --tuned --test; }
 
 # test_programs <preset> <program…>
 test_programs() {

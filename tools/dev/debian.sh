@@ -2,20 +2,25 @@
 # ./dev package: the Debian packages. ./dev reads this file.
 
 command_package() {
-  local test=''
-  if [[ "${1:-}" == --test ]]; then
-    test=yes
-    shift
-  fi
-  (($# == 0)) || wrong_use "package takes --test or nothing, not '$1'"
+  local test='' command='' option
+  for option in "$@"; do
+    case "$option" in
+      --test) test=yes ;;
+      --tuned) command="$root/$tuned_command" ;;
+      *) wrong_use "package takes --test and --tuned, not '$option'" ;;
+    esac
+  done
   need "$packages_debian"
+  [[ -z "$command" ]] || tune
   build release artillery artillery_written_pages artillery_sim artillery_sim_driver artillery_sim_protocols artillery_c
-  # The package of a later commit is a later version, and the same commit always gives the same package.
+  # The package of a later commit is a later version, and the same commit always gives the same package. A tuned
+  # command differs each time, since its profile does.
   local time log=build/packages/cpack.log
   time="$(git log -1 --format=%ct 2>/dev/null || date +%s)"
   rm -rf build/packages
   mkdir -p build/packages
   SOURCE_DATE_EPOCH="$time" cpack --config build/release/CPackConfig.cmake -B build/packages \
+    -D CPACK_ARTILLERY_COMMAND="$command" \
     -D CPACK_DEBIAN_PACKAGE_RELEASE="$(date -u -d "@$time" +%Y%m%d%H%M%S)" >"$log" 2>&1 || {
     cat "$log" >&2
     fail "cpack failed; see above"
