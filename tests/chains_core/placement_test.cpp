@@ -14,7 +14,7 @@ namespace {
 
 using artillery::node_id;
 using artillery::sim::ideal_fleet;
-using Catch::Matchers::Contains;
+using Catch::Contains;
 
 std::vector<node_id> add_nodes(ideal_fleet& fleet, std::size_t count, std::size_t zones = 0) {
   std::vector<node_id> added;

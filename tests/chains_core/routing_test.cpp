@@ -65,7 +65,7 @@ TEST_CASE("keys of different slots do not fit together, even in one chain", "[ch
   const std::vector<bytes> apart{bytes{"b"}, bytes{"c"}};
   const std::vector<bytes> tagged{bytes{"{cart7}/items"}, bytes{"{cart7}/total"}};
   CHECK_FALSE(keys_of(apart, 2).is_one_slot());
-  CHECK_THAT(keys_of(apart, 2).explain(), Catch::Matchers::Contains("give them the same tag"));
+  CHECK_THAT(keys_of(apart, 2).explain(), Catch::Contains("give them the same tag"));
   CHECK(keys_of(apart, 1).is_one_slot());
   CHECK(keys_of(tagged, 2).is_one_slot());
 }

@@ -8,7 +8,7 @@ namespace {
 
 using artillery::chains::table_guard;
 using artillery::chains::table_rows;
-using Catch::Matchers::Contains;
+using Catch::Contains;
 
 /// A node with two chains, whose directory names the cluster 7.
 struct guarded_node {
