@@ -227,6 +227,9 @@ void client_core::receive(const connection& from, const bytes& frame, time_point
   if (!at->link.open()) return welcomed(*at, from.certified, frame, now, out);
   const auto header = decode_header(frame);
   if (!header) return malformed(*at, now, out);
+  // A replica may have been forced into another chain since it got a read.
+  const bool answers_read = header->kind == frame_kind::read_reply || header->kind == frame_kind::query_reply;
+  if (answers_read && header->epoch != 0 && peers_.is_of_other_chain(header->epoch)) return drop(*at, now, out);
   switch (header->kind) {
     case frame_kind::read_reply: return read_answered(*at, frame, now, out);
     case frame_kind::query_reply: return query_answered(*at, frame, now, out);
