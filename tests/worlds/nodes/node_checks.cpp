@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <variant>
 
 #include "node/chain_lives.hpp"
@@ -75,7 +76,12 @@ void node_checks::on_view(machine& at) {
   const bool is_replica = here.role != replication::role::none && here.role != replication::role::learner;
   if (view.epoch != 0 && views_.emplace(view.epoch, view).second) check_first_epoch(view.epoch, at);
   if (!is_replica) return;
-  const auto before = views_.find(view.epoch - 1);
+  auto before = views_.find(view.epoch - 1);
+  // The view that an operator's restart replaces may have been chosen without any replica adopting it.
+  const auto own = views_.find(view.epoch);
+  if (before == views_.end() && asked_to_restart_.contains(at.directory.id) && own != views_.begin() &&
+      are_of_one_chain(std::prev(own)->first, view.epoch))
+    before = std::prev(own);
   if (here.role == replication::role::single && before != views_.end() && may_lose_writes(at, before->second)) {
     breaks_.insert(view.epoch);
     // All copies in memory were lost. A node that was away with an older one on its disk must raise an alarm.
