@@ -68,7 +68,14 @@ bool has_file(files& folder, std::string_view name) {
 bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count) {
   if (count == 0) return {};
   bytes_buffer buffer{count};
-  const std::size_t filled = folder.read(name, offset, {buffer.data(), count});
+  std::size_t filled = 0;
+  try {
+    filled = folder.read(name, offset, {buffer.data(), count});
+  } catch (const std::system_error& error) {
+    if (error.code() != std::errc::io_error) throw;
+    // This error counts as damage, and the file may be the only copy. A passing fault must not give it up.
+    filled = folder.read(name, offset, {buffer.data(), count});
+  }
   return std::move(buffer).freeze(filled);
 }
 

@@ -2,6 +2,7 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "replication/machines/file_format.hpp"
 #include "replication/machines/sample_folder.hpp"
 
 namespace artillery::replication::machines::file_tests {
@@ -67,12 +68,21 @@ TEST_CASE("an error at any operation of a load says whether the machine was call
   node.machine.on_load = [](snapshot_reader& in) { ignore_file_errors([&] { static_cast<void>(in.read_text()); }); };
   for (std::uint64_t count = 0;; ++count) {
     node.machine.applied = 0;
-    node.folder.fail_after(count, std::errc::io_error);
+    node.folder.fail_after(count, std::errc::no_such_file_or_directory);
     const machine_result result = node.calls.run(loading());
     if (!node.folder.has_failed()) break;
     REQUIRE(result.error);
     REQUIRE((result.error == errc::machine_failed) == (node.machine.applied != 0));
   }
+}
+
+TEST_CASE("a read that fails once is no damage", "[machines]") {
+  machine_node node;
+  node.folder.append("file", as_bytes(std::string_view{"text"}));
+  node.folder.fail_after(0, std::errc::io_error);
+
+  CHECK(read_file_part(node.folder, "file", 0, 4).text() == "text");
+  CHECK(node.folder.has_failed());
 }
 
 TEST_CASE("a load fails for damage, an exception or a wrong index", "[machines]") {
