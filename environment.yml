@@ -27,5 +27,7 @@ dependencies:
   - lmdb
   - openssl >=3.0
   - rocksdb >=7.0
+  # Without zlib, pkg-config does not find libcurl.
+  - zlib
   # ./dev bench
   - benchmark >=1.7
