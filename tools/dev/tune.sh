@@ -6,12 +6,13 @@ tuned_command=build/tuned/tools/artillery/artillery
 # Both builds use one tree, since g++ names the functions in a profile by the paths of their files.
 build_tuned_with() {
   configured=${configured/ tuned/}
-  # ccache does not see all that such an object depends on. These flags cause false warnings in libraries' headers.
+  # ccache does not see all that such an object depends on.
+  # With a profile, g++ gives false warnings.
   CCACHE_DISABLE=1 ARTILLERY_WERROR=OFF configure tuned "-DCMAKE_CXX_FLAGS=$*"
   CCACHE_DISABLE=1 build tuned artillery
 }
 
-# The command names its commit.
+# Prints all that the tuned command depends on. Its version names the commit.
 tuned_from() {
   git rev-parse HEAD 2>/dev/null || true
   g++ --version 2>/dev/null || true

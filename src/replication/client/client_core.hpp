@@ -63,8 +63,8 @@ public:
   /// Replaces `client_config::replicas`. There must be at least one, and none without an address.
   void change_contacts(std::vector<endpoint> contacts, time_point now, client_effects& out);
 
-  /// From now on, the client ignores views of other chains, whatever their epochs are. `epoch` is a recent one of its
-  /// chain. With 0, its chain is that of its first view.
+  /// From now on, the client takes neither views nor answers to reads from other chains, whatever their epochs are.
+  /// `epoch` is a recent one of its chain. With 0, its chain is that of its first view.
   void stay_with_chain(std::uint64_t epoch) noexcept { peers_.stay_with_chain(epoch); }
 
   void read(request_id request, const bytes& key, const consistency& level, const routing& where,
