@@ -59,6 +59,16 @@ TEST_CASE("a slow replica stays a named learner, and returns without a copy when
   CHECK(chain.replica(2).core().counters().checkpoints == 0);
 }
 
+TEST_CASE("a replica that was slow returns, also if the network is now slow for all", "[replication]") {
+  steady_chain chain;
+  chain.disk(1).delay_syncs(1s);
+  chain.write_for(5s);
+  REQUIRE_FALSE(chain.is_replica(1));
+  chain.world.set_faults({.delay_min = 80ms, .delay_mean = 0ms});
+  chain.disk(1).delay_syncs(0s);
+  CHECK(chain.becomes({0, 2, 1}));
+}
+
 TEST_CASE("a spare node takes the place of a learner that stays slow", "[replication]") {
   steady_chain chain{3, 1};
   chain.disk(1).delay_syncs(1s);

@@ -123,11 +123,23 @@ void probe_rounds::judge(peer& whom, time_point now) const {
                     now - *since > slower_max * own_.longest() + whom.allowance;
   whom.strain = lags ? std::min(whom.strain + 1, strain_max) : std::max(whom.strain, 1U) - 1;
   whom.is_slow = whom.strain >= (whom.is_slow ? 1 : strain_to_name);
-  const bool is_on_probation = probation_.length_of(whom.id.node) != duration{0};
-  if (!whom.is_learner || !is_behind(whom, is_on_probation ? rounds_to_doubt : rounds_to_fail, own_)) return;
+  if (!whom.is_learner || !is_learner_behind(whom)) return;
   whom.is_late = true;
   whom.late_at = now;
   whom.prompt_since.reset();
+}
+
+/// The own disk answers without the network. So it is the only witness just while no other replica takes probes.
+bool probe_rounds::is_learner_behind(const peer& learner) const noexcept {
+  const bool is_on_probation = probation_.length_of(learner.id.node) != duration{0};
+  const std::uint32_t rounds = is_on_probation ? rounds_to_doubt : rounds_to_fail;
+  bool has_witness = false;
+  for (const peer& witness : peers_) {
+    if (witness.is_learner || witness.stream == 0) continue;
+    if (is_behind(learner, rounds, witness.times)) return true;
+    has_witness = true;
+  }
+  return !has_witness && is_behind(learner, rounds, own_);
 }
 
 void probe_rounds::on_reply(std::uint64_t stream, const probe_reply& reply, time_point now) {

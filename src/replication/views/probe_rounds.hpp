@@ -74,6 +74,7 @@ private:
   void run_round(const probe_step& step);
   void probe(peer& whom, const probe_step& step);
   void judge(peer& whom, time_point now) const;
+  [[nodiscard]] bool is_learner_behind(const peer& learner) const noexcept;
   [[nodiscard]] bool is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept;
 
   std::vector<peer> peers_;  // the other members of the view
