@@ -28,13 +28,16 @@ public:
       : detail::held_handler<std::error_code, Result>{asio::cancellation_slot{}}, function_{std::move(function)} {}
 
   void post(std::tuple<std::error_code, Result>&& values) override {
-    const std::unique_ptr<unposted_handler> self{this};
-    std::apply(function_, std::move(values));
+    Function function = std::move(function_);
+    auto [error, result] = std::move(values);
+    drop();
+    function(error, std::move(result));
   }
   void drop() noexcept override { delete this; }
-  virtual ~unposted_handler() = default;
 
 private:
+  ~unposted_handler() = default;
+
   Function function_;
 };
 
