@@ -17,7 +17,7 @@ namespace artillery::replication::machines {
 namespace {
 
 /// Keeps the effects that the tests look at.
-struct noted_effects final : log_effects {
+struct noted_effects : log_effects {
   void append(ticket which, log_append what, std::optional<time_point> /*deadline*/) override {
     last = which;
     appends.push_back(std::move(what));

@@ -15,7 +15,7 @@
 namespace artillery::chains {
 
 /// The calls of one chain. They wait until `serve` supplies a client. Keys of other chains are refused. Any thread.
-class chain_route final : public replication::object_access {
+class chain_route : public replication::object_access {
 public:
   /// `on_first_use` is called once, on the caller's thread.
   chain_route(const asio::any_io_executor& executor, const node_config& node, std::size_t index,

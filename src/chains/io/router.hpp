@@ -12,7 +12,7 @@ namespace artillery::chains {
 
 /// The calls for all objects. It passes each to the chain of its keys, merges those of a range from all chains, and
 /// refuses what could not be atomic. Any thread.
-class router final : public replication::object_access {
+class router : public replication::object_access {
 public:
   /// `on_first_use` receives the index of a chain that needs a client.
   router(const asio::any_io_executor& executor, const node_config& node,

@@ -23,7 +23,7 @@ struct log_answer {
 };
 
 /// The production `log_core` at a simulated node. This class takes the place of src/replication/machines/io.
-class log_process final : private logs::log_effects {
+class log_process : private logs::log_effects {
 public:
   using handler = std::function<void(const log_answer&)>;
   using user_call = std::function<void(logs::log_core&, logs::ticket, const logs::log_context&)>;
