@@ -18,8 +18,8 @@ namespace artillery::replication {
 inline constexpr std::size_t reader_stripes = 8;
 
 /// Returns the stripe that the calling thread should use now. If the thread moves to another processor meanwhile, the
-/// result is still correct. It is only slower, since a cache line then travels between processors. This needs no system
-/// call: the C library reads the number from thread memory that the kernel keeps up to date.
+/// result is still correct. It is only slower, since a cache line then travels between processors. From glibc 2.35 on,
+/// this needs no system call: it reads the number from thread memory that the kernel keeps up to date.
 [[nodiscard]] inline std::size_t reader_stripe() noexcept {
 #if defined(__linux__)
   const int processor = ::sched_getcpu();

@@ -30,6 +30,8 @@ private:
       if (spins >= 100) std::this_thread::yield();
 #if defined(__x86_64__)
       __builtin_ia32_pause();
+#elif defined(__aarch64__)
+      asm volatile("isb");  // NOLINT(hicpp-no-assembler): takes about as long; `yield` takes no time on most cores
 #endif
     }
   }

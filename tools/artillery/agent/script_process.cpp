@@ -19,6 +19,8 @@ namespace tool::agent {
 
 namespace {
 
+constexpr int pipe_size = 64 * 1024;
+
 /// A file in memory. Unlike with a pipe, a process that does not read its input cannot block the writer.
 support::file_descriptor file_with(std::string_view text) {
   support::file_descriptor file{::memfd_create("event", MFD_CLOEXEC)};
@@ -39,6 +41,7 @@ script_process::script_process(const std::string& line, const std::string& input
   support::pipe_ends ends = support::make_pipe();
   pipe_ = std::move(ends.reader);
   ::fcntl(pipe_.number(), F_SETFL, O_NONBLOCK);
+  ::fcntl(pipe_.number(), F_SETPIPE_SZ, pipe_size);  // the default is 16 pages, which can be 1 MiB
   const support::spawn_options options{.program = "/bin/sh",
                                        .input = event.number(),
                                        .output = ends.writer.number(),
@@ -56,10 +59,10 @@ bool script_process::has_ended() const {
          about.si_pid != 0;
 }
 
-/// Reads once, since the process may write without end. One read empties a pipe of the usual size.
+/// Reads once, since the process may write without end. One read empties the pipe.
 void script_process::read_output() {
   if (!pipe_) return;
-  std::array<char, std::size_t{64} << 10U> piece;
+  std::array<char, pipe_size> piece;
   const ssize_t size = ::read(pipe_.number(), piece.data(), piece.size());
   if (size == 0) pipe_.reset();
   if (size > 0) output_.append(piece.data(), static_cast<std::size_t>(size));
