@@ -10,6 +10,20 @@
 #include "base/codec/cursor.hpp"
 
 namespace artillery::replication::machines {
+namespace {
+
+/// An input/output error counts as damage, and the file may be the only copy. A passing fault must not give it up.
+template <class Read>
+auto with_second_try(const Read& read) {
+  try {
+    return read();
+  } catch (const std::system_error& error) {
+    if (error.code() != std::errc::io_error) throw;
+    return read();
+  }
+}
+
+}  // namespace
 
 job_failure current_file_failure() {
   try {
@@ -68,15 +82,12 @@ bool has_file(files& folder, std::string_view name) {
 bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count) {
   if (count == 0) return {};
   bytes_buffer buffer{count};
-  std::size_t filled = 0;
-  try {
-    filled = folder.read(name, offset, {buffer.data(), count});
-  } catch (const std::system_error& error) {
-    if (error.code() != std::errc::io_error) throw;
-    // This error counts as damage, and the file may be the only copy. A passing fault must not give it up.
-    filled = folder.read(name, offset, {buffer.data(), count});
-  }
+  const std::size_t filled = with_second_try([&] { return folder.read(name, offset, {buffer.data(), count}); });
   return std::move(buffer).freeze(filled);
+}
+
+std::uint64_t read_file_size(files& folder, const std::string& name) {
+  return with_second_try([&] { return folder.size(name); });
 }
 
 }  // namespace artillery::replication::machines

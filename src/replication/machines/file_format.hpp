@@ -48,5 +48,6 @@ private:
 [[nodiscard]] bool has_file(files& folder, std::string_view name);
 /// Returns fewer bytes only at the end of the file.
 [[nodiscard]] bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count);
+[[nodiscard]] std::uint64_t read_file_size(files& folder, const std::string& name);
 
 }  // namespace artillery::replication::machines

@@ -12,7 +12,7 @@ namespace artillery::replication::machines {
 std::optional<snapshot_info> read_snapshot_info(files& folder, const std::string& name) {
   try {
     const std::optional<position> at = read_file_header(folder, name, snapshot_magic);
-    const std::uint64_t size = folder.size(name);
+    const std::uint64_t size = read_file_size(folder, name);
     if (!at || size < file_header_size + snapshot_trailer_size) return std::nullopt;
     const bytes trailer = read_file_part(folder, name, size - snapshot_trailer_size, snapshot_trailer_size);
     detail::reader in{trailer};

@@ -4,6 +4,7 @@
 
 #include "replication/machines/file_format.hpp"
 #include "replication/machines/sample_folder.hpp"
+#include "replication/machines/snapshot_file.hpp"
 
 namespace artillery::replication::machines::file_tests {
 namespace {
@@ -82,6 +83,15 @@ TEST_CASE("a read that fails once is no damage", "[machines]") {
   node.folder.fail_after(0, std::errc::io_error);
 
   CHECK(read_file_part(node.folder, "file", 0, 4).text() == "text");
+  CHECK(node.folder.has_failed());
+}
+
+TEST_CASE("a snapshot stays intact if any one call fails while it is examined", "[machines]") {
+  machine_node node;
+  node.receive(9, patterned(100));
+  node.folder.fail_after(GENERATE(0U, 1U, 2U), std::errc::io_error);
+
+  CHECK(read_snapshot_info(node.folder, std::string{snapshot_names::unloaded}).has_value());
   CHECK(node.folder.has_failed());
 }
 

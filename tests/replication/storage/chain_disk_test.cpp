@@ -398,6 +398,14 @@ TEST_CASE("a log that the disk cannot read any more is damaged", "[replication][
   CHECK(at.problem.code == errc::damaged_data);
 }
 
+TEST_CASE("a read of the log that fails once is no damage", "[replication][storage]") {
+  simulated_disk disk = with_records(1);
+  disk.reads_before_passing_error = GENERATE(0U, 1U);  // of the header, or of the groups
+  const process at{disk};
+  CHECK(at.problem.code == std::error_code{});
+  CHECK_FALSE(disk.reads_before_passing_error.has_value());
+}
+
 TEST_CASE("a segment that has become large is followed by another one", "[replication][storage][one_thread]") {
   simulated_disk disk;
   const std::string large(std::size_t{13} << 20U, 'x');

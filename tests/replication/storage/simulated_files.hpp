@@ -55,6 +55,7 @@ public:
   bool reports_space = true;  // false: `space` is a quota
   std::error_code write_error;
   std::error_code read_error;
+  std::optional<std::size_t> reads_before_passing_error;  // one read then ends with an input/output error
   bool fails_to_sync = false;
   std::error_code sync_error = std::make_error_code(std::errc::io_error);  // if it fails to sync
   std::size_t syncs = 0;
@@ -94,6 +95,10 @@ public:
   std::error_code read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
                        std::size_t& count) override {
     if (disk_.read_error) return disk_.read_error;
+    if (auto& left = disk_.reads_before_passing_error; left && (*left)-- == 0) {
+      left.reset();
+      return std::make_error_code(std::errc::io_error);
+    }
     if (!disk_.files.contains(name)) return std::make_error_code(std::errc::no_such_file_or_directory);
     const auto& seen = disk_.files.at(name).seen;
     const std::size_t at = std::min(static_cast<std::size_t>(offset), seen.size());

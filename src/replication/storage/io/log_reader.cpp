@@ -23,8 +23,12 @@ void extend_heap() {
 
 }  // namespace
 
-disk_problem log_reader::unreadable(std::uint64_t number, std::error_code error) const {
-  // File systems with checksums, such as btrfs and ZFS, report damaged data in this way.
+disk_problem log_reader::read_at(std::uint64_t number, std::uint64_t offset, std::span<std::byte> into,
+                                 std::size_t& count) {
+  std::error_code error = files_.read(segment_name(number), offset, into, count);
+  // File systems with checksums, such as btrfs and ZFS, report damaged data in this way. But so does a passing fault.
+  if (error == std::errc::io_error) error = files_.read(segment_name(number), offset, into, count);
+  if (!error) return {};
   if (error == std::errc::io_error) return describe(log_fault::damaged, place(number));
   const std::string_view remedy = remedy_for_disk(error);
   return {error, "the replica's log " + place(number) + " cannot be read: " + error.message() +
@@ -34,7 +38,7 @@ disk_problem log_reader::unreadable(std::uint64_t number, std::error_code error)
 disk_problem log_reader::read_header(segment& of) {
   std::vector<std::byte> encoded(segment_header_size);
   std::size_t count = 0;
-  if (const auto error = files_.read(segment_name(of.number), 0, encoded, count)) return unreadable(of.number, error);
+  if (disk_problem problem = read_at(of.number, 0, encoded, count)) return problem;
   switch (decode_segment_header(bytes_view{encoded}.first(count), of.header)) {
     case segment_fault::none: break;
     case segment_fault::not_a_segment: return describe(log_fault::not_a_log, place(of.number));
@@ -96,8 +100,7 @@ disk_problem log_reader::read_more(const segment& from) {
     if (is_cancelled()) return cancelled_reading(path_);
     const std::span piece{buffer_.data() + size, std::min(4 * piece_size, wanted - size)};
     std::size_t count = 0;
-    if (const auto error = files_.read(segment_name(from.number), window_at_ + size, piece, count))
-      return unreadable(from.number, error);
+    if (disk_problem problem = read_at(from.number, window_at_ + size, piece, count)) return problem;
     size += count;
     if (count == piece.size()) continue;
     has_read_all_ = true;  // it was cut since it was listed

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,8 @@ private:
   };
 
   [[nodiscard]] disk_problem find_segments();
+  [[nodiscard]] disk_problem read_at(std::uint64_t number, std::uint64_t offset, std::span<std::byte> into,
+                                     std::size_t& count);
   [[nodiscard]] disk_problem read_header(segment& of);
   [[nodiscard]] disk_problem read_more(const segment& from);
   [[nodiscard]] disk_problem find_group(const segment& from, std::size_t at, std::optional<found_group>& found);
@@ -66,7 +69,6 @@ private:
   [[nodiscard]] std::string place(std::uint64_t number, std::size_t at) const {
     return place(number) + ", byte " + std::to_string(at) + ",";
   }
-  [[nodiscard]] disk_problem unreadable(std::uint64_t number, std::error_code error) const;
   [[nodiscard]] bool is_cancelled() const noexcept {
     return cancelled_ != nullptr && cancelled_->load(std::memory_order_relaxed);
   }
