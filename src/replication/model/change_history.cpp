@@ -15,6 +15,8 @@ constexpr std::size_t history_block_bytes = std::size_t{16} << 10U;
 /// A reply ends with the record that exceeds one of these limits.
 constexpr std::size_t reply_bytes_max = std::size_t{256} << 10U;
 constexpr std::size_t examined_max = 8192;
+/// Sorting the keys of a block takes about as long as so many reads of it.
+constexpr std::uint32_t reads_before_sorting = 4;
 
 }  // namespace
 
@@ -74,8 +76,25 @@ void change_history::trim(std::size_t bytes_max) {
     spare_.changes.clear();
     spare_.text.clear();
     spare_.large.clear();
+    spare_.reads = 0;
+    spare_.by_key.clear();
     if (spare_.text.capacity() > 2 * history_block_bytes) spare_ = {};
   }
+}
+
+/// Thousands of watches of single keys may catch up at once, for example after a failover. Each then needs few blocks.
+bool change_history::may_have_key(block& full, const key_range& range) {
+  const auto key_at = [&full](std::uint32_t offset) {
+    return as_text(reader{bytes_view{full.text}.subspan(offset)}.take_sized(key_size_max));
+  };
+  if (full.by_key.empty()) {
+    if (++full.reads <= reads_before_sorting) return true;
+    full.by_key.reserve(full.changes.size());
+    for (const place& each : full.changes) full.by_key.push_back(static_cast<std::uint32_t>(each.offset));
+    std::ranges::sort(full.by_key, {}, key_at);
+  }
+  const auto first = std::ranges::lower_bound(full.by_key, range.from().text(), {}, key_at);
+  return first != full.by_key.end() && range.contains(key_at(*first));
 }
 
 std::size_t change_history::take(const block& from, const place& at, const key_range& range, query_result& into) {
@@ -101,7 +120,7 @@ std::size_t change_history::take(const block& from, const place& at, const key_r
 }
 
 std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, std::uint64_t commit,
-                                   query_result& into) const {
+                                   query_result& into) {
   std::size_t size = 0;
   std::size_t examined = 0;
   if (mutant(mutation::watch_repeats_position) && seq != 0) --seq;
@@ -116,6 +135,11 @@ std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, st
                                    [&](const block& each) { return is_past(each.changes.back()); });
   for (; from != blocks_.end(); ++from) {
     auto next = std::partition_point(from->changes.begin(), from->changes.end(), is_past);
+    if (examined < examined_max && &*from != &blocks_.back() && !may_have_key(*from, range)) {
+      examined += static_cast<std::size_t>(from->changes.end() - next);
+      reached = from->changes.back().seq;
+      continue;
+    }
     for (; next != from->changes.end(); ++next, ++examined) {
       if (next->seq != reached && (size >= reply_bytes_max || examined >= examined_max)) return reached;
       if (next->seq != reached) whole = {reached, into.changes.size(), into.checksums.size()};

@@ -29,8 +29,7 @@ public:
 
   /// Appends the changes of `range` after the record `seq` to `into`, for as many whole records as one reply takes.
   /// Returns the last record that it has looked at, or `commit` if it has reached the end.
-  [[nodiscard]] std::uint64_t read(const key_range& range, std::uint64_t seq, std::uint64_t commit,
-                                   query_result& into) const;
+  [[nodiscard]] std::uint64_t read(const key_range& range, std::uint64_t seq, std::uint64_t commit, query_result& into);
 
 private:
   struct place {
@@ -42,9 +41,13 @@ private:
     std::vector<std::byte> text;
     std::vector<bytes> large;  // values that are shared, not copied
     std::size_t weight = 0;
+    std::uint32_t reads = 0;            // until it has `by_key`
+    std::vector<std::uint32_t> by_key;  // the offsets of the changes, sorted by their keys; empty at first
   };
 
   [[nodiscard]] block& open_block();
+  /// False only if no key of the block is in the range. The block must not grow any more.
+  [[nodiscard]] static bool may_have_key(block& full, const key_range& range);
   /// Returns the size of the change, or 0 if its key is not in the range.
   static std::size_t take(const block& from, const place& at, const key_range& range, query_result& into);
 
