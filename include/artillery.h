@@ -292,7 +292,8 @@ artillery_call artillery_leave(artillery_node* node, artillery_bytes reason, con
 
 /** Returns the result of a call that has neither `callback` nor `poll`. Returns NULL if `timeout_ms` passes first; the
  * call then stays open. With a negative `timeout_ms` there is no limit, and the function never returns NULL. If `call`
- * is an error or unknown, the result has that error. Fetch every result: a node has at most 65,536 open calls. */
+ * is an error or unknown, the result has that error. Fetch every result: a node has at most 65,536 open calls, and
+ * as many watches beside them. */
 const artillery_result* artillery_wait(artillery_node* node, artillery_call call, int timeout_ms);
 
 /** Returns a descriptor that is readable while `artillery_poll` has a result, or a negative status. Pass it to `poll`,

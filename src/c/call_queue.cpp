@@ -19,9 +19,9 @@ call_queue::~call_queue() {
   ::close(descriptor_);
 }
 
-artillery_call call_queue::open(const artillery_options& options) {
+artillery_call call_queue::open(const artillery_options& options, kind what) {
   const guard lock{mutex_};
-  return is_closed_ ? artillery_call{ARTILLERY_NOT_RUNNING} : add(options);
+  return is_closed_ ? artillery_call{ARTILLERY_NOT_RUNNING} : add(options, what);
 }
 
 artillery_call call_queue::open_finished(const artillery_options& options, std::unique_ptr<result> outcome) {
@@ -33,7 +33,7 @@ artillery_call call_queue::open_finished(const artillery_options& options, std::
     made.outcome = std::move(outcome);
     deliver(call, made);
   } catch (...) {
-    open_.erase(call);
+    take_out(call);
     throw;
   }
   return call;
@@ -41,11 +41,11 @@ artillery_call call_queue::open_finished(const artillery_options& options, std::
 
 void call_queue::withdraw(artillery_call call) noexcept {
   const guard lock{mutex_};
-  open_.erase(call);
+  take_out(call);
 }
 
-artillery_call call_queue::add(const artillery_options& options) {
-  if (open_.size() >= calls_max) return ARTILLERY_BUSY;
+artillery_call call_queue::add(const artillery_options& options, kind what) {
+  if ((what == kind::watch ? watches_ : open_.size() - watches_) >= calls_max) return ARTILLERY_BUSY;
   if (options.callback != nullptr && !callback_thread_.joinable()) {
     // The thread shares the queue, since a callback may destroy the node.
     callback_thread_ = start_thread("artillery-calls", [self = shared_from_this()] {
@@ -57,8 +57,16 @@ artillery_call call_queue::add(const artillery_options& options) {
     });
   }
   open_.emplace(last_ + 1,
-                entry{options.callback, options.user_data, options.poll != 0, false, std::make_unique<result>()});
+                entry{options.callback, options.user_data, options.poll != 0, false, std::make_unique<result>(), what});
+  if (what == kind::watch) ++watches_;
   return ++last_;
+}
+
+call_queue::entry call_queue::take_out(artillery_call call) noexcept {
+  auto found = open_.extract(call);
+  if (!found) return {};
+  if (found.mapped().what == kind::watch) --watches_;
+  return std::move(found.mapped());
 }
 
 void call_queue::finish(artillery_call call, std::unique_ptr<result> outcome) {
@@ -89,7 +97,7 @@ void call_queue::abort(artillery_call call, entry& found) {
 }
 
 std::unique_ptr<result> call_queue::remove(artillery_call call) {
-  entry found = std::move(open_.extract(call).mapped());
+  entry found = take_out(call);
   found.outcome->call = call;
   found.outcome->user_data = found.user_data;
   return std::move(found.outcome);
@@ -193,7 +201,7 @@ artillery_call call_queue::next_line(const artillery_options& options) {
     deliver_lines();
   } catch (...) {
     std::erase(line_readers_, call);
-    open_.erase(call);
+    take_out(call);
     throw;
   }
   return call;

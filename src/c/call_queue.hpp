@@ -19,7 +19,9 @@ namespace artillery::c_api {
 /// Thread safety: all functions may be called from any thread.
 class call_queue : public std::enable_shared_from_this<call_queue> {
 public:
-  static constexpr std::size_t calls_max = 65'536;
+  /// Watches stay open for long. They have a limit of their own, so that they block no other calls.
+  enum class kind : std::uint8_t { other, watch };
+  static constexpr std::size_t calls_max = 65'536;  // of each kind
   static constexpr std::size_t lines_max = 1024;
 
   call_queue();
@@ -28,7 +30,7 @@ public:
   ~call_queue();
 
   /// Returns the number of a new call, or a status.
-  [[nodiscard]] artillery_call open(const artillery_options& options);
+  [[nodiscard]] artillery_call open(const artillery_options& options, kind what);
   /// The same for a call whose result is already known.
   [[nodiscard]] artillery_call open_finished(const artillery_options& options, std::unique_ptr<result> outcome);
   /// Removes a call that could not be started.
@@ -61,6 +63,7 @@ private:
     bool is_done = false;
     /// Exists from the start, so that a call can be cancelled without memory.
     std::unique_ptr<result> outcome;
+    kind what = kind::other;
   };
   struct line {
     log_level level;
@@ -70,7 +73,8 @@ private:
   using guard = std::unique_lock<std::mutex>;
 
   // These need the mutex.
-  artillery_call add(const artillery_options& options);
+  artillery_call add(const artillery_options& options, kind what = kind::other);
+  entry take_out(artillery_call call) noexcept;
   void deliver(artillery_call call, entry& found);
   void abort(artillery_call call, entry& found);
   void deliver_lines();
@@ -82,6 +86,7 @@ private:
   std::condition_variable result_arrived_;
   std::condition_variable callback_due_;
   std::map<artillery_call, entry> open_;
+  std::size_t watches_ = 0;  // among them
   std::deque<artillery_call> polled_;
   std::deque<artillery_call> callbacks_;
   artillery_call last_ = 0;

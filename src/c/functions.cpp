@@ -70,7 +70,8 @@ std::optional<membership::member_map> find_map(node_host& host, const char* owne
 
 /// Opens a call. `prepare(options)` copies the arguments, and returns the function that starts the operation.
 template <class Prepare>
-artillery_call begin_call(artillery_node* host, const artillery_options* given, Prepare prepare) noexcept {
+artillery_call begin_call(artillery_node* host, const artillery_options* given, Prepare prepare,
+                          call_queue::kind what = call_queue::kind::other) noexcept {
   return guarded(host, [&]() -> artillery_call {
     const std::optional<artillery_options> options = options_from(given);
     if (!options) return ARTILLERY_INVALID_ARGUMENT;
@@ -84,7 +85,7 @@ artillery_call begin_call(artillery_node* host, const artillery_options* given, 
       refused->fail_by_exception();
     }
     return refused ? host->calls().open_finished(*options, std::move(refused))
-                   : host->submit(*options, std::move(start));
+                   : host->submit(*options, std::move(start), what);
   });
 }
 
@@ -309,7 +310,7 @@ artillery_call artillery_scan(artillery_node* host, const artillery_range* range
 
 artillery_call artillery_watch(artillery_node* host, const artillery_range* range, const artillery_version* after,
                                const artillery_options* given) {
-  return begin_call(host, given, [&](const artillery_options&) -> starter {
+  const auto prepare = [&](const artillery_options&) -> starter {
     if (after == nullptr) {
       return [keys = range_from(range)](node& at, operation& call) {
         at.async_watch(keys, call.handler([](result& outcome, const replication::watch& begun) {
@@ -322,7 +323,8 @@ artillery_call artillery_watch(artillery_node* host, const artillery_range* rang
       call.watch = at.watch(keys, position);
       call.watch.async_next(call.handler());
     };
-  });
+  };
+  return begin_call(host, given, prepare, call_queue::kind::watch);
 }
 
 // ---- sessions and locks ----

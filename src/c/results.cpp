@@ -29,7 +29,8 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_INVALID_CONFIGURATION, "a setting is invalid: see docs/reference/other-languages.md"),
     plain_result(ARTILLERY_TOO_LARGE, "the data is larger than its limit"),
     plain_result(ARTILLERY_BUSY,
-                 "too many calls or subscriptions are open: fetch results or unsubscribe, and try again"),
+                 "too many calls (65,536), watches (65,536) or subscriptions are open: fetch results, end watches or "
+                 "unsubscribe, and try again"),
     plain_result(ARTILLERY_TIMED_OUT, "the time limit passed before an answer came"),
     plain_result(ARTILLERY_OUTCOME_UNKNOWN, "the operation may or may not have taken effect: read to find out"),
     plain_result(ARTILLERY_CANCELLED, "the call was cancelled, or the node was stopped; a write may still take effect"),

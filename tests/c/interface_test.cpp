@@ -393,6 +393,20 @@ TEST_CASE("results that nobody fetches are limited") {
   CHECK(artillery_get(node.at, key, nullptr) == ARTILLERY_BUSY);
 }
 
+TEST_CASE("watches at their limit block no other call") {
+  const test_node node;
+  const artillery_version start{0, 0};
+  artillery_call last = 0;
+  for (int i = 0; i < 65'536; ++i) last = artillery_watch(node.at, nullptr, &start, nullptr);
+  REQUIRE(last > 0);
+  CHECK(artillery_watch(node.at, nullptr, &start, nullptr) == ARTILLERY_BUSY);
+  CHECK(artillery_get(node.at, key, nullptr) > 0);
+
+  artillery_cancel(node.at, last);
+  CHECK(node.wait(last)->status == ARTILLERY_CANCELLED);
+  CHECK(artillery_watch(node.at, nullptr, &start, nullptr) > 0);
+}
+
 TEST_CASE("destroying a node runs the callback of each open call once") {
   for (const char* setting : {"expect=1", "expect=3"}) {
     for (const bool has_started : {false, true}) {

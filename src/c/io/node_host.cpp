@@ -109,9 +109,9 @@ void node_host::stop() {
   calls_->close();
 }
 
-artillery_call node_host::submit(const artillery_options& options, starter start) {
+artillery_call node_host::submit(const artillery_options& options, starter start, call_queue::kind what) {
   const std::lock_guard lock{mutex_};
-  const artillery_call call = is_open_ ? calls_->open(options) : artillery_call{ARTILLERY_NOT_RUNNING};
+  const artillery_call call = is_open_ ? calls_->open(options, what) : artillery_call{ARTILLERY_NOT_RUNNING};
   if (call < 0) return call;
   try {
     asio::post(*context_, [this, call, start = std::move(start)] {

@@ -68,7 +68,8 @@ public:
   [[nodiscard]] session_table& sessions() noexcept { return sessions_; }
   [[nodiscard]] std::size_t value_size_max() const noexcept { return value_size_max_; }
   /// Opens a call, and lets the node's thread run `start` for it. Calls start in the order of their submission.
-  [[nodiscard]] artillery_call submit(const artillery_options& options, starter start);
+  [[nodiscard]] artillery_call submit(const artillery_options& options, starter start,
+                                      call_queue::kind what = call_queue::kind::other);
   void cancel(artillery_call call);
   void stop();
   /// Returns true for the first caller only.
