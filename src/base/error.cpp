@@ -45,7 +45,7 @@ const char* describe(errc code) noexcept {
     case errc::invalid_configuration: return "a configuration value is out of its range";
     case errc::invalid_argument: return "an argument is out of its range";
     case errc::too_large: return "the data is larger than its limit";
-    case errc::would_overflow: return "a bounded queue is full";
+    case errc::would_overflow: return "a bounded queue is full: let earlier calls complete, and try again";
     case errc::timed_out: return "the deadline passed before an answer came";
     case errc::not_running: return "the object is not running";
     case errc::already_running: return "the operation is under way already";

@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -184,4 +186,28 @@ TEST_CASE("nodes report that one of them can be stopped only while all replicas 
   CHECK(returned.view.replicas.size() == 3);
   CHECK(returned.role == replication::role::tail);
   CHECK(all_agree({three[0], three[1], &again}));
+}
+
+TEST_CASE("watches that are busy while their node leaves all end with the same error", "[node][leave]") {
+  constexpr std::size_t count = 50;
+  town here;
+  const auto three = here.start_three();
+  std::deque<replication::watch> watches;
+  std::vector<std::error_code> endings;
+  std::function<void(replication::watch&)> follow = [&](replication::watch& one) {
+    one.async_next([&](std::error_code error, const auto&) { error ? endings.push_back(error) : follow(one); });
+  };
+  bool is_writing = true;
+  std::function<void()> write = [&] {
+    three[1]->node->async_put("k", "v", [&](std::error_code error, const auto&) {
+      is_writing = !error && endings.size() < count;
+      if (is_writing) write();
+    });
+  };
+  while (watches.size() < count) follow(watches.emplace_back(three[0]->node->watch({}, {})));
+  write();
+
+  CHECK_FALSE(here.leave(*three[0], leave_options{}));
+  CHECK(here.all.until([&] { return endings.size() == count && !is_writing; }));
+  CHECK(endings == std::vector<std::error_code>(count, errc::not_running));
 }

@@ -40,9 +40,10 @@ protected:
 
   /// Called when an operation has ended. Returns whether another one carries out this call now.
   virtual bool try_again(const std::shared_ptr<call_table>& table, std::uint64_t number, std::error_code error) {
-    // The client was destroyed, because another chain has replaced the one that it used.
+    // The client was destroyed: another chain has replaced the one that it used, or the node has ended.
     const bool is_orphan = error == asio::error::operation_aborted && !is_cancelled();
-    return is_orphan && table->start_over(number, shared_from_this());
+    if (is_orphan) table->start_over(number, shared_from_this());
+    return is_orphan;
   }
 
 private:
@@ -78,13 +79,15 @@ private:
   bool try_again(const std::shared_ptr<call_table>& table, std::uint64_t number, std::error_code error) final {
     const bool elsewhere =
         error == errc::not_serving || error == errc::busy || error == errc::not_head || error == errc::not_running;
-    if (!is_at_own_replica_ || !elsewhere || table->targets().client == nullptr)
-      return call_of<Result>::try_again(table, number, error);
+    if (!is_at_own_replica_ || !elsewhere) return call_of<Result>::try_again(table, number, error);
     if (this->is_cancelled()) {
       this->fail(asio::error::operation_aborted);
       return false;
     }
-    ask_others(table->targets(), table, number);
+    if (table->targets().client != nullptr)
+      ask_others(table->targets(), table, number);
+    else
+      table->start_over(number, this->shared_from_this());
     return true;
   }
 
@@ -217,9 +220,7 @@ void call_table::inherit_writes_of(const replication::client& client) {
         const auto table = weak.lock();
         if (table == nullptr) return done(why, {});
         auto again = std::make_shared<write_call>(std::move(what), replication::write_options{left}, std::move(done));
-        net::submit(table, [again = std::move(again), why](call_table& self) {
-          if (!self.start_over(self.reserve({}), again)) again->fail(why);
-        });
+        net::submit(table, [again = std::move(again)](call_table& self) { self.start_over(self.reserve({}), again); });
       });
 }
 
@@ -273,11 +274,9 @@ void call_table::cancel(std::uint64_t number) {
   kept->cancel();
 }
 
-bool call_table::start_over(std::uint64_t number, std::shared_ptr<call> what) {
-  if (closed_) return false;
+void call_table::start_over(std::uint64_t number, std::shared_ptr<call> what) {
   forget(number);
   start(number, std::move(what));
-  return true;
 }
 
 void call_table::serve(call_targets with) {
@@ -298,6 +297,7 @@ void call_table::refuse(std::error_code why) {
 }
 
 void call_table::wait_again() {
+  if (closed_) return;
   refusal_.clear();
   publish_client();
 }

@@ -103,8 +103,8 @@ public:
   void wait_again();
   /// Fails all waiting and all new calls, for good.
   void close(std::error_code why);
-  /// Starts a call again whose client was destroyed before the call completed. Returns false after `close`.
-  [[nodiscard]] bool start_over(std::uint64_t number, std::shared_ptr<call> what);
+  /// Starts a call again that has lost its client or replica. After `close`, it fails like a new one.
+  void start_over(std::uint64_t number, std::shared_ptr<call> what);
   /// Removes a completed call.
   void forget(std::uint64_t number) { under_way_.erase(number); }
 

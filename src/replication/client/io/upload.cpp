@@ -136,14 +136,16 @@ private:
 
   void send_piece(const bytes& data) {
     ++in_flight_;
-    send(upload_piece{session_->id(), std::exchange(sent_, sent_ + data.size()), data},
-         write_options{options_.timeout()}, [this](std::error_code error, plan_answer answer) {
-           --in_flight_;
-           // A piece is visible to nobody, whether it was written or not.
-           if (error == errc::outcome_unknown) error = errc::timed_out;
-           if (error) return fail({error, std::move(answer.outcome.refusal.text)});
-           if (!failure_) pump();
-         });
+    send(
+        upload_piece{session_->id(), std::exchange(sent_, sent_ + data.size()), data},
+        write_options{options_.timeout()}, [this](std::error_code error, plan_answer answer) {
+          --in_flight_;
+          // A piece is visible to nobody, whether it was written or not.
+          if (error == errc::outcome_unknown)
+            return fail({errc::timed_out, "a piece was not confirmed before its deadline, or before the client ended"});
+          if (error) return fail({error, std::move(answer.outcome.refusal.text)});
+          if (!failure_) pump();
+        });
   }
 
   void send_end() {
