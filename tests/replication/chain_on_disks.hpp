@@ -59,11 +59,11 @@ public:
     disk(i).write(replication::kept_epoch{replication::epoch_of_restored(generation)}, {});
     disk(i).synced(artillery::time_point::max());
     disk(i).crash();
-    replication::view first = newest();
-    first.epoch = replication::first_epoch_of(generation, 0);
-    first.replicas = {{{node(i), name}, artillery::endpoint::v4(10, 0, 0, static_cast<std::uint8_t>(i), 7000)}};
-    first.readers = {first.replicas.front().id};
-    found(first);
+    replication::view restored = newest();
+    restored.epoch = replication::first_epoch_of(generation, 0);
+    restored.replicas = {{{node(i), name}, artillery::endpoint::v4(10, 0, 0, static_cast<std::uint8_t>(i), 7000)}};
+    restored.readers = {restored.replicas.front().id};
+    found(restored);
     restart(i);
     REQUIRE(becomes({i}));
   }

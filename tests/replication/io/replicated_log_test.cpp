@@ -7,6 +7,7 @@
 #include <deque>
 #include <fstream>
 #include <future>
+#include <tuple>
 
 #include "healing_chain.hpp"
 #include "running_log.hpp"
@@ -281,7 +282,7 @@ TEST_CASE("many threads submit, and read what was acknowledged behind try_barrie
           if (each.log->status().applied < index) ++faults;
           ++acknowledged;
           for (running_log& other : chain.logs) {
-            if (!other.log->try_barrier()) other.log->async_barrier(50s, asio::use_future).get();
+            if (!other.log->try_barrier()) std::ignore = other.log->async_barrier(50s, asio::use_future).get();
             if (other.machine.text().size() < index) ++faults;
           }
         }
