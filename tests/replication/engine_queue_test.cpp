@@ -1,4 +1,6 @@
 // When the batches for an engine are written, compared with the log of the replica.
+// Asio comes before `using namespace`: `replication::query` would hide its function from the rest of a unity build.
+#include <asio/any_io_executor.hpp>
 #include <chrono>
 #include <memory>
 #include <optional>
