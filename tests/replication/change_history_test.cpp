@@ -1,6 +1,7 @@
 // The changes that a replica keeps for watches.
 #include "replication/model/change_history.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,17 +15,19 @@ namespace {
 using artillery::bytes;
 using artillery::replication::key_range;
 
-/// Each record puts one key.
 class written_history {
 public:
-  void put(const std::string& key) {
-    keys_.push_back(key);
+  /// Adds one record.
+  void put(const std::vector<std::string>& keys) {
+    keys_.push_back(keys);
     artillery::replication::record next;
     next.seq = keys_.size();
     next.epoch = 1;
-    auto& effect = next.effects.emplace_back();
-    effect.key = bytes{key};
-    effect.value = bytes{std::string(100, 'v')};
+    for (const std::string& key : keys) {
+      auto& effect = next.effects.emplace_back();
+      effect.key = bytes{key};
+      effect.value = bytes{std::string(100, 'v')};
+    }
     history.add(next);
   }
   /// Reads as a watch does, in as many replies as it takes.
@@ -40,7 +43,9 @@ public:
   [[nodiscard]] std::vector<std::uint64_t> expected(const key_range& range, std::uint64_t seq) const {
     std::vector<std::uint64_t> found;
     for (; seq < keys_.size(); ++seq) {
-      if (range.contains(keys_[seq])) found.push_back(seq + 1);
+      for (const std::string& key : keys_[seq]) {
+        if (range.contains(key)) found.push_back(seq + 1);
+      }
     }
     return found;
   }
@@ -48,7 +53,7 @@ public:
   artillery::replication::change_history history;
 
 private:
-  std::vector<std::string> keys_;
+  std::vector<std::vector<std::string>> keys_;  // of each record
 };
 
 }  // namespace
@@ -59,7 +64,9 @@ TEST_CASE("many watches that catch up each get exactly the changes of their rang
   written_history written;
   for (int round = 0; round < 4; ++round) {  // later rounds use the memory of dropped blocks
     for (int i = 0; i < 6000; ++i) {
-      written.put(any_key());
+      std::vector<std::string> keys(i % 2000 == 1999 ? 500 : 1);
+      std::generate(keys.begin(), keys.end(), any_key);
+      written.put(keys);
       written.history.trim(std::size_t{1200} << 10U);
     }
     for (int watch = 0; watch < 30; ++watch) {

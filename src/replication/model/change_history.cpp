@@ -1,6 +1,7 @@
 #include "replication/model/change_history.hpp"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "base/prefetch.hpp"
@@ -82,19 +83,26 @@ void change_history::trim(std::size_t bytes_max) {
   }
 }
 
-/// Thousands of watches of single keys may catch up at once, for example after a failover. Each then needs few blocks.
-bool change_history::may_have_key(block& full, const key_range& range) {
-  const auto key_at = [&full](std::uint32_t offset) {
-    return as_text(reader{bytes_view{full.text}.subspan(offset)}.take_sized(key_size_max));
+/// Thousands of watches of single keys may read at once: after a failover, or after one large transaction.
+std::optional<std::vector<std::uint32_t>> change_history::look_up(block& in, const key_range& range) {
+  if (in.weight < history_block_bytes) return std::nullopt;  // it still grows
+  const auto key_at = [&in](std::uint32_t index) {
+    return as_text(reader{bytes_view{in.text}.subspan(in.changes[index].offset)}.take_sized(key_size_max));
   };
-  if (full.by_key.empty()) {
-    if (++full.reads <= reads_before_sorting) return true;
-    full.by_key.reserve(full.changes.size());
-    for (const place& each : full.changes) full.by_key.push_back(static_cast<std::uint32_t>(each.offset));
-    std::ranges::sort(full.by_key, {}, key_at);
+  if (in.by_key.empty()) {
+    if (++in.reads <= reads_before_sorting) return std::nullopt;
+    in.by_key.resize(in.changes.size());
+    std::iota(in.by_key.begin(), in.by_key.end(), 0U);
+    std::ranges::sort(in.by_key, {}, key_at);
   }
-  const auto first = std::ranges::lower_bound(full.by_key, range.from().text(), {}, key_at);
-  return first != full.by_key.end() && range.contains(key_at(*first));
+  std::vector<std::uint32_t> found;
+  auto next = std::ranges::lower_bound(in.by_key, range.from().text(), {}, key_at);
+  for (; next != in.by_key.end() && range.contains(key_at(*next)); ++next) {
+    if (found.size() > in.changes.size() / 16) return std::nullopt;
+    found.push_back(*next);
+  }
+  std::ranges::sort(found);
+  return found;
 }
 
 std::size_t change_history::take(const block& from, const place& at, const key_range& range, query_result& into) {
@@ -130,26 +138,35 @@ std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, st
     std::size_t changes = 0;
     std::size_t checksums = 0;
   } whole;  // the reply before the present record
+  const auto fits = [&](const block& in, const place& at) {
+    if (at.seq != reached && (size >= reply_bytes_max || examined >= examined_max)) return false;
+    if (at.seq != reached) whole = {reached, into.changes.size(), into.checksums.size()};
+    reached = at.seq;
+    ++examined;
+    size += take(in, at, range, into);
+    if (size <= 4 * reply_bytes_max || whole.changes == 0) return true;
+    // A record with large values needs a frame of its own.
+    into.changes.resize(whole.changes);
+    into.checksums.resize(whole.checksums);
+    reached = whole.seq;
+    return false;
+  };
   const auto is_past = [seq](const place& each) { return each.seq <= seq; };
   auto from = std::partition_point(blocks_.begin(), blocks_.end(),
                                    [&](const block& each) { return is_past(each.changes.back()); });
   for (; from != blocks_.end(); ++from) {
+    if (examined >= examined_max) return reached;
     auto next = std::partition_point(from->changes.begin(), from->changes.end(), is_past);
-    if (examined < examined_max && &*from != &blocks_.back() && !may_have_key(*from, range)) {
+    if (const auto few = look_up(*from, range)) {
+      for (const std::uint32_t index : *few) {
+        if (!is_past(from->changes[index]) && !fits(*from, from->changes[index])) return reached;
+      }
       examined += static_cast<std::size_t>(from->changes.end() - next);
       reached = from->changes.back().seq;
       continue;
     }
-    for (; next != from->changes.end(); ++next, ++examined) {
-      if (next->seq != reached && (size >= reply_bytes_max || examined >= examined_max)) return reached;
-      if (next->seq != reached) whole = {reached, into.changes.size(), into.checksums.size()};
-      reached = next->seq;
-      size += take(*from, *next, range, into);
-      if (size <= 4 * reply_bytes_max || whole.changes == 0) continue;
-      // A record with large values needs a frame of its own.
-      into.changes.resize(whole.changes);
-      into.checksums.resize(whole.checksums);
-      return whole.seq;
+    for (; next != from->changes.end(); ++next) {
+      if (!fits(*from, *next)) return reached;
     }
   }
   return commit;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "replication/model/query.hpp"
@@ -42,12 +43,12 @@ private:
     std::vector<bytes> large;  // values that are shared, not copied
     std::size_t weight = 0;
     std::uint32_t reads = 0;            // until it has `by_key`
-    std::vector<std::uint32_t> by_key;  // the offsets of the changes, sorted by their keys; empty at first
+    std::vector<std::uint32_t> by_key;  // the indexes of the changes, sorted by their keys; empty at first
   };
 
   [[nodiscard]] block& open_block();
-  /// False only if no key of the block is in the range. The block must not grow any more.
-  [[nodiscard]] static bool may_have_key(block& full, const key_range& range);
+  /// Returns the indexes of the changes in the range, in ascending order. Nothing if it is as fast to examine all.
+  [[nodiscard]] static std::optional<std::vector<std::uint32_t>> look_up(block& in, const key_range& range);
   /// Returns the size of the change, or 0 if its key is not in the range.
   static std::size_t take(const block& from, const place& at, const key_range& range, query_result& into);
 
