@@ -191,7 +191,7 @@ void node_host::complete(operation& call, std::error_code error, const std::func
 }
 
 /// Adds to the text of an error what the node knows about its cause.
-std::string node_host::explain(std::error_code error) const {
+std::string node_host::explain(std::error_code error) {
   const int status = status_of(error);
   if (status == ARTILLERY_CANCELLED || !node_) return {};
   if (error == errc::cross_slot)
@@ -203,14 +203,22 @@ std::string node_host::explain(std::error_code error) const {
                               status == ARTILLERY_SYSTEM_ERROR || status == ARTILLERY_OTHER_ERROR;
   std::string cause;
   if (is_about_chain) {
-    const node_status now = node_->status();
-    cause = now.chain_remark.empty() ? now.write_remark : now.chain_remark;
+    cause = remark_on_chain();
   } else if (may_have_ended) {
     cause = calls_->last_errors();
     if (!cause.empty()) cause = "the last errors in the log: " + cause;
   }
   const std::string text = error == errc::not_running ? "the node is not running" : error.message();
   return cause.empty() ? text : text + " (" + cause + ")";
+}
+
+/// The status takes a pass over all open calls, and thousands of them may fail at once.
+const std::string& node_host::remark_on_chain() {
+  if (clock::now() < remark_valid_until_) return remark_;
+  const node_status now = node_->status();
+  remark_ = now.chain_remark.empty() ? now.write_remark : now.chain_remark;
+  remark_valid_until_ = clock::now() + std::chrono::milliseconds{10};
+  return remark_;
 }
 
 artillery_subscription node_host::subscribe(std::string prefix) {

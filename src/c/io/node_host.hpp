@@ -101,7 +101,8 @@ private:
   void started(std::error_code error);
   void cancel_here(operation& call);
   void end_node();
-  [[nodiscard]] std::string explain(std::error_code error) const;
+  [[nodiscard]] std::string explain(std::error_code error);
+  [[nodiscard]] const std::string& remark_on_chain();
 
   const pid_t process_;
   const std::size_t value_size_max_;
@@ -122,6 +123,8 @@ private:
   std::map<artillery_call, operation> running_;
   bool is_ending_ = false;
   std::optional<std::error_code> start_;  // not set while the node starts
+  std::string remark_;
+  time_point remark_valid_until_ = time_point::min();
 
   std::mutex stop_mutex_;
   std::thread thread_;
