@@ -408,10 +408,10 @@ void core::query(request_id request, std::shared_ptr<const replication::query> a
               for_reads(make_step(given)));
 }
 
-void core::cancel(request_id request) {
+void core::cancel(own_requests which) {
   if (mutant(mutation::cancel_ignored)) return;
-  reads_.cancel({0, request});
-  watches_.cancel({0, request});
+  reads_.cancel(which);
+  watches_.cancel(which);
 }
 
 void core::handle_read(const connection& from, const frame_header& header, const bytes& frame,

@@ -143,7 +143,8 @@ public:
   void query(request_id request, std::shared_ptr<const replication::query> asked, const consistency& level,
              const session_token& after, std::optional<time_point> deadline, const step_context& given);
   /// Cancels a read or a query: no answer follows.
-  void cancel(request_id request);
+  void cancel(request_id request) { cancel(own_requests{{&request, 1}}); }
+  void cancel(own_requests which);
 
   /// Changes the chain. `changed(request, …)` follows, now or later. There is no error once a view that shows the
   /// change is in force. Errors:

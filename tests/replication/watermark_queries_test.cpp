@@ -62,6 +62,22 @@ TEST_CASE("reads that wait for a watermark are limited in number, have a deadlin
   REQUIRE(late.size() == 1);
   CHECK(late[0].who.request == 1);
   CHECK(queries.next_deadline() == now + 2s);
-  queries.cancel({2, 2});
+  queries.forget(2);
   CHECK(queries.size() == 0);
+}
+
+TEST_CASE("reads of this process are cancelled together, and those of clients stay", "[replication][watermark]") {
+  watermark_queries queries{10};
+  for (const std::uint64_t request : {1U, 2U, 3U}) REQUIRE(queries.join({{0, request}, "k", {}}));
+  static_cast<void>(queries.ask());
+  REQUIRE(queries.join({{0, 4}, "k", {}}));
+  REQUIRE(queries.join(from(1)));
+
+  const std::vector<std::uint64_t> cancelled{1, 3, 4};
+  queries.cancel({cancelled});
+
+  const auto left = queries.take_all();
+  REQUIRE(left.size() == 2);
+  CHECK(left[0].who == asker{0, 2});
+  CHECK(left[1].who == asker{2, 1});
 }

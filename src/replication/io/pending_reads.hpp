@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <asio/error.hpp>
 #include <cstddef>
 #include <memory>
 #include <system_error>
@@ -68,6 +70,19 @@ public:
 
   void answer_query(request_id request, query_result&& result) { queries_.take(request)({}, std::move(result)); }
 
+  /// Fails the call at once. Returns true if the caller must post a handler for `take_cancelled`.
+  [[nodiscard]] bool cancel(request_id request) {
+    cancelled_.push_back(request);
+    const bool is_first = cancelled_.size() == 1;
+    answer(request, asio::error::operation_aborted, {});
+    return is_first;
+  }
+  /// Returns the calls that the core can forget, in ascending order.
+  [[nodiscard]] std::vector<request_id> take_cancelled() {
+    std::sort(cancelled_.begin(), cancelled_.end());
+    return std::exchange(cancelled_, {});
+  }
+
   void close(std::error_code why) {
     is_closed_ = true;
     reads_.complete_all(why, read_result{});
@@ -77,6 +92,7 @@ public:
 private:
   inbox<call> inbox_;
   std::vector<call> taken_;  // reused memory
+  std::vector<request_id> cancelled_;
   pending_operations<read_signature> reads_;
   pending_operations<query_signature> queries_;
   bool is_closed_ = false;

@@ -526,8 +526,11 @@ void replica_driver::take_reads() {
 }
 
 void replica_driver::cancel_read(request_id number) {
-  step([number](core& c, const step_context&) { c.cancel(number); });
-  reads_.answer(number, asio::error::operation_aborted, {});
+  if (!reads_.cancel(number)) return;
+  asio::post(executor(), [self = shared()] {
+    const std::vector<request_id> numbers = self->reads_.take_cancelled();
+    self->step([&numbers](core& c, const step_context&) { c.cancel(own_requests{numbers}); });
+  });
 }
 
 // --- the disk ---

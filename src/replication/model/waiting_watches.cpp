@@ -59,6 +59,7 @@ void waiting_watches::note_change(std::string_view key, std::uint64_t seq) {
     const auto ranges = by_prefix_.find(key.substr(0, size));
     if (ranges == by_prefix_.end()) continue;
     for (auto& [range, each] : ranges->second) {
+      if (key < range.from().text()) break;  // they are sorted by it
       if (each.changed_after || !range.contains(key)) continue;
       each.changed_after = seq - 1;
       changed_.push_back(range);
@@ -100,9 +101,11 @@ std::optional<time_point> waiting_watches::next_deadline() const noexcept {
   return std::max(held_.begin()->second.since + poll_hold_max, pause_until_);
 }
 
-void waiting_watches::cancel(const asker& who) {
-  if (const auto found = by_asker_.find({who.stream, who.request}); found != by_asker_.end()) release(found->second);
-  std::erase_if(due_, [&](const open_watch& each) { return each.read.who == who; });
+void waiting_watches::cancel(own_requests which) {
+  for (const std::uint64_t request : which.numbers) {
+    if (const auto found = by_asker_.find({0, request}); found != by_asker_.end()) release(found->second);
+  }
+  std::erase_if(due_, [&](const open_watch& each) { return which.contains(each.read.who); });
 }
 
 void waiting_watches::forget(std::uint64_t stream) {

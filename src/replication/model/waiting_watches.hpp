@@ -43,7 +43,7 @@ public:
   /// Returns the watches that are to get their last answer.
   [[nodiscard]] std::vector<open_watch> take_due() noexcept { return std::exchange(due_, {}); }
 
-  void cancel(const asker& who);
+  void cancel(own_requests which);
   void forget(std::uint64_t stream);
   [[nodiscard]] std::size_t size() const noexcept { return held_.size() + due_.size(); }
   [[nodiscard]] bool empty() const noexcept { return size() == 0; }

@@ -13,6 +13,7 @@
 #include "replication/chain/log.hpp"
 #include "replication/model/query.hpp"
 #include "replication/mutant.hpp"
+#include "replication/reads/watermark_queries.hpp"
 #include "replication/views/view_authority.hpp"
 
 namespace artillery::replication {
@@ -76,9 +77,9 @@ public:
     const auto is_it = [&](const found_read& read) { return read.who == who; };
     return std::any_of(asked_.begin(), asked_.end(), is_it) || std::any_of(gathering_.begin(), gathering_.end(), is_it);
   }
-  void cancel(const asker& who) {
+  void cancel(own_requests which) {
     for (auto* reads : {&gathering_, &asked_}) {
-      std::erase_if(*reads, [&](const found_read& read) { return read.who == who; });
+      std::erase_if(*reads, [&](const found_read& read) { return which.contains(read.who); });
     }
   }
   void forget(std::uint64_t stream) {

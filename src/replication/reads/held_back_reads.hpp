@@ -45,8 +45,8 @@ public:
     }
     return expired;
   }
-  void cancel(const asker& who) {
-    std::erase_if(reads_, [&](const held_back_read& held) { return held.read.who == who; });
+  void cancel(own_requests which) {
+    std::erase_if(reads_, [&](const held_back_read& held) { return which.contains(held.read.who); });
   }
   void forget(std::uint64_t stream) {
     std::erase_if(reads_, [&](const held_back_read& held) { return held.read.who.stream == stream; });

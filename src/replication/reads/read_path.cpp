@@ -189,11 +189,11 @@ void read_path::refuse_waiting(const read_step& step) {
   for (const held_back_read& held : unleased_.take_all()) step.refuse(held.read.who, reply_status::not_serving);
 }
 
-void read_path::cancel(const asker& who) {
-  queries_.cancel(who);
-  held_back_.cancel(who);
-  unleased_.cancel(who);
-  epoch_checks_.cancel(who);
+void read_path::cancel(own_requests which) {
+  queries_.cancel(which);
+  held_back_.cancel(which);
+  unleased_.cancel(which);
+  epoch_checks_.cancel(which);
 }
 
 void read_path::forget(std::uint64_t stream) {

@@ -56,7 +56,7 @@ public:
 
   [[nodiscard]] const epoch_checks& unconfirmed() const noexcept { return epoch_checks_; }
   void confirm_backup() { epoch_checks_.join({.who = backup_asker, .found = {}, .counted = {}}); }
-  void cancel_backup() { epoch_checks_.cancel(backup_asker); }
+  void cancel_backup() { epoch_checks_.cancel({{&backup_asker.request, 1}}); }
   void confirm_epoch(authority_client& authority, const replica_step& step) {
     if (epoch_checks_.due()) epoch_checks_.asked(authority.confirm_epoch(step), step.now);
   }
@@ -73,7 +73,7 @@ public:
   void begin_epoch(backup_stream& backup, const read_step& step);
   /// Refuses the waiting reads of a replica that is cut off: another replica can answer them.
   void refuse_waiting(const read_step& step);
-  void cancel(const asker& who);
+  void cancel(own_requests which);
   void forget(std::uint64_t stream);
   void expire(const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(const placement& place, const replica_config& config) const {

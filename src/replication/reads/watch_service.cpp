@@ -40,9 +40,9 @@ void watch_service::end_lease_wait(const branch_history& branches, const read_st
   for (open_watch& each : std::exchange(unleased_, {})) serve(std::move(each), false, branches, step);
 }
 
-void watch_service::cancel(const asker& who) {
-  watches_.cancel(who);
-  std::erase_if(unleased_, [&](const open_watch& each) { return each.read.who == who; });
+void watch_service::cancel(own_requests which) {
+  watches_.cancel(which);
+  std::erase_if(unleased_, [&](const open_watch& each) { return which.contains(each.read.who); });
 }
 
 void watch_service::forget(std::uint64_t stream) {

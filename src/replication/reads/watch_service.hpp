@@ -32,7 +32,7 @@ public:
   /// The authority has answered this request with the epoch in force.
   void none_chosen(question_id asked) { later_epochs_.none_chosen(asked); }
   void wake_all(std::uint64_t commit) { watches_.wake_all(commit); }
-  void cancel(const asker& who);
+  void cancel(own_requests which);
   void forget(std::uint64_t stream);
 
   [[nodiscard]] bool empty() const noexcept { return watches_.empty(); }

@@ -53,9 +53,9 @@ std::vector<waiting_read> watermark_queries::expire(time_point now) {
   return expired;
 }
 
-void watermark_queries::cancel(const asker& who) {
+void watermark_queries::cancel(own_requests which) {
   for (std::vector<waiting_read>* reads : {&asked_, &gathering_}) {
-    std::erase_if(*reads, [&](const waiting_read& read) { return read.who == who; });
+    std::erase_if(*reads, [&](const waiting_read& read) { return which.contains(read.who); });
   }
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "artillery/bytes.hpp"
@@ -13,6 +15,15 @@
 #include "replication/model/query.hpp"
 
 namespace artillery::replication {
+
+/// Requests of this process, in ascending order. Many are cancelled together, since that takes a pass over all reads.
+struct own_requests {
+  std::span<const std::uint64_t> numbers;
+
+  [[nodiscard]] bool contains(const asker& who) const noexcept {
+    return who.stream == 0 && std::binary_search(numbers.begin(), numbers.end(), who.request);
+  }
+};
 
 /// A read that can be answered only with the tail's watermark.
 struct waiting_read {
@@ -54,7 +65,7 @@ public:
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return earliest_; }
   /// Takes out the reads whose deadline has passed.
   [[nodiscard]] std::vector<waiting_read> expire(time_point now);
-  void cancel(const asker& who);
+  void cancel(own_requests which);
   void forget(std::uint64_t stream);
   [[nodiscard]] std::size_t size() const noexcept { return gathering_.size() + asked_.size(); }
 
