@@ -511,6 +511,8 @@ void replica_driver::put_read(pending_reads::call& call, asio::cancellation_slot
 }
 
 void replica_driver::take_reads() {
+  // Their places become free. And one that is still queued must not be forgotten after the core has got it.
+  forget_cancelled_reads();
   reads_.take([this](const std::vector<pending_reads::call>& calls) {
     step([&calls](core& c, const step_context& at) {
       for (const pending_reads::call& call : calls) {
@@ -526,11 +528,12 @@ void replica_driver::take_reads() {
 }
 
 void replica_driver::cancel_read(request_id number) {
-  if (!reads_.cancel(number)) return;
-  asio::post(executor(), [self = shared()] {
-    const std::vector<request_id> numbers = self->reads_.take_cancelled();
-    self->step([&numbers](core& c, const step_context&) { c.cancel(own_requests{numbers}); });
-  });
+  if (reads_.cancel(number)) asio::post(executor(), [self = shared()] { self->forget_cancelled_reads(); });
+}
+
+void replica_driver::forget_cancelled_reads() {
+  const std::vector<request_id> numbers = reads_.take_cancelled();
+  if (!numbers.empty()) step([&numbers](core& c, const step_context&) { c.cancel(own_requests{numbers}); });
 }
 
 // --- the disk ---

@@ -160,6 +160,7 @@ private:
   void put_read(pending_reads::call& call, asio::cancellation_slot slot);
   void take_reads();
   void cancel_read(request_id number);
+  void forget_cancelled_reads();
   void change_here(request_id number, const view_change& what, duration timeout,
                    detail::completion<change_signature> done);
   void cancel_change(request_id number);

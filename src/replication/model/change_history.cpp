@@ -158,10 +158,11 @@ std::uint64_t change_history::read(const key_range& range, std::uint64_t seq, st
     if (examined >= examined_max) return reached;
     auto next = std::partition_point(from->changes.begin(), from->changes.end(), is_past);
     if (const auto few = look_up(*from, range)) {
+      const std::size_t with_block = examined + static_cast<std::size_t>(from->changes.end() - next);
       for (const std::uint32_t index : *few) {
         if (!is_past(from->changes[index]) && !fits(*from, from->changes[index])) return reached;
       }
-      examined += static_cast<std::size_t>(from->changes.end() - next);
+      examined = with_block;
       reached = from->changes.back().seq;
       continue;
     }
