@@ -96,6 +96,8 @@ std::optional<std::string> read_behind_an_append() {
   };
   chain.put("k", "1");
   REQUIRE(chain.world.run_until([&] { return is_cut_off; }, 5s));
+  // The tail has answered the write, so the head may not know of its commit yet.
+  REQUIRE(chain.world.run_until([&] { return chain.replica(0).core().log().empty(); }, 5s));
   chain.world.isolate(chain.host(0));
   chain.say_failed(1, 0);
   REQUIRE(chain.world.run_until([&] { return chain.order() == std::vector<std::size_t>{1, 2, 3}; }, 5s));

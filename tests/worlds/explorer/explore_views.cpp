@@ -200,12 +200,17 @@ struct views_setup::outcome {
 
 class views_setup::sink final : public core_effects {
 public:
-  sink(explore_network& network, std::size_t node, time_point now, outcome& came_to)
-      : network_{network}, node_{static_cast<std::uint8_t>(node)}, now_{now}, came_to_{came_to} {}
+  sink(state& at, std::size_t node, time_point now, outcome& came_to)
+      : network_{at.network},
+        has_begun_{at.session != 0},
+        node_{static_cast<std::uint8_t>(node)},
+        now_{now},
+        came_to_{came_to} {}
 
   using network_effects::send;
   void send(const connection& to, bytes_view header, std::span<const bytes> body) override {
-    if (is_settings(header)) return;  // all are the same: they would only multiply the possible orders of events
+    // The chain's first record waits for them. Later ones are the same, and would only multiply the orders of events.
+    if (has_begun_ && is_settings(header)) return;
     bytes message = joined(header, body);
     if (to.number != client_stream) return network_.send(node_, to, std::move(message));
     const auto kind = decode_header(message);
@@ -238,6 +243,7 @@ public:
 
 private:
   explore_network& network_;
+  bool has_begun_;
   std::uint8_t node_;
   time_point now_;
   outcome& came_to_;
@@ -267,7 +273,7 @@ void views_setup::run(state& at, std::size_t node, outcome& came_to, Call call) 
   const std::shared_ptr<const actor> before = at.nodes[node];
   const auto here = std::make_shared<actor>(*before);
   here->now += moment;
-  sink effects{at.network, node, here->now, came_to};
+  sink effects{at, node, here->now, came_to};
   const step_context step_context{here->now, here->objects, effects};
   call(here->core, step_context);
   if (came_to.removed) {
