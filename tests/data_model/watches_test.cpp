@@ -195,6 +195,9 @@ TEST_CASE("a watch that has fallen behind learns where it can begin again", "[wa
   idle.async_next(rare);
   version last;
   for (int i = 0; i < 30; ++i) last = chain.put("k", std::string(20'000, 'x'));
+  // The tail answers a write, so the others may commit the last one later, and drop older changes then.
+  for (std::size_t i = 0; i < 3; ++i)
+    REQUIRE(chain.eventually([&] { return chain.at(i).status().replica.commit >= last.seq; }));
   const auto behind = chain.next(slow);
   CHECK(behind.error == errc::compacted);
   CHECK(data_nodes::metric(chain.at(0), "replication.history_bytes") <= 100'000);
