@@ -199,7 +199,8 @@ def every_feature_works(cluster, artillery):
     wait_until(lambda: do.succeeds("chain repair --force --yes"), "a chain can be forced")
     spare = cluster.start("f", "--expect", "3", "--preset", "lan", "--dir", "f", "--key", "new.key", http=None,
                           before=confined("strict"))
-    wait_until(lambda: do.succeeds("chain promote f"), "f becomes a voter")
+    # Only the tail can promote. That is f, if it has been promoted without the command.
+    wait_until(lambda: any(do.succeeds("chain promote f", one) for one in (a, spare)), "f becomes a replica")
     check(not do.succeeds("chain restart --yes"), "a chain that serves is not restarted")
     do.run("put k z", spare)
     do.run("restore backup --dir restored", False)
