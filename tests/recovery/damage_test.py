@@ -120,6 +120,7 @@ def start_with_foreign_directory(cluster, former_cluster, cause):
     a, b, c = cluster.found(cluster=former_cluster)
     d = cluster.nodes[3]
     a.put("key", b"of the former chain")
+    wait_until("c has stored the name of its cluster", (c.directory / "register/joined").exists)
     cluster.cut_power()
     c.directory.rename(d.directory)
     a.lose_directory()
