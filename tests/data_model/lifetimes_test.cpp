@@ -143,6 +143,16 @@ TEST_CASE("a holder learns that its lock was erased, also from replicas without 
   CHECK(session.is_open());
 }
 
+TEST_CASE("a wait for the loss of a lock ends at once for a session that does not hold it", "[lifetimes]") {
+  data_nodes chain{1};
+  node& here = chain.at(0);
+  const client_session holder = chain.open_session(here, session_options{1h});
+  const client_session other = chain.open_session(here, session_options{1h});
+  const auto fence = chain.run<version>([&](auto done) { here.async_lock("lock", "me", holder, done); });
+  const auto loss = chain.run<lock_loss>([&](auto done) { here.async_wait_lock_lost("lock", fence, other, 1s, done); });
+  CHECK(loss.why == lock_loss::reason::object_changed);
+}
+
 TEST_CASE("a session that cannot be renewed is no longer open", "[lifetimes]") {
   data_nodes chain{3};
   client_session session = chain.open_session(chain.tail(), session_options{1s});

@@ -34,9 +34,14 @@ query_result read_of(const version& found, const version& as_of, session_id sess
   return {.found = {.objects = {lock}, .as_of = as_of}};
 }
 
-/// A client that has just taken a lock with a session of 12 s.
+/// A client that has just taken a lock with a session of 12 s. `first` is what its first read finds.
 struct holding_client {
-  holding_client() { advance(); }
+  explicit holding_client(const query_result& first = read_of(fence, fence)) {
+    advance();
+    REQUIRE(reads());
+    now += lock_holder::read_interval;
+    answer({}, first);
+  }
 
   void advance() {
     if (session.advance(now)) ++renewals;
@@ -113,6 +118,11 @@ TEST_CASE("a holder notices a loss that its watch has missed", "[lock]") {
   CHECK(client.has_lost(lock_loss::reason::object_changed));
   CHECK_FALSE(client.asked);
   CHECK_FALSE(client.lock.next_deadline());
+}
+
+TEST_CASE("a caller whose session or version is not that of the lock must stop at once", "[lock]") {
+  const holding_client client{GENERATE(read_of(fence, fence, session_id{6}), read_of({7, 39}, fence))};
+  CHECK(client.has_lost(lock_loss::reason::object_changed));
 }
 
 TEST_CASE("a holder's watch continues from the position of each answer", "[lock]") {

@@ -306,7 +306,8 @@ public:
   }
 
   /// Waits until the holder of a lock must stop its work: the session has ended, or the object no longer has the
-  /// version `fence` that `async_lock` returned. The call continues through failovers and restarts of the chain.
+  /// version `fence` that `async_lock` returned. The call continues through failovers and restarts of the chain. If
+  /// `holder` is not the lock's session, it ends at once with `lock_loss::reason::object_changed`.
   /// `grace` is the time that the work needs to stop, from 0 to half of the session's time to live. If the session
   /// cannot be renewed, the call completes that long before the lock can expire. Keep the session until the work has
   /// stopped, since closing it releases the lock. With a grace, the session is renewed twice as often.

@@ -10,8 +10,8 @@
 
 namespace artillery::replication {
 
-/// Decides when the holder of a lock must stop its work. It watches the lock's object, and reads the object again
-/// whenever the watch fails. The session is renewed by a `session_keeper`, since it may hold several locks.
+/// Decides when the holder of a lock must stop its work. It reads the lock's object and then watches it, and reads
+/// again whenever the watch fails. The session is renewed by a `session_keeper`, since it may hold several locks.
 class lock_holder {
 public:
   /// Time between two reads at least. If the replicas keep no history, every watch fails at once.
@@ -19,7 +19,7 @@ public:
 
   /// `token`: the version with which `session` has taken the lock. `grace`: the time that the work needs to stop.
   lock_holder(bytes key, const version& token, session_id session, duration grace) noexcept
-      : key_{std::move(key)}, token_{token}, session_{session}, grace_{grace}, watch_after_{token} {}
+      : key_{std::move(key)}, token_{token}, session_{session}, grace_{grace} {}
 
   /// Call this at the start, at `next_deadline`, after `on_answer`, and when the session ends. `open_until` is that of
   /// the session's keeper. If it returns a query (a read or a watch), send that with strong consistency, and pass its
