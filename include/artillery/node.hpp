@@ -78,7 +78,8 @@ public:
   node(node&& other) noexcept;
   node& operator=(node&& other) noexcept;
   /// @}
-  /// Cancels all operations and closes all sockets, without leaving the cluster.
+  /// Cancels all operations and closes all sockets, without leaving the cluster. A write that was sent fails with
+  /// `errc::outcome_unknown`.
   ~node();
 
   /// Returns the executor on which completion handlers run, unless they have one of their own.
