@@ -119,7 +119,8 @@ def objects():
     check([one["value"] for one in json_of(b, "get", "{t}x", "{t}y", *WAIT)["objects"]] == ["1", "2"],
           "keys with one tag are read together")
     check(json_of(b, "scan", "{t}", "--count", *WAIT)["atomic"], "a count within a tag is one moment")
-    check(text_of(client, "get", "{t}x", "--raw", "--consistency", "eventual", *WAIT) == "1", "weak reads work")
+    weak_read = ("get", "{t}x", "--raw", "--consistency", "eventual", *WAIT)
+    wait_until(lambda: attempt(client, *weak_read).stdout == "1", "weak reads work")
 
     for key in keys[:4]:
         inner = attempt(client, "lock", f"{key}/lock", *WAIT, "--",
@@ -170,6 +171,24 @@ def operation():
     check(not json_of(b, "drain", "--undo")["draining"], "a drain can be undone")
     wait_until(lambda: hosts_at(a)["b"]["replicas"] > 0, "b takes replicas again")
     check(keys_at(c) == keys, "no object is lost")
+
+
+def backups():
+    a, _ = (start(name, "--chains", "3", expect="2") for name in "ab")
+    large, folder = (pathlib.Path(cluster.scratch, name) for name in ("large", "backups"))
+    large.write_bytes(bytes(2 << 20))
+    for key in fill(a):
+        text_of(a, "put", key, "--file", large, *WAIT)
+    wait_until(lambda: attempt(a, "backup", folder).stderr == "", "a writes all chains")
+    for file in folder.iterdir():
+        file.unlink()
+
+    with subprocess.Popen(a.command("backup", "-", "--chain", "0"), stdout=subprocess.PIPE) as unread:
+        unread.stdout.read(1)
+        refuses(a, ["backup", folder], 1, "chain 0 was not written", "already makes a backup")
+        unread.kill()
+    check(sorted(file.name for file in folder.iterdir()) == ["chain-1.backup", "chain-2.backup"],
+          "a chain that the agent refuses does not keep it from writing the others")
 
 
 def lost_chain():
@@ -262,6 +281,7 @@ def engine():
     a, b = (start(name, "--chains", "3", *rocksdb, expect="2") for name in "ab")
     fill(a)
     check(keys_at(b) == keys and hosts_at(a)["a"]["memory_bytes"] == 0, "many chains keep their objects in engines")
+    wait_until(lambda: any(pathlib.Path(cluster.scratch, "b/chains").glob("*/engine")), "b has opened an engine")
     b.kill()
     does_not_start(["--chains", "3", "--expect", "2", "--dir", f"{cluster.scratch}/b"], 2, "--engine rocksdb")
 
@@ -322,5 +342,5 @@ def etcd():
 
 
 with Cluster(artillery) as cluster:
-    {each.__name__: each for each in (objects, operation, lost_chain, bad_input, one_chain, engine, unreachable_etcd,
-                                      etcd)}[subject]()
+    {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine,
+                                      unreachable_etcd, etcd)}[subject]()

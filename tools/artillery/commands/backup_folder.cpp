@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <vector>
 
+#include "control/reply.hpp"
 #include "notation.hpp"
 #include "output/backup_json.hpp"
 #include "output/event_text.hpp"
@@ -58,8 +60,10 @@ void back_up_into_folder(control::client& agent, const json& chains, const std::
   if (std::ranges::all_of(chains, [](const json& each) { return output::field_text(each, "tail").empty(); }))
     throw failure{exit_code::failed, "this agent knows no chain, so nothing was written. `artillery status` says why"};
   make_backup_folder(folder);
-  json result{{"folder", folder}, {"count", chains.size()}, {"files", json::array()}, {"elsewhere", json::array()}};
+  json result{{"folder", folder}, {"count", chains.size()}};
+  for (const char* list : {"files", "elsewhere", "failed"}) result[list] = json::array();
   output::listing lines;
+  std::optional<failure> first_refusal;
   for (std::size_t i = 0; i < chains.size(); ++i) {
     const std::string name = "chain " + std::to_string(i);
     if (!chains[i].value(only_tails ? "is_tail" : "is_here", false)) {
@@ -70,14 +74,21 @@ void back_up_into_folder(control::client& agent, const json& chains, const std::
       continue;
     }
     const std::string file = std::filesystem::path{folder} / ("chain-" + std::to_string(i) + ".backup");
-    json made =
-        receive_backup(agent, agent.request({{"op", "backup"}, {"chain", i}}, common.timeout), file, common.timeout);
-    made["chain"] = i;
-    lines.add(name, file + ": " + output::field_text(made, "objects") + " objects, " +
-                        to_size_text(made.value("bytes", std::uint64_t{0})));
-    result["files"].push_back(std::move(made));
+    try {
+      json made =
+          receive_backup(agent, agent.request({{"op", "backup"}, {"chain", i}}, common.timeout), file, common.timeout);
+      made["chain"] = i;
+      lines.add(name, file + ": " + output::field_text(made, "objects") + " objects, " +
+                          to_size_text(made.value("bytes", std::uint64_t{0})));
+      result["files"].push_back(std::move(made));
+    } catch (const control::refusal& why) {  // its replica may have moved away since the list was made
+      lines.add(name, std::string{"failed: "} + why.what());
+      result["failed"].push_back({{"chain", i}, {"message", why.what()}});
+      if (!first_refusal) first_refusal.emplace(why.code(), name + " was not written: " + why.what());
+    }
   }
   output::print(common.format, result, lines.text());
+  if (first_refusal) throw failure{*first_refusal};
   if (result["elsewhere"].empty()) return;
   output::print_to_error("This agent has written " + std::to_string(result["files"].size()) + " of " +
                          std::to_string(chains.size()) +

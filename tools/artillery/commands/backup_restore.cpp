@@ -175,7 +175,8 @@ void add_backup_command(CLI::App& app, std::optional<command>& chosen) {
 agent that has a replica. FILE appears only when it is complete and on the disk; an existing one is then replaced.
 
 With many chains, FILE is a folder, and gets one file for each chain of which this agent has a replica. Run the command
-with --tails at all agents, and collect the files: they are a backup only together.
+with --tails at all agents, and collect the files: they are a backup only together. If the agent refuses a chain, the
+others are still written, and the command then fails.
 
 With --dir no agent is needed. The backup has what one replica had in its directory, which may be less than the chain
 has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and ends with 8.

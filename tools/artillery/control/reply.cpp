@@ -113,7 +113,7 @@ void require_ok(const nlohmann::json& reply) {
   const auto text = error->at("message").get<std::string>();
   if (text.starts_with("'op' must be one of")) throw older_agent{};
   // A line end may come from the name of a member, unless the agent says that it has made the lines.
-  throw failure{exit_for(error->at("code").get<std::string>()),
+  throw refusal{exit_for(error->at("code").get<std::string>()),
                 error->contains("has_lines") ? text : output::printable(text)};
 }
 

@@ -26,7 +26,13 @@ public:
 [[nodiscard]] nlohmann::json error_reply(std::string_view code, const std::string& message);
 [[nodiscard]] nlohmann::json error_reply(const std::error_code& error);
 
-/// Throws a `failure` if the reply reports an error, with the exit code for the error code.
+/// An error that the agent has reported. The connection can take the next request.
+class refusal : public failure {
+public:
+  using failure::failure;
+};
+
+/// Throws a `refusal` if the reply reports an error, with the exit code for the error code.
 void require_ok(const nlohmann::json& reply);
 
 // Error codes that the library does not have.
