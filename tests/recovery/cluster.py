@@ -155,6 +155,13 @@ class Cluster:
         self.wait_for_chain(voters[0], storage="disk" if how.get("has_directory", True) else "memory")
         return voters
 
+    def found_with(self, count):
+        """Like `found`, and each of the three has this many objects. A chain writes on without a node that stalls."""
+        voters = self.found()
+        voters[0].fill(count)
+        self.wait_for_chain(voters[0])
+        return voters
+
     def found_as_in_lan(self, count=3):
         """Returns a chain with the timings of real machines, head first. No sync waits for the real disk."""
         nodes = self.nodes[:count]
@@ -191,15 +198,16 @@ class Cluster:
         A free place goes to the node that asks first. So each spare is added before its voter stops."""
         self.start(*spares)
         asked = spares[0]
-        for spare in spares[:2]:
-            replicas = self.wait_for_chain(asked)
+        replicas = self.wait_for_chain(asked)
+        while (spare := next((each for each in spares[:2] if each not in replicas), None)):
             wait_until("the tail adds it", lambda: replicas[-1].ask("chain", change="add", node=spare.id)["ok"])
             wait_until("the spare has a replica", lambda: spare in self.replicas(asked))
             voter = next(each for each in replicas if each not in spares)
             voter.stop()
             wait_until("the voter has no replica", lambda: voter not in self.replicas(asked))
             self.start(voter)
-        return self.wait_for_chain(asked)
+            replicas = self.wait_for_chain(asked)
+        return replicas
 
     def cut_power(self, *nodes):
         """Ends these agents, or all, before any of them can notice the end of another."""

@@ -80,8 +80,7 @@ def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
 
 
 def test_the_advice_works_if_all_agents_have_lost_their_votes(cluster):
-    a, b, c = cluster.found()
-    a.fill(10)
+    a, b, c = cluster.found_with(10)
     cluster.cut_power()
     for node in (a, b, c):
         shutil.rmtree(node.directory / "register")
@@ -120,6 +119,7 @@ def start_with_foreign_directory(cluster, former_cluster, cause):
     a, b, c = cluster.found(cluster=former_cluster)
     d = cluster.nodes[3]
     a.put("key", b"of the former chain")
+    cluster.wait_for_chain(a)
     wait_until("c has stored the name of its cluster", (c.directory / "register/joined").exists)
     cluster.cut_power()
     c.directory.rename(d.directory)
@@ -178,8 +178,7 @@ def test_objects_that_other_options_leave_unused_are_named(cluster):
 
 
 def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):
-    a, b, c = cluster.found()
-    a.fill(20)
+    a, b, c = cluster.found_with(20)
     cluster.cut_power()
     for node in (a, b, c):
         log = node.logs()[-1]
@@ -189,8 +188,7 @@ def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):
 
 
 def test_agents_that_have_only_damaged_logs_found_no_chain(cluster):
-    a, b, c = cluster.found()
-    a.fill(20)
+    a, b, c = cluster.found_with(20)
     cluster.cut_power()
     for node in (a, b, c):
         shutil.rmtree(node.directory / "register")
@@ -204,8 +202,7 @@ def test_agents_that_have_only_damaged_logs_found_no_chain(cluster):
 
 
 def test_no_agent_can_be_stopped_while_a_voter_lacks_its_vote(cluster):
-    a, _, c = cluster.found()
-    a.fill(5)
+    a, _, c = cluster.found_with(5)
     c.kill()
     shutil.rmtree(c.directory / "register")
     cluster.start(c)
@@ -235,12 +232,11 @@ def test_a_single_agent_that_has_lost_its_log_says_so(cluster):
         a.stop()
     shutil.rmtree(a.directory / "alone")
     cluster.start(a, expect=1)
-    check(a.advice("has no log.*restore a backup"), "status does not name the missing log")
+    wait_until("status names the missing log", lambda: a.advice("has no log.*restore a backup"))
 
 
 def test_a_replica_whose_log_is_replaced_while_it_runs_leaves_the_chain(cluster):
-    a, b, _ = cluster.found()
-    a.fill(5)
+    a, b, _ = cluster.found_with(5)
     os.replace(shutil.copy(a.logs()[-1], cluster.folder), a.logs()[-1])
     b.put("after")
     wait_until("the chain drops a", lambda: a not in cluster.replicas(b))
@@ -248,8 +244,7 @@ def test_a_replica_whose_log_is_replaced_while_it_runs_leaves_the_chain(cluster)
 
 
 def test_a_forced_chain_is_on_disk_from_its_first_view_on(cluster):
-    a, b, c = cluster.found()
-    a.fill(5)
+    a, b, c = cluster.found_with(5)
     cluster.cut_power(a, b)
     wait_until("status advises a force", lambda: c.advice("repair --force"))
     c.command("chain", "repair", "--force", "--yes")

@@ -7,12 +7,12 @@ LOCK_LOST = 10
 
 def hold_lock_at_client(cluster, *program):
     """Starts a chain, and d without a replica. Returns the command that holds the lock `job` at d."""
-    a, _, _ = cluster.found()
+    replicas = cluster.found()
     d = cluster.nodes[3]
     cluster.start(d, expect=0)
     d.put("other")
     holder = cluster.spawn("lock", "job", "--ttl", "5m", "--socket", d.socket, "--", *program)
-    wait_until("the lock is held", lambda: a.ask("get", key="job").get("found"))
+    wait_until("the holder watches its lock", lambda: any(node.metric("replication.watches") for node in replicas))
     return holder
 
 

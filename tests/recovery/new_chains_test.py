@@ -10,6 +10,8 @@ from cluster import keep_checking
 
 # Versions rise from one chain to the next if their starts are this many seconds apart (docs/internals/register.md).
 RESOLUTION = 1.1
+# A restore begins at least this many steps of the clock after its backup.
+STEPS_AFTER_BACKUP = 3
 COMPACTED = 9
 
 
@@ -23,8 +25,7 @@ def end_chain(cluster, founded_by):
 
 
 def test_the_only_copy_that_is_left_can_be_forced_though_it_is_older(cluster):
-    a, b, c = cluster.found()
-    a.put("key")
+    a, b, c = cluster.found_with(1)
     for node in (a, b, c):
         node.stop()
     cluster.start(a)
@@ -53,8 +54,9 @@ def test_a_force_is_refused_where_another_agent_has_a_more_complete_copy(cluster
 def test_a_replica_of_the_lost_chain_cannot_vote_in_the_forced_one(cluster):
     voters = cluster.found()
     d, e = cluster.nodes[3:5]
-    last = next(node for node in cluster.move_replicas_to(d, e) if node in voters)
+    cluster.move_replicas_to(d, e)
     d.fill(5)
+    last = next(node for node in cluster.wait_for_chain(d) if node in voters)
     cluster.cut_power(*[node for node in voters if node is not last])
     last.command("chain", "repair", "--force", "--yes")
     wait_until("status names both chains", lambda: last.advice("two chains"))
@@ -103,7 +105,7 @@ def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):
         check(tokens == sorted(tokens), f"a later holder got a lower token: {tokens}")
         if is_last:
             break
-        end_chain(cluster, founded_by)
+        end_chain(cluster, founded_by + (STEPS_AFTER_BACKUP * RESOLUTION if len(tokens) == 1 else 0))
         for node in (a, b, c):
             node.lose_directory()
         cluster.run("restore", backup, "--dir", a.directory)
@@ -122,8 +124,7 @@ def test_versions_rise_each_time_a_backup_is_restored_at_a_single_agent(cluster)
         is_first = len(versions) == 1
         if is_first:
             a.command("backup", backup)
-        # A restore begins at least three steps of the clock after its backup.
-        end_chain(cluster, time.monotonic() + (3 * RESOLUTION if is_first else 0))
+        end_chain(cluster, time.monotonic() + (STEPS_AFTER_BACKUP * RESOLUTION if is_first else 0))
         a.lose_directory()
     check(all(one < later for one, later in zip(versions, versions[1:])), f"the versions do not rise: {versions}")
 

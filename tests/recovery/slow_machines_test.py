@@ -41,6 +41,7 @@ def by_turns(begin, bad_seconds, end, good_seconds):
 @contextlib.contextmanager
 def stable_chain(asked, copies_min):
     """Checks all views of this time: each has enough copies, and the chain does not flap."""
+    wait_until("the chain has enough copies", lambda: len(asked.views()[-1]) >= copies_min)
     first, began = len(asked.views()) - 1, time.monotonic()
     yield
     views, seconds = asked.views()[first:], time.monotonic() - began

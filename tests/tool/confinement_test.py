@@ -168,8 +168,8 @@ def every_feature_works(cluster, artillery):
                  "chain repair", "put k v", "get k", "cas l v --absent", "add n 1", "append k w", "scan",
                  "state put k v", "state list", "owners k",
                  "txn --put m 1 --expires 1s", "del l", "put big --file large", "get big --output copy-of-large",
-                 "lock nightly -- true", "backup backup", "send b topic hello", "event deploy v1",
-                 "bench --duration 100ms --objects 10 --clients 1 --key old.key"):
+                 "lock nightly -- true", "can-stop --wait --timeout 30s", "backup backup", "send b topic hello",
+                 "event deploy v1", "bench --duration 100ms --objects 10 --clients 1 --key old.key"):
         do.run(line)
     wait_until(lambda: os.path.exists("ran"), "the programs of an event script succeed")
     do.beside("changes k", lambda: do.run("put k w"))
@@ -187,6 +187,7 @@ def every_feature_works(cluster, artillery):
     for line, at in [(f"key use {new}", a), *((f"key retire {old}", agent) for agent in agents)]:
         wait_until(lambda: do.succeeds(line, at), f"`{line}` succeeds")
     do.run("put k y")
+    do.run("can-stop --wait --timeout 30s")  # the write may have gone on without a replica that stalled
     do.run("chain remove c")
     wait_until(lambda: any(do.succeeds("chain add c", one) for one in (a, b)), "the tail admits c again")
     do.run("leave", d)

@@ -13,7 +13,7 @@ export ARTILLERY_SOCKET=$scratch/socket
 agent=$!
 ulimit -Sn "$(ulimit -Hn)"
 "$artillery" status --wait >/dev/null
-port_in() { sed -n 's/.*"redis":"127.0.0.1:\([0-9]*\)".*/\1/p' "$1" | head -n 1; }
+port_in() { "$(dirname "$0")/redis-port.sh" "$1"; }
 port=$(port_in "$scratch/events")
 
 # expect <text> <command…>: the output of the command contains the text.

@@ -19,6 +19,6 @@ export ARTILLERY_SOCKET=$scratch/socket
 "$artillery" agent --no-discovery --redis 127.0.0.1:0 --threads 2 -o jsonl >"$scratch/events" &
 agent=$!
 "$artillery" status --wait >/dev/null
-port=$(sed -n 's/.*"redis":"127.0.0.1:\([0-9]*\)".*/\1/p' "$scratch/events" | head -n 1)
+port=$("$(dirname "$0")/redis-port.sh" "$scratch/events")
 
 python3 -B "$(dirname "$0")/redis_comparison.py" "$port" "$scratch/redis" "${3:-1}" "${4:-12}"

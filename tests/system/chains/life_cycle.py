@@ -87,7 +87,7 @@ def cut_power(cluster):
         agent.start()
     cluster.await_load()
     cluster.await_placement("acdef", heads_too=True)
-    assert not cluster.agents["b"].stored_chains()
+    cluster.processes.wait_until(lambda: not cluster.agents["b"].stored_chains(), "b has deleted its replicas")
 
 
 def check_load(cluster):

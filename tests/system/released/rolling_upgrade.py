@@ -184,6 +184,7 @@ def back_from_disks(cluster):
         cluster.restart(head, cluster.old)
         wait_until("the tail names the older release", lambda: "older release" in tail.status()["stop_remark"])
         check_text(tail.command("can-stop", codes=[1]), f"without storage runs at {head.name} ", "--in-memory")
+        wait_until("the middle names the tail", lambda: f"the tail, {tail.name} " in middle.status()["stop_remark"])
         check_text(middle.command("can-stop", codes=[1]), f"the tail, {tail.name} ")
         cluster.load.wait_for_rounds()  # it still serves its clients
         cluster.roll(cluster.new, "--in-memory", agents=[head])
