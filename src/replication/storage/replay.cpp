@@ -45,6 +45,7 @@ replay::replay(store& into, direct_store* direct) : into_{into}, direct_{direct}
 }
 
 void replay::note_progress(std::uint64_t done, std::uint64_t all) {
+  is_far_from_end_ = all > done + 2 * recent_bytes_max;
   const std::size_t so_far = into_.size() + records_.size();  // the records wait for their commit, or for a copy
   if (direct_ == nullptr || so_far == 0) return;
   direct_->expect_objects(static_cast<std::size_t>(all / std::max<std::uint64_t>(done / so_far, 1)));
@@ -59,6 +60,7 @@ std::optional<restored> replay::finish() {
   complete_uncommitted();
   if (!is_sound_) return std::nullopt;
   if (stage_ == stage::checkpoint) begin({}, stage::whole);  // it is useless, as if the replica held nothing
+  restart_backlog_after_gap();
   if (direct_ != nullptr) direct_->end_load();
   std::for_each(records_.begin(), records_.end(), detach_effects);
   const std::deque<session_row> rows = sessions_.rows();
@@ -126,8 +128,11 @@ void replay::apply(record& next) {
   for (object_effect& effect : next.effects) {
     if (effect.is_suffix && !make_whole(effect, into_.fetch(effect.key.text()), appends_)) is_sound_ = false;
   }
-  found_.recent.push(next);
-  found_.recent.trim(next.seq, recent_bytes_max);
+  if (!is_far_from_end_) {
+    restart_backlog_after_gap();
+    found_.recent.push(next);
+    found_.recent.trim(next.seq, recent_bytes_max);
+  }
   sessions_.apply(next);
   found_.base = next.version();
   if (stage_ == stage::checkpoint && found_.in_engine) return;
@@ -137,6 +142,10 @@ void replay::apply(record& next) {
     if (effect.what == object_effect::kind::put) written.value = std::move(effect.value);
     put(effect.key.text(), written);
   }
+}
+
+void replay::restart_backlog_after_gap() {
+  if (found_.recent.last() != found_.base) found_.recent.restart(found_.base);
 }
 
 /// A direct store copies small values.

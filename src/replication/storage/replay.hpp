@@ -28,7 +28,8 @@ public:
   /// Small keys and values may be slices of a large buffer. Those that stay get memory of their own.
   void add(kept_item&& what);
   void add(const kept_item& what) { add(kept_item{what}); }
-  /// The items so far are `done` of `all` bytes. From that, the store can expect the number of objects.
+  /// The items so far are `done` of `all` bytes. From that, the store can expect the number of objects. Records far
+  /// from the end do not go into the backlog, which would drop them again.
   void note_progress(std::uint64_t done, std::uint64_t all);
 
   /// False if the items so far contradict each other. No replica keeps such items, so some are missing.
@@ -72,6 +73,7 @@ private:
   void begin(const version& base, stage next);
   void apply_committed();
   void apply(record& next);
+  void restart_backlog_after_gap();
   void put(std::string_view key, stored& written);
   [[nodiscard]] std::size_t prefetch_records() const;
   void complete_uncommitted();
@@ -87,6 +89,7 @@ private:
   std::uint64_t incarnation_ = 0;
   stage stage_ = stage::untouched;
   bool skips_copy_ = false;  // a copy is in progress that says nothing new
+  bool is_far_from_end_ = false;
   bool is_sound_ = true;
 };
 

@@ -184,3 +184,25 @@ TEST_CASE("records between the parts of a checkpoint count once it is complete",
   CHECK(complete.found->base.seq == 6);
   CHECK(objects_in(complete.into) == objects{"a=new", "b=new"});
 }
+
+TEST_CASE("the backlog of a long log has the records near its end, and no gap", "[replication][storage]") {
+  constexpr std::uint64_t size = std::uint64_t{1} << 30U;
+  const bool has_late_record = GENERATE(true, false);
+  memory_store into{1};
+  replay reads{into};
+  const auto commit = [&](std::uint64_t seq) {
+    reads.add(kept_record{put(seq, "a", "1")});
+    reads.add(kept_committed{seq});
+  };
+  commit(1);
+  reads.note_progress(100, size);
+  commit(2);
+  reads.note_progress(size - 100, size);
+  if (has_late_record) commit(3);
+  const auto found = reads.finish();
+  REQUIRE(found);
+  CHECK(found->base.seq == (has_late_record ? 3 : 2));
+  CHECK(found->recent.last() == found->base);
+  CHECK(found->recent.knows({1, 2}));
+  CHECK_FALSE(found->recent.knows({1, 1}));
+}

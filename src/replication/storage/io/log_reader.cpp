@@ -1,8 +1,12 @@
 #include "replication/storage/io/log_reader.hpp"
 
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
+#include <memory>
 #include <utility>
 
 #include "replication/register/io/voter_directory.hpp"
@@ -14,11 +18,19 @@ namespace {
 constexpr std::size_t heap_step = std::size_t{100} << 10U;
 
 /// glibc extends the heap of each thread but the first by single pages, with a system call for each of them. Memory of
-/// this size that is returned at once remains there, so that the objects that are read next need no such call.
+/// this size that is returned at once remains there, so that the objects that are read next need no such call. One call
+/// also maps all of its pages, which is cheaper than a page fault for each.
 void extend_heap() {
   constexpr std::size_t step = std::size_t{120} << 10U;
   void* const volatile taken = std::malloc(step);  // NOLINT(cppcoreguidelines-no-malloc,hicpp-no-malloc)
-  std::free(taken);                                // NOLINT(cppcoreguidelines-no-malloc,hicpp-no-malloc)
+#if defined(MADV_POPULATE_WRITE)
+  static const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  void* first = taken;
+  std::size_t size = step;
+  if (first != nullptr && std::align(page, page, first, size) != nullptr)
+    static_cast<void>(::madvise(first, size / page * page, MADV_POPULATE_WRITE));  // Linux before 5.14 refuses
+#endif
+  std::free(taken);  // NOLINT(cppcoreguidelines-no-malloc,hicpp-no-malloc)
 }
 
 }  // namespace
