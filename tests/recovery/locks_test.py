@@ -2,6 +2,7 @@
 
 from agents import PATIENCE, check, wait_until
 
+TIMED_OUT = 4
 LOCK_LOST = 10
 
 
@@ -42,8 +43,12 @@ def test_a_lock_command_that_begins_during_an_outage_waits_for_the_chain(cluster
     a, b, c = cluster.found()
     a.put("other")
     cluster.cut_power(b, c)
-    candidate = cluster.spawn("lock", "job", "--socket", a.socket, "--", "true")
-    wait_until("the first attempt has run out of time",
-               lambda: a.metric("replication.client.timed_out") + a.metric("replication.client.outcomes_unknown"))
+    candidates = [cluster.spawn("lock", key, *limits, "--socket", a.socket, "--", "true")
+                  for key, *limits in (["job"], ["report", "--wait", "0s", "--timeout", "1m"])]
+    wait_until("the first attempts have run out of time",
+               lambda: a.metric("replication.client.timed_out") + a.metric("replication.client.outcomes_unknown") >= 2)
+    hasty = cluster.spawn("lock", "job", "--wait", "0s", "--timeout", "100ms", "--socket", a.socket, "--", "true")
+    check(hasty.wait(timeout=PATIENCE) == TIMED_OUT, "a command with short limits did not time out")
     cluster.start(b, c)
-    check(candidate.wait(timeout=PATIENCE) == 0, "the command gave up")
+    for each in candidates:
+        check(each.wait(timeout=PATIENCE) == 0, f"{each.args} gave up")

@@ -94,6 +94,19 @@ TEST_CASE("a killed lock command releases its lock, and its program ends", "[too
   CHECK(run_locked(agent, "10s", {"true"}).code == 0);
 }
 
+TEST_CASE("a lock command passes signals on to its program, and keeps the lock", "[tool][lock]") {
+  const running_agent agent;
+  const int number = GENERATE(SIGUSR1, SIGUSR2, SIGALRM);
+  const std::string trap = "trap 'echo caught' " + std::to_string(number);
+  lock_holder holder{agent, "holder", "1m", trap + "; exec 3<&0; cat <&3 & echo held; wait; wait"};
+  (void)tests::next_line(holder.process);
+  holder.process.signal(number);
+  CHECK(tests::next_line(holder.process) == "caught");
+  CHECK(agent.command({"get", "job"}).code == 0);
+  holder.process.end_input();
+  CHECK(holder.process.wait() == 0);
+}
+
 TEST_CASE("a lost lock ends the program and its descendants", "[tool][lock]") {
   running_agent agent;
   const std::string cause = GENERATE("erased", "closed the connection", "no answer in time");

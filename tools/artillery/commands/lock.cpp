@@ -62,8 +62,8 @@ std::optional<int> take_lock_signals(int signals, std::optional<locked_program>&
     const auto number = static_cast<int>(caught.ssi_signo);
     if (number == SIGCHLD) continue;
     if (!program) return 0;
-    const bool has_it_too = caught.ssi_code == SI_KERNEL && number != SIGHUP;  // from the terminal's keyboard
-    if (!has_it_too) program->signal(number);
+    const bool is_from_keyboard = caught.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT);
+    if (!is_from_keyboard) program->signal(number);  // otherwise the program has it, too
   }
   return program ? program->result() : std::nullopt;
 }
@@ -151,7 +151,9 @@ exit_code run_lock(const lock_options& options) {
   deadlines.note(held.reply, held.made_at);
   sigset_t inherited;
   ::sigprocmask(SIG_BLOCK, nullptr, &inherited);
-  const support::file_descriptor signals = catch_signals({SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGCHLD});
+  // A signal that ended this command would release the lock while the program's children work on.
+  const support::file_descriptor signals =
+      catch_signals({SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGPIPE, SIGCHLD});
   std::optional<locked_program> program;
   if (deadlines.has_time()) begin_work(options, std::move(held.reply), inherited, program);
   try {
@@ -173,8 +175,8 @@ void add_lock_command(CLI::App& app, std::optional<command>& chosen) {
   CLI::App* lock = app.add_subcommand("lock", "Hold a lock while a program runs, or until the command is interrupted");
   lock->footer(
       R"(Waits until the object KEY is absent, and writes it. The object is erased when this command ends, or --ttl after its
-agent has failed. The command ends with the exit code of the program. Exit code 4: the lock was not free within --wait.
-Exit code 10: the lock was lost, and the program was ended.
+agent has failed. The command ends with the exit code of the program. Exit code 4: the lock was not free within --wait,
+or the chain did not answer. Exit code 10: the lock was lost, and the program was ended.
 
 The program gets a fencing token, which is higher for each later holder: a version in $ARTILLERY_LOCK_TOKEN.
 

@@ -81,11 +81,24 @@ private:
            (node().chain() || node().status().chain == artillery::chain_state::formed);
   }
 
-  /// Begins an attempt. This closes the session of an earlier one.
+  /// Begins an attempt. This closes the session of an earlier one. An outage ends the request once the wait and the
+  /// timeout are both over.
   void open_session() {
     holder_ = {};
+    is_opening_ = true;
+    if (wait_ends_) {
+      waiting_.expires_after(std::max(*wait_ends_ - artillery::clock::now(), timeout_));
+      waiting_.async_wait(step([this](std::error_code error) {
+        if (!error && is_opening_) refuse(artillery::errc::timed_out);
+      }));
+    }
+    ask_for_session();
+  }
+
+  void ask_for_session() {
     const auto then = [this, waits = may_wait()](std::error_code error, replication::client_session opened) {
-      if (error) return is_outage(error) && may_wait() ? open_session() : refuse(error);
+      if (error) return is_outage(error) ? ask_for_session() : refuse(error);
+      is_opening_ = false;
       holder_ = std::move(opened);
       waits ? wait() : try_once();
     };
@@ -205,11 +218,12 @@ private:
   artillery::duration time_to_live_{};
   artillery::duration timeout_{};
   artillery::duration time_to_stop_{};
-  asio::steady_timer waiting_;  ///< for the lock, then for the client to accept it, and later to stop
+  asio::steady_timer waiting_;  ///< for the session, the lock, the client to accept it, and the client to stop
   replication::client_session holder_;
   std::optional<replication::version> offered_;  ///< the token, until the offer is accepted or has expired
   bool wants_offer_ = false;
   bool is_offered_ = false;  ///< the client has not answered an offer yet
+  bool is_opening_ = false;
   bool is_waiting_ = false;
   bool is_held_ = false;
 };
