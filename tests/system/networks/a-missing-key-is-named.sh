@@ -30,6 +30,9 @@ within 20 says "this node $lacks" call status --name c || wrong "c does not know
 # One of a and c is no replica any more, and does not come and go.
 two_replicas() { [ "$(call chain status --name b | grep -cE '^(head|middle|tail) .* alive$')" = 2 ]; }
 within 30 two_replicas || wrong "the chain keeps replicas that cannot talk to each other: $(call chain status --name b)"
+# The status may count a suspect less, or be ahead of the events.
+change_is_reported() { grep '"event":"chain' "$lab/b.events" | tail -n 1 | grep -qE '"replicas":\[\{[^}]*\},\{[^}]*\}\]'; }
+within 30 change_is_reported || wrong "b reports no chain of two: $(tail -n 1 "$lab/b.events")"
 changes() { timeout 12 tail -n 0 -f "$lab/b.events" | grep -m 1 '"event":"chain'; }
 changes && wrong "a replica comes and goes"
 
