@@ -25,8 +25,8 @@ def ask(agent, op, **members):
         connection.close()
 
 
-def members_at(agent, *states):
-    return sum(member["state"] in states for member in ask(agent, "members")["members"])
+def alive_at(agent):
+    return sum(member["state"] == "alive" for member in ask(agent, "members")["members"])
 
 
 def wait_for_value(agent, owner, key, value):
@@ -69,7 +69,7 @@ def run(old, sender, cache):
     old.start(RELEASED, "--tag", "role=cache")
     sender.start(TODAY)
     cache.start(TODAY, "--tag", "role=cache")
-    wait_until("all are members", lambda: all(members_at(agent, "alive") == 3 for agent in agents))
+    wait_until("all are members", lambda: all(alive_at(agent) == 3 for agent in agents))
     at_old, at_cache = watch(old), watch(cache)
 
     check_refusals(old)
@@ -99,7 +99,7 @@ def run(old, sender, cache):
     begun = probes()
     wait_until("the released agent was probed", lambda: probes() > begun + 3)
     for agent in agents:
-        check(members_at(agent, "alive", "suspect") == 3, f"{agent.name} has lost a member")
+        check(alive_at(agent) == 3, f"{agent.name} has lost a member")
         check_counters(agent)
 
     old.kill()
