@@ -25,6 +25,6 @@ grep -q 'Read-only file system.*mount it' "$lab/refused.log" || wrong "the agent
 umount "$lab/b"
 mount -o loop "$lab/b.image" "$lab/b"
 agent h b --expect 3 --dir "$lab/b/data"
-has_three() { [ "$(call chain status --name b 2>/dev/null | grep -c " alive")" = 3 ]; }
+has_three() { [ "$(call chain status --name b 2>/dev/null | grep -cE "^(head|middle|tail) .* alive")" = 3 ]; }
 within 30 has_three || wrong "the agent has no replica again"
 right "the chain went on, and the agent returned to it"

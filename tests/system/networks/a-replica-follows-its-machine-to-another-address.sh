@@ -19,9 +19,12 @@ head=a other=b
 is_head b && head=b other=c
 is_head c && head=c other=a
 
-at $head ip addr flush dev eth0
-at $head ip addr add 10.9.0.50/24 brd + dev eth0
-at $head ip route add default dev eth0
+# One process makes all changes. A head that has no address for a second is dropped.
+at $head ip -batch - <<CHANGES
+addr flush dev eth0
+addr add 10.9.0.50/24 brd + dev eth0
+route add default dev eth0
+CHANGES
 within 40 is_head_at $other 10.9.0.50 || wrong "$head is not the head at its new address: $(call chain status --name $other)"
 within 40 can_stop $other || wrong "the chain is not complete: $(call chain status --name $other)"
 call put k 2 --name $other >/dev/null || wrong "the chain takes no write after $head moved"

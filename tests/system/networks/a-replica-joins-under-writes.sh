@@ -26,6 +26,7 @@ done
 for name in n1 n2; do
   call metrics -o prometheus --name "$name" | grep -q '^artillery_replication_learners_expelled.* 0$' ||
     wrong "$name has given up a copy"
+  grep '"event":"copy_abandoned"' "$lab/$name.events" && wrong "$name has given up a copy"
 done
 for key in k1 k30 hot; do
   call get "$key" --raw --name n4 | cmp -s - "$lab/value" || wrong "the new replica lacks $key"

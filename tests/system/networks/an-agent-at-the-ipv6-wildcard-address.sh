@@ -20,7 +20,7 @@ within 40 can_stop n4 || wrong "no chain over IPv6: $(members n4; call status --
 call put k 4 --name n3 >/dev/null && [ "$(call get k --raw --name n1)" = 4 ] || wrong "n1 lacks what n3 wrote"
 call put k 6 --name n6 >/dev/null && [ "$(call get k --raw --name n4)" = 6 ] || wrong "n4 lacks what n6 wrote"
 grep -h '::ffff' "$lab"/*.log "$lab"/*.events && wrong "an IPv4 address is written as an IPv6 address"
-grep -q 'UDP does not pass' "$lab"/*.log && wrong "a path is blocked"
+within 12 grep -q 'UDP does not pass' "$lab"/*.log && wrong "a path is blocked"
 agent h4 n7 --bind 0.0.0.0:7950 --no-discovery
 says_to_bind() { grep -q 'only IPv6 addresses.*set `bind` to \[::\]' "$lab/n7.log"; }
 within 10 says_to_bind || wrong "an agent that uses only IPv4 on an IPv6 machine does not say so"

@@ -17,7 +17,8 @@ flood=$!
 processes+=("$flood")
 disown "$flood"
 dropped() {
-  call metrics --name n1 | awk -v reason="reason=$1" '$1 == "discovery.dropped" && $2 == reason {exit $3 < 100}'
+  call metrics --name n1 |
+    awk -v reason="reason=$1" '$1 == "discovery.dropped" && $2 == reason {count = $3} END {exit count < 100}'
 }
 within 20 dropped malformed || wrong "damaged packets are not counted"
 within 20 dropped checksum || wrong "packets with a wrong checksum are not counted"

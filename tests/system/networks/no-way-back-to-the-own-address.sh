@@ -20,7 +20,7 @@ are_direct() {
   local before i
   before=$(forwarded)
   for i in 1 2 3; do is_written "n$i" || return 1; done
-  [ "$(forwarded)" = "$before" ]
+  [ -n "$before" ] && [ "$(forwarded)" = "$before" ]
 }
 within 20 are_direct || wrong "another replica passes writes on"
 right "each agent reaches its own replica"

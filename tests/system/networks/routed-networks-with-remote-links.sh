@@ -16,7 +16,8 @@ done
 at router sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'
 for i in 1 2 3; do agent "h$i" "n$i" --bind 0.0.0.0:7946 --remote-link 10.1.0.1 --remote-link 10.2.0.1; done
 within 20 all_see 2 n1 n2 || wrong "n1 and n2 did not find each other"
-all_see 1 n3 || wrong "n3 was found, although no agent names it"
+within 20 all_see 1 n3 || wrong "n3 does not run alone"
+! within 3 grep -q '"event":"joined"' "$lab/n3.events" || wrong "n3 was found, although no agent names it"
 at h1 "$ARTILLERY" announce printer --port 631 --remote-link 10.2.0.1 >"$lab/announce.log" 2>&1 &
 processes+=("$!")
 disown "$!"

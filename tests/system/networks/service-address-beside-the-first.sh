@@ -15,6 +15,6 @@ for i in 1 2 3; do
 done
 within 60 all_see 3 n1 n2 n3 || wrong "the agents do not find each other"
 within 60 call put k v --timeout 5s --name n1 >/dev/null || wrong "the chain takes no write"
-# Five probes without an answer by UDP are reported. Each agent sends one each second.
-! within 8 grep -q 'UDP does not pass' "$lab"/n*.log || wrong "answers by UDP are ignored"
+# Five probes without an answer by UDP are reported. Each agent sends one each second. Votes are reported after 10 s.
+! within 15 grep -q 'UDP does not pass' "$lab"/n*.log || wrong "answers by UDP are ignored"
 right "answers leave from the address that was asked"

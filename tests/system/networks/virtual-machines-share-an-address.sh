@@ -15,5 +15,5 @@ done
 for i in 1 2 3; do agent "h$i" "n$i" --bind 0.0.0.0:7946; done
 within 30 all_see 3 n1 n2 n3 || wrong "they are not together"
 members n1 | grep -q '10\.0\.2\.15' && wrong "a member is listed at the address that all machines have"
-grep -q '"event":"failed"' "$lab"/*.events && wrong "a member was reported as failed"
+within 15 grep -q '"event":"failed"' "$lab"/*.events && wrong "a member was reported as failed"
 right "the three are together"
