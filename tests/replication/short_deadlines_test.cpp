@@ -157,13 +157,15 @@ TEST_CASE("the queue reports a key from its deadline on, and at most one step la
     std::uint64_t ticket;
     std::string key;
   };
+  const std::uint64_t keys_per_ticket = GENERATE(3U, 300U, 1500U);
+  INFO(keys_per_ticket);
   detail::random draws{1};
   deadline_queue queue;
   std::vector<waiting> all;
   for (std::uint64_t step = 0; step < 4000; ++step) {
     // The groups grow, and then lose most of their keys, which compacts them.
     if (all.empty() || draws.below(10) < (step % 2000 < 1000 ? 8U : 2U)) {
-      all.push_back({some_time(draws, 12), step / 3, "key " + std::to_string(step)});
+      all.push_back({some_time(draws, 12), step / keys_per_ticket, "key " + std::to_string(step * 7919 % 4000)});
       queue.add(all.back().deadline, all.back().ticket, all.back().key);
     } else {
       std::swap(all[draws.below(all.size())], all.back());

@@ -1,7 +1,7 @@
 #include "replication/model/deadline_queue.hpp"
 
 #include <algorithm>
-#include <iterator>
+#include <span>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -16,15 +16,40 @@ duration rounded_up(duration deadline) noexcept {
 }  // namespace
 
 void deadline_queue::group::add(std::uint64_t ticket, std::string_view key) {
-  entries.push_back({ticket, keys.size(), key.size()});
+  entries.push_back({ticket, keys.size(), static_cast<std::uint32_t>(key.size())});
   keys += key;
   ++left;
+}
+
+/// One record can give thousands of keys the same ticket. If they leave in another order, they are sorted.
+deadline_queue::entry& deadline_queue::group::find(std::uint64_t ticket, std::string_view key) {
+  constexpr std::size_t compared_max = 32;
+  const auto is_wanted = [&](const entry& each) {
+    return each.ticket == ticket && !each.is_removed && key_of(each) == key;
+  };
+  std::span rest = std::span{entries}.subspan(first);
+  if (rest.front().ticket != ticket) rest = {std::ranges::lower_bound(rest, ticket, {}, &entry::ticket), rest.end()};
+  for (entry& each : rest.first(std::min(rest.size(), compared_max))) {
+    if (is_wanted(each)) return each;
+  }
+  if (sorted < entries.size() && entries[std::max(sorted, first)].ticket <= ticket) sort();
+  const auto before = [&](const entry& each) { return each.ticket == ticket && key_of(each) < key; };
+  const auto found = std::find_if(std::ranges::partition_point(rest, before), rest.end(), is_wanted);
+  ARTILLERY_INVARIANT(found != rest.end());
+  return *found;
+}
+
+void deadline_queue::group::sort() {
+  const std::span rest = std::span{entries}.subspan(first);
+  const auto from = std::ranges::lower_bound(rest, entries[std::max(sorted, first)].ticket, {}, &entry::ticket);
+  std::ranges::sort(from, rest.end(), {}, [this](const entry& each) { return std::pair{each.ticket, key_of(each)}; });
+  sorted = entries.size();
 }
 
 void deadline_queue::group::compact() {
   group kept;
   for (const entry& each : entries) {
-    if (each.size != 0) kept.add(each.ticket, key_of(each));
+    if (!each.is_removed) kept.add(each.ticket, key_of(each));
   }
   std::swap(*this, kept);
 }
@@ -43,18 +68,13 @@ void deadline_queue::remove(duration deadline, std::uint64_t ticket, std::string
   const auto found = first_due() == due ? groups_.begin() : groups_.find(due);
   ARTILLERY_INVARIANT(found != groups_.end());
   group& from = found->second;
-  auto next = from.entries.begin() + static_cast<std::ptrdiff_t>(from.first);
-  if (next->ticket != ticket)
-    next = std::partition_point(next, from.entries.end(), [ticket](const entry& each) { return each.ticket < ticket; });
-  next = std::find_if(next, from.entries.end(), [&](const entry& each) { return from.key_of(each) == key; });
-  ARTILLERY_INVARIANT(next != from.entries.end() && next->ticket == ticket);
-  next->size = 0;
+  from.find(ticket, key).is_removed = true;
   --size_;
   if (--from.left == 0) {
     groups_.erase(found);
     return;
   }
-  while (from.entries[from.first].size == 0) ++from.first;
+  while (from.entries[from.first].is_removed) ++from.first;
   constexpr std::size_t slack = 32;
   if (from.entries.size() > 8 * from.left + slack) from.compact();
 }

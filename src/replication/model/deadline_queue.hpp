@@ -35,7 +35,7 @@ public:
     for (auto next = groups_.begin(); next != groups_.end() && next->first <= time; ++next) {
       const group& due = next->second;
       for (std::size_t i = due.first; i < due.entries.size(); ++i) {
-        if (due.entries[i].size != 0 && !visit(due.key_of(due.entries[i]))) return;
+        if (!due.entries[i].is_removed && !visit(due.key_of(due.entries[i]))) return;
       }
     }
   }
@@ -44,16 +44,20 @@ private:
   struct entry {
     std::uint64_t ticket = 0;
     std::size_t offset = 0;  // in the group's keys
-    std::size_t size = 0;    // 0: removed
+    std::uint32_t size = 0;
+    bool is_removed = false;
   };
   struct group {
     std::vector<entry> entries;  // by ticket
     std::string keys;
-    std::size_t first = 0;  // all entries before this one are removed
-    std::size_t left = 0;   // number of entries that are not removed
+    std::size_t first = 0;   // all entries before this one are removed
+    std::size_t left = 0;    // number of entries that are not removed
+    std::size_t sorted = 0;  // from `first` up to this one, entries of the same ticket are ordered by key
 
     [[nodiscard]] std::string_view key_of(const entry& one) const noexcept { return {&keys[one.offset], one.size}; }
     void add(std::uint64_t ticket, std::string_view key);
+    [[nodiscard]] entry& find(std::uint64_t ticket, std::string_view key);
+    void sort();
     void compact();
   };
 
