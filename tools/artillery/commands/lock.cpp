@@ -176,7 +176,9 @@ void add_lock_command(CLI::App& app, std::optional<command>& chosen) {
   lock->footer(
       R"(Waits until the object KEY is absent, and writes it. The object is erased when this command ends, or --ttl after its
 agent has failed. The command ends with the exit code of the program. Exit code 4: the lock was not free within --wait,
-or the chain did not answer. Exit code 10: the lock was lost, and the program was ended.
+or the chain did not answer. Exit code 5: the chain did not confirm the write, so the object may exist until --ttl has
+passed. In these cases the program was not started.
+Exit code 10: the lock was lost, and the program was ended.
 
 The program gets a fencing token, which is higher for each later holder: a version in $ARTILLERY_LOCK_TOKEN.
 
