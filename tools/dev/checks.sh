@@ -221,7 +221,7 @@ check_aarch64() {
   mkdir -p "$logs/qemu/path"
   ln -sf ../bin/qemu-execve-aarch64 "$logs/qemu/path/qemu-aarch64"
   # The system cannot run the programs of this build by itself, so tests that start one are left out.
-  local start_programs='^(tool|tool_process_tests|python): |^example: store.py$|^discovery_beacon_tests: .*process'
+  local start_programs='^(tool|tool_process_tests|python): |^example: .*[.]py$|^discovery_beacon_tests: .*process'
   start_programs+='|^fail_point_tests: the variable'
   # qemu has neither SO_RXQ_OVFL nor IPV6_MULTICAST_IF.
   local need_options='^net_tests: datagrams that arrive (while the receive buffer|faster than)|a link-local group without an interface is joined'
