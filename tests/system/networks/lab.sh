@@ -96,10 +96,9 @@ two_keys() {
 
 # start_with_key <name> <last byte of its address>: starts an agent with the key file $lab/<name>.key. Its process is
 # ${process[<name>]}.
-keyed_preset=local
 start_with_key() {
   guard=(--key "$lab/$1.key")
-  agent "$1" "$1" --expect 3 --bind "10.9.0.$2:7946" --dir "$lab/$1" --preset "$keyed_preset"
+  agent "$1" "$1" --expect 3 --bind "10.9.0.$2:7946" --dir "$lab/$1" --preset local
   process[$1]=$last
 }
 

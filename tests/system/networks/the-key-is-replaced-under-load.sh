@@ -2,7 +2,6 @@
 # Five agents get another key while they are read and written, and while one of them is down. No operation fails. The one
 # that was down follows when it returns. An agent that has only the old key stays out.
 . "$(dirname "$0")/lab.sh"
-keyed_preset=lan # with local, a stall of 0.2 s under the load makes a member suspect
 two_keys
 with_old_key a b c d e
 within 40 all_see 5 a b c d e || wrong "the five did not find each other"
