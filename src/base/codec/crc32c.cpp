@@ -1,5 +1,6 @@
 #include "base/codec/crc32c.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstring>
@@ -65,6 +66,7 @@ bool has_instruction() noexcept {
 // The instruction takes up to three cycles, but one can begin in each cycle. So long data is read in three stretches
 // of this size at once. Each is a page, since the processor prefetches only one stream within a page.
 constexpr std::size_t stretch = 4096;
+constexpr std::size_t line_size = 64;
 
 /// For each bit of a checksum: what it becomes if a stretch of zeros follows. Checksums are linear, so the shifts for
 /// twice as many zeros follow from applying the shifts to themselves.
@@ -103,10 +105,16 @@ std::uint64_t shifted(std::uint64_t crc) noexcept {
   for (; data.size() >= 3 * stretch; data = data.subspan(3 * stretch)) {
     std::uint64_t second = 0;
     std::uint64_t third = 0;
-    for (std::size_t at = 0; at < stretch; at += 8) {
-      crc = add_word(crc, word_at(data, at));
-      second = add_word(second, word_at(data, at + stretch));
-      third = add_word(third, word_at(data, at + 2 * stretch));
+    // Long data is seldom in a near cache, and the processor does not prefetch across pages.
+    const std::byte* const next = data.data() + std::min(3 * stretch, data.size() - 3 * stretch);
+    for (std::size_t line = 0; line < stretch; line += line_size) {
+      for (std::size_t i = 0; i < 3; ++i) __builtin_prefetch(next + i * stretch + line);
+#pragma GCC unroll 8
+      for (std::size_t at = line; at < line + line_size; at += 8) {
+        crc = add_word(crc, word_at(data, at));
+        second = add_word(second, word_at(data, at + stretch));
+        third = add_word(third, word_at(data, at + 2 * stretch));
+      }
     }
     crc = shifted(shifted(crc) ^ second) ^ third;
   }
