@@ -3,6 +3,7 @@
 #include <asio/any_io_executor.hpp>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -37,6 +38,10 @@ namespace artillery::chains {
 
 /// Returns what the node knows without asking. It has no chains if the node has no table of chains.
 [[nodiscard]] status status_of(const node& at);
+
+/// Returns the lowest `chain_status::copies` of all chains, or nothing if the node has no table of chains. Unlike
+/// `status_of`, it is cheap enough to call after each write.
+[[nodiscard]] std::optional<std::size_t> fewest_copies(const node& at);
 
 namespace call_detail {
 

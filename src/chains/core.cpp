@@ -219,6 +219,10 @@ chains::status core::status(time_point now) const {
   return known;
 }
 
+std::size_t core::fewest_copies() const noexcept {
+  return chains::fewest_copies(settings_, table(), hosts_);
+}
+
 void core::describe(node_status& into, time_point now) const {
   const chains::status known = status(now);
   if (!settings_.has_root) {

@@ -74,6 +74,7 @@ public:
   [[nodiscard]] const chains::counters& counters() const noexcept { return counters_; }
   /// Without a survey.
   [[nodiscard]] chains::status status(time_point now) const;
+  [[nodiscard]] std::size_t fewest_copies() const noexcept;
   /// Adds the state of the chains to a status that describes the root.
   void describe(node_status& into, time_point now) const;
 

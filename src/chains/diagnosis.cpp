@@ -27,6 +27,14 @@ std::string name_chains(const status& known, Predicate holds) {
   return count == 0 ? names : (count == 1 ? "chain " : "chains ") + names;
 }
 
+/// A client that is no member does not know which nodes are present, and counts all replicas.
+std::size_t copies_of(const replication::view& chain, const settings& own, const host_list& hosts) noexcept {
+  const auto counts = [&](const replication::member& each) {
+    return own.id.is_none() || hosts.is_present(each.id.node);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(chain.replicas, counts));
+}
+
 void add_usage(const usage& part, usage& sum) noexcept {
   sum.objects += part.objects;
   sum.memory_bytes += part.memory_bytes;
@@ -182,16 +190,19 @@ std::optional<node_report> decode_report(bytes_view in) {
 
 // --- the status ---
 
+std::size_t fewest_copies(const settings& own, const table_rows& table, const host_list& hosts) noexcept {
+  std::size_t fewest = copies_of(table.view_of(0), own, hosts);
+  for (std::size_t i = 1; i < own.count; ++i) fewest = std::min(fewest, copies_of(table.view_of(i), own, hosts));
+  return fewest;
+}
+
 status status_of(const settings& own, const table_rows& table, const host_list& hosts, const survey_answers* answers,
                  time_point now) {
   status known{.copies = table.cluster.id == 0 ? own.copies : table.cluster.copies};
-  const auto counts = [&](const replication::member& each) {
-    return own.id.is_none() || hosts.is_present(each.id.node);
-  };
   for (std::size_t i = 0; i < own.count; ++i) {
     const replication::view& view = table.view_of(i);
-    known.chains.push_back({view, table.wanted_of(i).nodes, !is_in_place(view, table.wanted_of(i)),
-                            static_cast<std::size_t>(std::ranges::count_if(view.replicas, counts))});
+    known.chains.push_back(
+        {view, table.wanted_of(i).nodes, !is_in_place(view, table.wanted_of(i)), copies_of(view, own, hosts)});
   }
   std::map<node_id, host_status> all = hosts_of(table, hosts);
   if (answers != nullptr) add_answers(*answers, hosts, all, known);

@@ -32,6 +32,8 @@ using survey_answers = std::map<node_id, node_report>;
 [[nodiscard]] bytes encode_report(const node_report& report);
 [[nodiscard]] std::optional<node_report> decode_report(bytes_view in);
 
+/// Returns the lowest `chain_status::copies` of `status_of` without a survey.
+[[nodiscard]] std::size_t fewest_copies(const settings& own, const table_rows& table, const host_list& hosts) noexcept;
 /// `answers` is null without a survey.
 [[nodiscard]] status status_of(const settings& own, const table_rows& table, const host_list& hosts,
                                const survey_answers* answers, time_point now);

@@ -151,6 +151,23 @@ TEST_CASE("nodes with another number of chains are named, and get no replicas", 
              Contains("disagree on the number of chains") && Contains("this node has 4, but eight has 8"));
 }
 
+TEST_CASE("the fewest copies are those of the chain with the most absent nodes", "[chains][diagnosis]") {
+  ideal_fleet fleet{8, 3};
+  const auto fewest = [&] { return artillery::chains::fewest_copies(fleet.settings(), fleet.rows(), fleet.hosts()); };
+  add_nodes(fleet, 9);
+  CHECK(fewest() == 0);  // no chain is founded
+  require_rest(fleet);
+  CHECK(fewest() == 3);
+
+  const std::size_t chain = GENERATE(0U, 3U, 7U);
+  const auto replicas = fleet.rows().view_of(chain).replicas;
+  for (std::size_t absent = 1; absent <= replicas.size(); ++absent) {
+    fleet.set_present(replicas[absent - 1].id.node, false);
+    fleet.tick();
+    CHECK(fewest() == 3 - absent);
+  }
+}
+
 TEST_CASE("a drain does not wait for an absent node that shares a chain with the drained one", "[chains][placement]") {
   ideal_fleet fleet{8, 3};
   add_nodes(fleet, 8, 0);

@@ -68,6 +68,11 @@ status status_of(const node& at) {
   return driver == nullptr ? status{} : driver->status();
 }
 
+std::optional<std::size_t> fewest_copies(const node& at) {
+  const auto driver = std::static_pointer_cast<chains_driver>(call_detail::chains_of(at));
+  return driver == nullptr ? std::nullopt : std::optional{driver->fewest_copies()};
+}
+
 call_detail::chains_at call_detail::chains_of(const node& at) {
   return detail::node_access::chains_of(at);
 }

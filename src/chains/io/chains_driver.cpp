@@ -282,6 +282,11 @@ chains::status chains_driver::status() const {
   return core_.status(clock::now());
 }
 
+std::size_t chains_driver::fewest_copies() const {
+  const std::lock_guard guard{mutex_};
+  return core_.fewest_copies();
+}
+
 void chains_driver::describe(node_status& into) const {
   if (const auto only = chains_.count == 1 ? replica_of(0) : nullptr) into.replica = only->status();
   const std::lock_guard guard{mutex_};

@@ -45,6 +45,7 @@ public:
   void describe(node_status& into) const override;
   void visit_metrics(const metric_sink& visit) const override;
   [[nodiscard]] chains::status status() const;
+  [[nodiscard]] std::size_t fewest_copies() const;
   [[nodiscard]] std::vector<replication::object_handle> each_chain() const;
   [[nodiscard]] const net::strand& strand() const noexcept { return strand_; }
 

@@ -54,7 +54,7 @@ json host_report(const artillery::chains::host_status& host) {
 }  // namespace
 
 bool has_table(const artillery::node& node) {
-  return !artillery::chains::status_of(node).chains.empty();
+  return artillery::chains::fewest_copies(node).has_value();
 }
 
 json chains_report(const artillery::chains::status& known) {

@@ -139,10 +139,7 @@ void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_co
 
 /// With many chains, the one with the fewest copies counts.
 std::size_t redis_service::further_copies() const {
-  if (const auto all = artillery::chains::status_of(node_).chains; !all.empty()) {
-    const auto weakest = std::ranges::min_element(all, {}, &artillery::chains::chain_status::copies);
-    return std::max<std::size_t>(weakest->copies, 1) - 1;
-  }
+  if (const auto fewest = artillery::chains::fewest_copies(node_)) return std::max<std::size_t>(*fewest, 1) - 1;
   const auto view = node_.chain();
   return view && !view->replicas.empty() ? view->replicas.size() - 1 : 0;
 }
