@@ -1,6 +1,10 @@
 """Uses an agent as clients of Redis do. Arguments: its port for them, its process id."""
 
+import contextlib
+import os
+import signal
 import socket
+import struct
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -128,6 +132,32 @@ def many_subscribers(client):
     client.config_set("notify-keyspace-events", "")
 
 
+def many_writers():
+    """Their replies leave in batches. Meanwhile, other writers reset their connections or close their half."""
+    with contextlib.ExitStack() as stack:
+        stack.callback(os.kill, int(agent), signal.SIGCONT)
+        links = [stack.enter_context(greeted()) for _ in range(40)]
+        readers = [stack.enter_context(each.makefile("rb")) for each in links]
+        for count in range(1, 51):
+            gone, half = greeted(), greeted()
+            os.kill(int(agent), signal.SIGSTOP)  # so that it finds all requests at once
+            for i, link in enumerate(links):
+                link.settimeout(30)
+                link.sendall(b"INCRBY w%d %d\r\n" % (i, i + 1))
+                if i == 20:
+                    gone.sendall(b"SET gone 1\r\n")
+                    half.sendall(b"SET half 1\r\n")
+            gone.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            gone.close()
+            half.shutdown(socket.SHUT_WR)
+            os.kill(int(agent), signal.SIGCONT)
+            replies = [each.readline() for each in readers]
+            check(replies == [b":%d\r\n" % (count * (i + 1)) for i in range(40)], "each writer gets its own reply, once")
+            with half, half.makefile("rb") as rest:
+                half.settimeout(30)
+                check(rest.read() == b"+OK\r\n", "a writer that has closed its half gets its reply, and then the end")
+
+
 def replies_to(requests, ends=True):
     """Sends requests, and returns all that arrives until the agent closes the connection."""
     with connect() as link:
@@ -172,6 +202,7 @@ transactions(user)
 scans(user)
 notifications(user)
 many_subscribers(user)
+many_writers()
 late_replies()
 unread_replies(user)
 disturb(agent, greeted, lambda: user.get("k"), b"GET large\r\n",

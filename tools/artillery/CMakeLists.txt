@@ -192,6 +192,7 @@ artillery_program(artillery
     control/server/table_request.cpp
     control/server/talk_request.cpp
     main.cpp
+    redis/server/client_turns.cpp
     redis/server/redis_server.cpp
     redis/server/redis_service.cpp
     redis/server/redis_session.cpp

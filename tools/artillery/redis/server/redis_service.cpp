@@ -121,10 +121,7 @@ void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_co
   const auto running = of.lock();
   if (running == nullptr) return;
   if (error) watch_.reset();
-  is_notifying_ = true;
-  running->changed(error, batch);
-  is_notifying_ = false;
-  batch_.send();
+  connections_.send_together([&] { running->changed(error, batch); });
   if (running != watch_) return;
   const auto arrived = [this, of](std::error_code failed, const artillery::replication::change_batch& next) {
     // After a timeout the watch can go on without a gap.
@@ -170,7 +167,7 @@ std::string redis_service::info() const {
   if (has_many_chains()) text += "\r\n# Cluster\r\n" + line("cluster_enabled", "1");
   return text + "\r\n# Artillery\r\n" + line("chain_state", artillery::to_string(status.chain)) + chain_lines(status) +
          line("members", number(status.members)) +
-         (batch_.obstacle().empty() ? "" : line("notifications_not_batched", batch_.obstacle()));
+         (connections_.obstacle().empty() ? "" : line("notifications_not_batched", connections_.obstacle()));
 }
 
 /// With many chains, `status.replica` describes the root, which holds no keys.

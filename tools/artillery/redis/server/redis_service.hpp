@@ -13,7 +13,7 @@
 
 #include "artillery/chains/watch_all.hpp"
 #include "artillery/node.hpp"
-#include "redis/server/send_batch.hpp"
+#include "redis/server/client_turns.hpp"
 #include "redis/service.hpp"
 
 namespace tool::agent {
@@ -54,12 +54,7 @@ public:
 
   [[nodiscard]] const asio::any_io_executor& executor() const noexcept { return executor_; }
   void client_ended() noexcept { --clients_; }
-  /// Notes that this client is served. Returns whether another one was served last.
-  [[nodiscard]] bool follows_other_client(const void* client) noexcept {
-    return std::exchange(last_, client) != client;
-  }
-  /// Returns null unless notifications are being passed to their connections.
-  [[nodiscard]] send_batch* open_batch() noexcept { return is_notifying_ ? &batch_ : nullptr; }
+  [[nodiscard]] client_turns& connections() noexcept { return connections_; }
 
 private:
   struct running_watch {
@@ -80,9 +75,7 @@ private:
   std::shared_ptr<running_watch> watch_;  ///< null: there is none
   std::uint64_t keys_ = 0;                ///< as last counted
   artillery::time_point next_count_at_{};
-  const void* last_ = nullptr;  ///< the client that was served last
-  send_batch batch_;
-  bool is_notifying_ = false;
+  client_turns connections_{executor_};
 };
 
 }  // namespace tool::agent

@@ -45,12 +45,17 @@ void redis_session::stop() {
   kept_.reset();
 }
 
-/// The chain answers requests in groups. Their replies leave with one system call.
+/// The chain answers requests in groups. Their replies leave with one system call, also those for different clients.
 void redis_session::proceed_soon() {
   if (is_due_ || send_with_others()) return;
   is_due_ = true;
-  if (!talk_->has_unfinished()) return proceed();
-  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->proceed(); });
+  if (!talk_->has_unfinished() && !service_.connections().follows_other(*this)) return proceed();
+  service_.connections().request_turn(shared_from_this());
+}
+
+void redis_session::take_turn() {
+  is_due_ = false;
+  if (!send_with_others()) proceed();
 }
 
 /// Handles what has arrived, sends what is ready, and reads on.
@@ -76,7 +81,7 @@ void redis_session::proceed() {
 /// usually arrived when the other clients have had their turn.
 void redis_session::read_in_turn() {
   if (is_reading_) return;
-  if (!service_.follows_other_client(this)) return read();
+  if (!service_.connections().follows_other(*this)) return read();
   is_reading_ = true;
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
     self->is_reading_ = false;
@@ -134,12 +139,14 @@ bool redis_session::send() {
   return finish_sending(socket_.write_some(asio::buffer(outgoing_), ignored));
 }
 
-/// Adds notifications to the thread's batch, if this connection has nothing else to do. Its read keeps it alive.
+/// Adds what is ready to the thread's batch, if this connection has nothing else to do. Its read keeps it alive.
 bool redis_session::send_with_others() {
-  send_batch* const batch = service_.open_batch();
+  send_batch* const batch = service_.connections().open_batch();
   const bool is_idle = is_reading_ && !is_sending_ && !has_more_ && !talk_->has_unfinished() && !talk_->is_over();
   if (batch == nullptr || !is_idle || !socket_.is_open()) return false;
+  kept_.reset();
   talk_->take_replies(outgoing_);
+  if (outgoing_.empty()) return true;
   is_sending_ = true;
   batch->add(*this, socket_.native_handle(), outgoing_);
   return true;

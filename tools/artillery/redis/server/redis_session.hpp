@@ -13,7 +13,9 @@
 namespace tool::agent {
 
 /// The connection of one client of Redis.
-class redis_session final : public std::enable_shared_from_this<redis_session>, private send_batch::sender {
+class redis_session final : public std::enable_shared_from_this<redis_session>,
+                            public client_turns::client,
+                            private send_batch::sender {
 public:
   using warning_sink = std::function<void(const std::string&)>;
 
@@ -27,6 +29,7 @@ public:
 
 private:
   void proceed_soon();
+  void take_turn() override;
   void proceed();
   void handle_requests();
   bool handle_next();
