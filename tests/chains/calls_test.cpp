@@ -41,6 +41,21 @@ TEST_CASE("every node takes every key, and scans, counts and erases cover all ch
   CHECK(all.count(all["a"]) == 1);
 }
 
+TEST_CASE("a page of a scan is full even if one chain has all its keys, and a wrong limit is refused") {
+  fleet all{4};
+  all.start_all({"a", "b", "c"});
+  std::vector<std::string> keys;
+  for (int i = 10; i < 50; ++i) all.put("a", keys.emplace_back("{one}" + std::to_string(i)), "v");
+  const auto scan = [&](std::size_t limit) {
+    return all.result_of<objects_result>(
+        [&](auto done) { all["b"].async_scan({}, strong, scan_options{}.limit(limit), done); });
+  };
+
+  CHECK(scan(30).second.objects.size() == 30);
+  CHECK(scan_in_pages(all, {}, scan_options{}.limit(30)) == keys);
+  CHECK(scan(scan_options::limit_max + 1).first == errc::invalid_argument);
+}
+
 TEST_CASE("what is atomic works within a slot, and is refused across slots") {
   fleet all{2};
   all.start_all({"a", "b", "c"});

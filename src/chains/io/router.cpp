@@ -1,6 +1,7 @@
 #include "chains/io/router.hpp"
 
 #include <asio/bind_cancellation_slot.hpp>
+#include <functional>
 #include <utility>
 #include <variant>
 
@@ -54,13 +55,33 @@ void router::run_query(std::shared_ptr<const query> asked, replication::consiste
 
 void router::scan_all(const std::shared_ptr<const query>& asked, replication::consistency level,
                       const replication::read_options& options, detail::completion<replication::query_signature> done) {
-  auto part = scan_of_each(*asked);
-  if (!part) return done({}, {.refusal = errc::invalid_cursor});
-  const auto shared = std::make_shared<const query>(*std::move(part));
-  const auto merge = [asked](std::vector<query_result> pages) { return merge_pages(*asked, std::move(pages)); };
-  const auto all = gathering<query_result, query_result>::begin(routes_.size(), merge, std::move(done));
-  for (std::size_t i = 0; i < routes_.size(); ++i)
-    routes_[i]->run_query(shared, level, options, {all->part(i), access_executor()});
+  auto scan = merged_scan::begin(*asked, routes_.size());
+  if (!scan) return done({}, {.refusal = errc::invalid_cursor});
+  // This one can be cancelled at any time, also between two rounds of questions.
+  const auto whole = gathering<query_result, query_result>::begin(
+      1, [](std::vector<query_result> only) { return std::move(only.front()); }, std::move(done));
+  ask_for_page(std::make_shared<merged_scan>(*std::move(scan)), level, options, whole->part(0));
+}
+
+void router::ask_for_page(const std::shared_ptr<merged_scan>& scan, replication::consistency level,
+                          const replication::read_options& options, const page_handler& done) {
+  using answers = std::vector<query_result>;
+  auto answered = [weak = weak_from_this(), scan, level, options, done, began = clock::now()](std::error_code error,
+                                                                                              answers all) {
+    if (error) return done(error, {});
+    if (auto page = scan->take(std::move(all))) return done({}, *std::move(page));
+    const auto self = weak.lock();
+    if (self == nullptr) return done(errc::not_running, {});
+    const duration left = options.timeout() - (clock::now() - began);
+    if (left <= duration{0}) return done(errc::timed_out, {});
+    self->ask_for_page(scan, level, replication::read_options{options}.timeout(left), done);
+  };
+  const auto question = std::make_shared<const query>(scan->question());
+  const std::vector<std::size_t> chains = scan->asked();  // the last answer may change `scan` before the loop ends
+  const auto round =
+      gathering<query_result, answers>::begin(chains.size(), std::identity{}, {std::move(answered), access_executor()});
+  for (std::size_t i = 0; i < chains.size(); ++i)
+    routes_[chains[i]]->run_query(question, level, options, {round->part(i), access_executor()});
 }
 
 void router::count_next(const query& asked, replication::consistency level, const replication::read_options& options,

@@ -7,12 +7,13 @@
 #include <vector>
 
 #include "chains/io/chain_route.hpp"
+#include "chains/routing/merged_scan.hpp"
 
 namespace artillery::chains {
 
 /// The calls for all objects. It passes each to the chain of its keys, merges those of a range from all chains, and
 /// refuses what could not be atomic. Any thread.
-class router : public replication::object_access {
+class router : public replication::object_access, public std::enable_shared_from_this<router> {
 public:
   /// `on_first_use` receives the index of a chain that needs a client.
   router(const asio::any_io_executor& executor, const node_config& node,
@@ -42,8 +43,12 @@ public:
   [[nodiscard]] std::shared_ptr<chain_access> narrowed_to(const replication::key_range& range) override;
 
 private:
+  using page_handler = std::function<void(std::error_code, replication::query_result)>;
+
   void scan_all(const std::shared_ptr<const replication::query>& asked, replication::consistency level,
                 const replication::read_options& options, detail::completion<replication::query_signature> done);
+  void ask_for_page(const std::shared_ptr<merged_scan>& scan, replication::consistency level,
+                    const replication::read_options& options, const page_handler& done);
   void count_next(const replication::query& asked, replication::consistency level,
                   const replication::read_options& options, detail::completion<replication::query_signature> done);
   void erase_at_all(const bytes& plan, const replication::write_options& options,

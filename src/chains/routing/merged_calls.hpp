@@ -1,20 +1,13 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <vector>
 
 #include "replication/model/query.hpp"
 
-// One step of a scan, count or erasure whose range is in all chains (M4).
+// One step of a count or erasure whose range is in all chains.
 
 namespace artillery::chains {
-
-/// Returns what each chain is asked for the next page of a scan. Nothing if the cursor is not from this scan.
-[[nodiscard]] std::optional<replication::query> scan_of_each(const replication::query& whole);
-/// Returns the next page, from the answers of all chains.
-[[nodiscard]] replication::query_result merge_pages(const replication::query& whole,
-                                                    std::vector<replication::query_result> pages);
 
 /// A count goes chain by chain. Its cursor is the chain's index, and the cursor there.
 struct count_position {

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
-#include "chains/routing/merged_calls.hpp"
 #include "replication/model/reserved.hpp"
 #include "worlds/nodes/node_load.hpp"
 #include "worlds/nodes/node_process.hpp"
@@ -70,32 +69,47 @@ void routed_users::ask_page(machine& at) {
     scan_.page.limit(static_cast<std::size_t>(random_.between(2, 40)));
     scan_.page.reverse(random_.chance(1, 2));
   }
-  const auto answers = std::make_shared<std::vector<replication::query_result>>(site_.config.count);
-  const auto missing = std::make_shared<std::size_t>(answers->size());
   ++attempt_;
-  for (std::size_t chain = 0; chain < answers->size(); ++chain) {
-    replication::query part = chains::scan_of_each(scan_).value();
+  page_ = chains::merged_scan::begin(scan_, site_.config.count).value();
+  epochs_.assign(site_.config.count, 0);
+  ask_chains(at, site_.world.now());
+}
+
+void routed_users::ask_chains(machine& at, time_point asked_at) {
+  const std::vector<std::size_t> asked = page_->asked();
+  const auto answers = std::make_shared<std::vector<replication::query_result>>(asked.size());
+  const auto missing = std::make_shared<std::size_t>(asked.size());
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    replication::query part = page_->question();
     // A replica may end a page before its limit.
     if (random_.chance(1, 4)) part.page.limit(static_cast<std::size_t>(random_.between(1, part.page.limit())));
     at.process->call(
         [&part](client_program& client, replication::request_id id, time_point now, network_effects& out) {
           client.query(id, part, replication::strong, {}, now + routed_interval, now, out);
         },
-        [this, answers, missing, chain, attempt = attempt_, asked_at = site_.world.now()](const call_answer& answer) {
+        [this, &at, answers, missing, i, attempt = attempt_, asked_at](const call_answer& answer) {
           if (answer.error || attempt != attempt_) return;
-          (*answers)[chain] = answer.query;
-          if (--*missing == 0) take_page(std::move(*answers), asked_at);
+          (*answers)[i] = answer.query;
+          epochs_[page_->asked()[i]] = answer.query.found.as_of.epoch;
+          if (--*missing == 0) take_answers(at, std::move(*answers), asked_at);
         },
-        chain);
+        asked[i]);
   }
 }
 
-void routed_users::take_page(std::vector<replication::query_result> parts, time_point asked_at) {
+void routed_users::take_answers(machine& at, std::vector<replication::query_result> answers, time_point asked_at) {
+  if (const auto page = page_->take(std::move(answers))) return take_page(page->found, asked_at);
+  // Later, since the client that has answered is still in its step.
+  site_.world.schedule(site_.world.now(), [this, &at, attempt = attempt_, asked_at] {
+    if (attempt == attempt_ && at.process != nullptr) ask_chains(at, asked_at);
+  });
+}
+
+void routed_users::take_page(const replication::objects_result& page, time_point asked_at) {
   const bool ascends = scan_.page.order() == replication::key_order::ascending;
   const auto follows = [ascends](const std::string& key, const std::optional<std::string>& before) {
     return !before || (ascends ? key > *before : key < *before);
   };
-  const replication::objects_result page = chains::merge_pages(scan_, parts).found;
   const std::optional<std::string> begin = last_key_;
   std::set<std::string> returned;
   for (const replication::entry& each : page.objects) {
@@ -104,11 +118,10 @@ void routed_users::take_page(std::vector<replication::query_result> parts, time_
     last_key_ = key;
     returned.insert(key);
   }
-  for (std::size_t chain = 0; chain < parts.size() && !site_.checks.is_table_lost(); ++chain) {
+  for (std::size_t chain = 0; chain < epochs_.size() && !site_.checks.is_table_lost(); ++chain) {
     node_checks& checks = site_.cluster.checks_of_chains()[chain];
     const auto must_be_there = [&](const answered_call& call) {
-      return call.is_write && call.ended_at < asked_at &&
-             checks.is_one_history(call.epoch, parts[chain].found.as_of.epoch);
+      return call.is_write && call.ended_at < asked_at && checks.is_one_history(call.epoch, epochs_[chain]);
     };
     for (const auto& [key, calls] : checks.calls()) {
       const bool is_covered =

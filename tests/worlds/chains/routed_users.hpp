@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "chains/routing/merged_scan.hpp"
 #include "worlds/chains/chains_process.hpp"
 
 namespace artillery::sim {
@@ -25,11 +26,15 @@ private:
   void tick();
   void write_astray(machine& at);
   void ask_page(machine& at);
-  void take_page(std::vector<replication::query_result> parts, time_point asked_at);
+  void ask_chains(machine& at, time_point asked_at);
+  void take_answers(machine& at, std::vector<replication::query_result> answers, time_point asked_at);
+  void take_page(const replication::objects_result& page, time_point asked_at);
 
   const chains_site& site_;
   detail::random random_;
   replication::query scan_;
+  std::optional<chains::merged_scan> page_;
+  std::vector<std::uint64_t> epochs_;    ///< of the last answer of each chain
   std::optional<std::string> last_key_;  ///< that the scan has returned
   std::uint64_t attempt_ = 0;            ///< only the answers to the last one count
   std::uint64_t pages_ = 0;
