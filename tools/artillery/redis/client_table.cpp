@@ -21,8 +21,12 @@ std::string seconds_since(std::int64_t milliseconds) {
 
 }  // namespace
 
-client_record::client_record(std::uint64_t id, std::string addresses)
-    : id_{id}, addresses_{std::move(addresses)}, connected_at_{coarse_milliseconds()}, active_at_{connected_at_} {}
+client_record::client_record(std::uint64_t id, std::string addresses, command_count& of_thread)
+    : id_{id},
+      addresses_{std::move(addresses)},
+      connected_at_{coarse_milliseconds()},
+      active_at_{connected_at_},
+      commands_{of_thread.value} {}
 
 std::string client_record::name() const {
   const std::lock_guard guard{mutex_};
@@ -43,23 +47,27 @@ void client_record::rename(std::string_view name) {
 }
 
 void client_record::note_command(const std::string_view& name) noexcept {
-  commands_.store(commands() + 1, std::memory_order_relaxed);
+  commands_.store(commands_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   last_command_.store(&name, std::memory_order_relaxed);
   active_at_.store(coarse_milliseconds(), std::memory_order_relaxed);
 }
 
-std::shared_ptr<client_record> client_table::add(std::uint64_t id, std::string addresses) {
-  auto made = std::make_shared<client_record>(id, std::move(addresses));
+command_count& client_table::add_thread() {
+  const std::lock_guard guard{mutex_};
+  return commands_.emplace_back();
+}
+
+std::shared_ptr<client_record> client_table::add(std::uint64_t id, std::string addresses, command_count& of_thread) {
+  auto made = std::make_shared<client_record>(id, std::move(addresses), of_thread);
   const std::lock_guard guard{mutex_};
   open_.insert(made);
+  ++added_;
   return made;
 }
 
 void client_table::remove(const std::shared_ptr<client_record>& record) {
   const std::lock_guard guard{mutex_};
-  if (open_.erase(record) == 0) return;
-  ++of_ended_.connections;
-  of_ended_.commands += record->commands();
+  open_.erase(record);
 }
 
 std::string client_table::lines() const {
@@ -76,9 +84,8 @@ std::string client_table::lines() const {
 
 client_table::totals client_table::since_start() const {
   const std::lock_guard guard{mutex_};
-  totals sum = of_ended_;
-  sum.connections += open_.size();
-  for (const auto& each : open_) sum.commands += each->commands();
+  totals sum{.connections = added_};
+  for (const command_count& each : commands_) sum.commands += each.value.load(std::memory_order_relaxed);
   return sum;
 }
 

@@ -39,7 +39,7 @@ public:
   conversation(service& of, std::uint64_t number, std::string addresses, const artillery::endpoint& local,
                std::function<void()> on_reply)
       : service_{of},
-        record_{of.shared().clients.add(number, std::move(addresses))},
+        record_{of.shared().clients.add(number, std::move(addresses), of.commands())},
         on_reply_{std::move(on_reply)},
         local_{local} {}
 

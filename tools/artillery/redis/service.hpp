@@ -40,7 +40,7 @@ public:
   using objects_done = handler<artillery::replication::objects_result>;
   using transaction_done = handler<artillery::replication::transaction_result>;
 
-  explicit service(shared_state& of_agent) noexcept : shared_{of_agent} {}
+  explicit service(shared_state& of_agent) : shared_{of_agent}, commands_{of_agent.clients.add_thread()} {}
   service(const service&) = delete;
   service& operator=(const service&) = delete;
   virtual ~service() = default;
@@ -78,12 +78,14 @@ public:
   virtual void keyspace_info(std::function<void(const std::string&)> done) = 0;
 
   [[nodiscard]] shared_state& shared() const noexcept { return shared_; }
+  [[nodiscard]] command_count& commands() const noexcept { return commands_; }
   [[nodiscard]] bool has_many_chains() const noexcept { return shared_.chains > 1; }
   [[nodiscard]] key_turns& turns() noexcept { return turns_; }
   [[nodiscard]] notifier& notifications() noexcept { return notifier_; }
 
 private:
   shared_state& shared_;
+  command_count& commands_;
   key_turns turns_;
   notifier notifier_{*this};
 };

@@ -181,6 +181,7 @@ std::string redis_service::chain_lines(const artillery::node_status& status) con
 void redis_service::keyspace_info(std::function<void(const std::string&)> done) {
   constexpr std::chrono::seconds wait_max{1};
   static constexpr int pause_per_count = 20;
+  static constexpr std::uint64_t always_counted_max = 1000;
   const artillery::time_point begun = artillery::clock::now();
   if (begun < next_count_at_) return done(keyspace_line());
   next_count_at_ = artillery::time_point::max();
@@ -189,9 +190,7 @@ void redis_service::keyspace_info(std::function<void(const std::string&)> done) 
   count_objects([this, timer, begun](std::error_code error, const artillery::replication::count_result& result) {
     if (!error) keys_ = result.count;
     next_count_at_ = artillery::clock::now();
-    const bool is_large =
-        has_many_chains() ? result.count > artillery::replication::scan_options::limit_max : !result.is_atomic;
-    if (!error && is_large) next_count_at_ += pause_per_count * (next_count_at_ - begun);
+    if (!error && result.count > always_counted_max) next_count_at_ += pause_per_count * (next_count_at_ - begun);
     timer->cancel();
   });
 }

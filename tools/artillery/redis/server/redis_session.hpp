@@ -53,7 +53,7 @@ private:
   bool is_reading_ = false;
   bool is_sending_ = false;
   bool has_more_ = false;   ///< requests may have arrived that are not handled yet
-  bool is_due_ = false;     ///< `proceed` runs, or is posted
+  bool is_due_ = false;     ///< `proceed` runs or is posted, or a turn is requested
   bool is_at_end_ = false;  ///< nothing more comes from the client
   bool is_gone_ = false;    ///< a send has failed; Asio might never complete a further one
 };
