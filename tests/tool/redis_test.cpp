@@ -451,6 +451,10 @@ TEST_CASE("a Redis client that misses notifications is disconnected", "[redis]")
     CHECK(one.talk().is_overrun());
     CHECK(one.replies().size() < std::size_t{9} << 20U);
   }
+  SECTION("since the agent stops") {
+    std::exchange(one.chain.watcher, {})(errc::not_running, {});
+    CHECK(one.replies().starts_with("-ERR notifications were lost: the agent is stopping"));
+  }
   SECTION("since the changes are no longer kept") {
     std::exchange(one.chain.watcher, {})(errc::compacted, {});
     CHECK(one.replies().starts_with("-ERR notifications were lost"));

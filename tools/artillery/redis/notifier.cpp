@@ -19,6 +19,11 @@ constexpr std::size_t index_of(topic kind) noexcept {
   return static_cast<std::size_t>(kind);
 }
 
+std::string cause_of_loss(std::error_code error) {
+  if (error == artillery::errc::compacted) return "the agent fell too far behind the writes of the chain";
+  return error == artillery::errc::not_running ? "the agent is stopping" : error.message();
+}
+
 }  // namespace
 
 std::optional<event_classes> event_classes::parse(std::string_view letters) noexcept {
@@ -104,8 +109,7 @@ void notifier::begun(std::error_code error) {
 void notifier::changed(std::error_code error, const artillery::replication::change_batch& batch) {
   if (state_ == state::beginning) return begun(error);
   if (error) {
-    const std::string cause =
-        error == artillery::errc::compacted ? "the agent fell too far behind the writes of the chain" : error.message();
+    const std::string cause = cause_of_loss(error);
     for (const auto& [each, topics] : std::exchange(subscribers_, {})) {
       each->lose_notifications(cause);
       if (each->note_flush_due()) reached_.push_back(each->shared_from_this());
