@@ -105,6 +105,20 @@ TEST_CASE("the status names the cause and the remedy when writes are not answere
     all.client.unanswered_since = status_time - 12s;
     CHECK_THAT(all.remark(), Catch::Contains("for 12 s: see the status at the head, a ("));
   }
+  SECTION("the tail slows the writes for a new replica") {
+    const replication::replica_id learner{{0, 4}, 4};
+    all.chain.learners.push_back({learner, endpoint::v4(127, 0, 0, 1, 7004)});
+    all.members.emplace_back().id = learner.node;
+    all.members.back().name = "d";
+    all.client.unanswered_since = status_time - 2s;
+    all.node.replica.stopped = GENERATE(false, true);
+    CHECK_THAT(all.remark(), Catch::Contains("The tail, c (") && Catch::Contains("may also slow the writes"));
+
+    all.own = all.chain.replicas.back().id;
+    all.node.replica.learners = {{.id = learner, .slows_writes = true}};
+    CHECK_THAT(all.remark(),
+               Catch::Contains("writes are slowed, so that the new replica d (") && !Catch::Contains("head"));
+  }
   SECTION("there is no chain") {
     all.node.chain = chain_state::waiting;
     all.node.chain_remark = "waiting for 2 more";

@@ -129,3 +129,28 @@ TEST_CASE("a member that keeps answering late is reported once", "[replication]"
   CHECK(first.events[0].other == late);
   CHECK(notices.update(status, "", time_point{1h + 1s}).events.empty());
 }
+
+TEST_CASE("writes that are slowed for a learner are reported once, and only if that lasts", "[replication]") {
+  const replica_id learner{{0, 4}, 1};
+  slow_notices notices;
+  time_point now{1h};
+  const auto warnings_in = [&](duration span, bool slows_writes) {
+    replica_status status;
+    status.learners = {{.id = learner, .slows_writes = slows_writes}};
+    std::vector<std::string> all;
+    for (const time_point end = now + span; now < end; now += 1s) {
+      for (std::string& each : notices.update(status, "", now).warnings) all.push_back(std::move(each));
+    }
+    return all;
+  };
+  CHECK(warnings_in(4s, true).empty());
+  CHECK(warnings_in(1s, false).empty());
+  CHECK(warnings_in(4s, true).empty());
+
+  const auto lasting = warnings_in(5min, true);
+  REQUIRE(lasting.size() == 1);
+  CHECK_THAT(lasting[0], Catch::Contains(to_string(learner.node)) && Catch::Contains("stop that node"));
+
+  CHECK(warnings_in(2min, false).empty());
+  CHECK(warnings_in(10s, true).size() == 1);
+}

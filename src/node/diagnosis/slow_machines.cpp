@@ -50,6 +50,11 @@ std::vector<std::string> explain_slow_machines(const std::vector<replica_figures
   return texts;
 }
 
+std::string explain_awaited_learner(const replication::replica_status& here, const chain_lives& lives) {
+  const auto found = std::ranges::find_if(here.learners, &replication::learner_status::slows_writes);
+  return found == here.learners.end() ? "" : replication::describe_slowed_writes(lives.name_of(found->id.node));
+}
+
 std::string explain_slow_writes(const node_status& node, const replication::view& chain, const chain_lives& lives) {
   std::string all;
   for (replica_figures& each : with_own_disk(node.replicas, node.replica)) {

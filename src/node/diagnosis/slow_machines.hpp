@@ -21,6 +21,9 @@ namespace artillery::detail {
                                                              const replication::replica_status& here,
                                                              const chain_lives& lives);
 
+/// Names the learner for which this node slows the writes, and the remedy. Empty if there is none.
+[[nodiscard]] std::string explain_awaited_learner(const replication::replica_status& here, const chain_lives& lives);
+
 /// Returns the texts for those replicas of `chain` that keep its writes waiting. Empty if none is known.
 [[nodiscard]] std::string explain_slow_writes(const node_status& node, const replication::view& chain,
                                               const chain_lives& lives);

@@ -171,6 +171,7 @@ void add_warnings(node_status& status, const node_settings& settings, const node
   warn(status.replica.disk_remark);
   const std::vector<std::string> slow = explain_slow_machines(status.replicas, status.replica, lives);
   for (const std::string& each : slow) warn(each);
+  warn(explain_awaited_learner(status.replica, lives));
   if (facts.votes.voted_genesis != 0 && !facts.votes.votes)
     add_hint(status, "this node cannot vote, since it cannot write to its directory: free space there, or see the log");
   for (const std::string& each : facts.unused_logs) warn(explain_unused_log(each));

@@ -37,6 +37,13 @@ std::string why_stopped(const std::vector<node_id>& missing, const chain_lives& 
          ": start or reconnect " + them;
 }
 
+/// Returns a clause about one more possible cause. Only the tail knows whether it slows the writes for a learner.
+std::string hint_at_learner(const replication::view& chain, const chain_lives& lives) {
+  if (chain.learners.empty() || chain.replicas.empty() || lives.is_own(chain.replicas.back().id.node)) return {};
+  return ". The tail, " + lives.name_of(chain.replicas.back().id.node) +
+         ", may also slow the writes for a new replica: see the status there";
+}
+
 }  // namespace
 
 std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
@@ -58,8 +65,11 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
                                              [&](const replication::member& each) { return is_refused(each, lives); });
   if (is_refused_by_one && ((node.replica.stopped && is_current) || is_cut_off))
     return explain_refusals(facts.chain, lives);
-  const std::string slow = missing.empty() ? explain_slow_writes(node, facts.chain, lives) : std::string{};
-  if (node.replica.stopped && is_current) return with_remark(!slow.empty() ? slow : why_stopped(missing, lives), node);
+  std::string slow = missing.empty() ? explain_slow_writes(node, facts.chain, lives) : std::string{};
+  if (missing.empty() && slow.empty()) slow = explain_awaited_learner(node.replica, lives);
+  const std::string hint = missing.empty() ? hint_at_learner(facts.chain, lives) : std::string{};
+  if (node.replica.stopped && is_current)
+    return with_remark(!slow.empty() ? slow : why_stopped(missing, lives) + hint, node);
   if (node.replica.short_of_replicas) return "the chain has fewer replicas than replicas_min: start another node";
   if (facts.chain.replicas.empty()) return {};
   const replication::member& head = facts.chain.replicas.front();
@@ -71,7 +81,7 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
   const auto since = facts.client->unanswered_since;
   if (!since || facts.now - *since < usual_wait) return {};
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.now - *since).count();
-  const std::string advice = slow.empty() ? "see the status at the head, " + lives.name_of(head.id.node) : slow;
+  const std::string advice = slow.empty() ? "see the status at the head, " + lives.name_of(head.id.node) + hint : slow;
   return with_remark("a write of this node has had no answer for " + std::to_string(seconds) + " s: " + advice, node);
 }
 

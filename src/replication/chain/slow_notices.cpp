@@ -1,5 +1,6 @@
 #include "replication/chain/slow_notices.hpp"
 
+#include <algorithm>
 #include <chrono>
 
 namespace artillery::replication {
@@ -21,7 +22,27 @@ slow_notices::output slow_notices::update(const replica_status& status, std::str
   for (const node_id& each : periods_.expire(now)) {
     if (each == status.self.node && status.disk_remark.empty()) warn("has not been slow for a minute");
   }
+  if (const learner_status* const awaited = newly_awaited(status, now))
+    out.warnings.push_back(describe_slowed_writes(to_string(awaited->id.node)));
   return out;
+}
+
+/// Returns a learner for which the writers have been slowed for a while, once in each period. A short time is usual.
+const learner_status* slow_notices::newly_awaited(const replica_status& status, time_point now) {
+  constexpr duration usual_time = std::chrono::seconds{5};
+  static_cast<void>(awaited_.expire(now));
+  const auto found = std::ranges::find_if(status.learners, &learner_status::slows_writes);
+  if (found == status.learners.end()) {
+    slows_writes_since_.reset();
+    return nullptr;
+  }
+  if (!slows_writes_since_) slows_writes_since_ = now;
+  return now >= *slows_writes_since_ + usual_time && awaited_.note(found->id.node, now) ? &*found : nullptr;
+}
+
+std::string describe_slowed_writes(std::string_view learner) {
+  return "writes are slowed, so that the new replica " + std::string{learner} +
+         " can catch up. If that takes too long, check the network and the load of its machine, or stop that node";
 }
 
 std::string describe_slow_disk(const disk_figures& disk) {

@@ -10,7 +10,8 @@
 
 namespace artillery::replication {
 
-/// Decides when a replica reports that its own disk, or another member, is slow. It needs no timer while all is well.
+/// Decides when a replica reports that its own disk, or another member, is slow, or that it slows the writers for a
+/// learner. It needs no timer while all is well.
 class slow_notices {
 public:
   struct output {
@@ -26,9 +27,16 @@ public:
   }
 
 private:
+  [[nodiscard]] const learner_status* newly_awaited(const replica_status& status, time_point now);
+
   slow_periods periods_;
+  slow_periods awaited_;  // learners
+  std::optional<time_point> slows_writes_since_;
   time_point due_at_{};
 };
+
+/// Says that the tail slows the writers for this learner, and what to do.
+[[nodiscard]] std::string describe_slowed_writes(std::string_view learner);
 
 /// Says how slow a disk is, and what to do. The text follows the words "the disk".
 [[nodiscard]] std::string describe_slow_disk(const disk_figures& disk);
