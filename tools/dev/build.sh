@@ -18,7 +18,7 @@ jobs() {
 # g++ 12's thread sanitizer cannot start where the kernel randomizes addresses widely, so such programs run without it.
 # They run while building too: Catch2 asks each test program for its test cases.
 without_randomized_addresses() {
-  if [[ "$1" == tsan ]] && setarch "$(uname -m)" -R true 2>/dev/null; then
+  if [[ "$1" == tsan* ]] && setarch "$(uname -m)" -R true 2>/dev/null; then
     shift
     setarch "$(uname -m)" -R "$@"
   else
@@ -52,7 +52,7 @@ need_for_preset() {
     *) need_toolchain test ;;
   esac
   case "$1" in
-    clang | asan | fuzz | lint) need "$packages_clang" ;;
+    clang | asan | *-short | fuzz | lint) need "$packages_clang" ;;
     aarch64) need "$packages_aarch64" ;;
   esac
 }

@@ -54,8 +54,8 @@ test_programs() {
 }
 
 check_sanitizers() {
-  test_programs asan fuzz_tests start_and_end_tests chains_tests
-  test_programs tsan start_and_end_tests chains_tests
+  test_programs asan-short fuzz_tests start_and_end_tests chains_tests
+  test_programs tsan-short start_and_end_tests chains_tests
 }
 
 check_kubernetes() {

@@ -33,7 +33,7 @@ command_test() {
     system | long) targets+=(artillery_products) arguments+=(-L "^$tier\$") ;;
     all) targets=() ;;
   esac
-  if [[ "$preset" == tsan ]]; then
+  if [[ "$preset" == tsan* ]]; then
     targets=(artillery_tsan_tests)
     arguments+=(-L '^tsan$')
   else
@@ -55,6 +55,7 @@ run_tests() {
   # Under the thread sanitizer, those compute much, too, and nodes that lack processor time are reported as failed.
   local at_once=$((3 * job_count))
   if [[ "$preset" == tsan ]]; then at_once=$((2 * job_count)); fi
+  if [[ "$preset" == *-short ]]; then at_once=$job_count; fi # without optimization, all of them compute
   local ctest=(ctest)
   if [[ "$preset" == aarch64 ]]; then
     at_once=$job_count
