@@ -43,9 +43,10 @@ struct scanned_chains {
     if (asked.page.order() == key_order::descending) std::ranges::reverse(matches);
     query_result result;
     std::vector<entry>& page = result.found.objects;
-    for (std::size_t size = 0; page.size() < std::min(matches.size(), asked.page.limit()) && size <= bytes_max;) {
+    for (std::size_t size = 0; page.size() < std::min(matches.size(), asked.page.limit());) {
+      size += matches[page.size()].size() + value.size();
+      if (size > bytes_max && !page.empty()) break;
       page.push_back({bytes{matches[page.size()]}, value, {1, 1}});
-      size += page.back().key.size() + value.size();
     }
     if (page.size() < matches.size()) result.found.cursor = bytes{"more"};
     objects_read += page.size();
@@ -72,13 +73,15 @@ struct scanned_chains {
       std::size_t size = 0;
       for (const entry& each : page.objects) size += found.emplace_back(each.key.text()).size() + value.size();
       REQUIRE(page.objects.size() <= first.limit());
-      REQUIRE((page.objects.size() == first.limit() || size > bytes_max || page.cursor.empty()));
+      const bool has_room = page.objects.size() < first.limit() && size + key_size_max + value.size() <= bytes_max;
+      REQUIRE((!has_room || page.cursor.empty()));
       whole.page.cursor(page.cursor);
     } while (!whole.page.cursor().empty());
     return found;
   }
 
   static constexpr std::size_t bytes_max = scan_options::page_bytes_max;
+  static constexpr std::size_t key_size_max = 10;
   std::vector<std::set<std::string>> keys;
   bytes value;
   std::size_t objects_read = 0;
@@ -90,10 +93,7 @@ struct scanned_chains {
 TEST_CASE("a merged page ends where a chain has more, and its cursor continues there", "[chains][routing]") {
   query whole{.what = query::kind::scan};
   merged_scan first = merged_scan::begin(whole, 2).value();
-  REQUIRE_FALSE(first.take({page_of({"b", "e"}), page_of({"a"}, true)}));
-  CHECK(first.asked() == std::vector<std::size_t>{1});
-  CHECK(first.question().page.limit() == whole.page.limit());
-  const auto page = first.take({page_of({"a", "c"}, true)});
+  const auto page = first.take({page_of({"b", "e"}), page_of({"a", "c"}, true)});
   CHECK(keys_in(page) == "abc");
 
   whole.page.cursor(page.value().found.cursor);
@@ -103,6 +103,27 @@ TEST_CASE("a merged page ends where a chain has more, and its cursor continues t
 
   whole.page.reverse();
   CHECK_FALSE(merged_scan::begin(whole, 2));
+}
+
+TEST_CASE("only a chain that has more than its share is asked for a whole page", "[chains][routing]") {
+  query whole{.what = query::kind::scan};
+  whole.page.limit(8);
+  merged_scan scan = merged_scan::begin(whole, 8).value();
+  REQUIRE(scan.question().page.limit() == 7);
+  std::vector<query_result> answers(8);
+  answers[1] = page_of({"a", "b", "c", "d", "e", "f", "g"}, true);
+  answers[2] = page_of({"x"}, true);
+  REQUIRE_FALSE(scan.take(answers));
+  CHECK(scan.asked() == std::vector<std::size_t>{1});
+  CHECK(scan.question().page.limit() == 8);
+  CHECK(keys_in(scan.take({page_of({"a", "b", "c", "d", "e", "f", "g", "h"}, true)})) == "abcdefgh");
+}
+
+TEST_CASE("a chain whose page has ended at the limit of bytes is not asked again", "[chains][routing]") {
+  scanned_chains chains{4, 600'000};
+  for (std::size_t i = 0; i < 20; ++i) chains.add("video/" + std::to_string(i));
+  CHECK(chains.scan({}).size() == 20);
+  CHECK(chains.second_rounds == 0);
 }
 
 TEST_CASE("a merged page keeps its order and its limit, and fails with any chain", "[chains][routing]") {

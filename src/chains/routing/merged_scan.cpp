@@ -76,13 +76,13 @@ std::vector<entry*> merged_scan::sorted_objects() {
   return all;
 }
 
-/// Returns the chains that may have further keys before this one; if it is null, anywhere.
-std::vector<std::size_t> merged_scan::chains_with_more(const bytes* before) const {
+/// Returns the chains that may have further keys before this object; if it is null, anywhere.
+std::vector<std::size_t> merged_scan::chains_with_more(const entry* before) const {
   std::vector<std::size_t> found;
   for (std::size_t chain = 0; chain < pages_.size(); ++chain) {
     const replication::objects_result& page = pages_[chain];
     if (page.cursor.empty() || page.objects.empty()) continue;
-    if (before == nullptr || is_before(page.objects.back().key, *before)) found.push_back(chain);
+    if (before == nullptr || is_before(page.objects.back().key, before->key)) found.push_back(chain);
   }
   return found;
 }
@@ -94,15 +94,18 @@ std::optional<replication::query_result> merged_scan::take(std::vector<replicati
   }
   const std::vector<entry*> sorted = sorted_objects();
   const entry* last = end_of_full_page(sorted, whole_.page.limit());
-  asked_ = chains_with_more(last == nullptr ? nullptr : &last->key);
-  if (!asked_.empty() && question_.page.limit() < whole_.page.limit()) {
+  const bool may_ask_again = question_.page.limit() < whole_.page.limit();
+  for (const std::size_t chain : chains_with_more(last)) {
+    const std::vector<entry>& known = pages_[chain].objects;
+    if (may_ask_again && known.size() == question_.page.limit()) continue;
+    // It returns no more now, and may have any later key. So the page ends with its last one.
+    if ((last == nullptr || is_before(known.back().key, last->key)) && !mutant(chains_mutation::merges_past_page))
+      last = &known.back();
+  }
+  asked_ = chains_with_more(last);
+  if (may_ask_again && !asked_.empty()) {
     question_.page.limit(whole_.page.limit());
     return std::nullopt;
-  }
-  for (const std::size_t chain : asked_) {  // it may have any later key, so the page ends with its last one
-    const entry& known = pages_[chain].objects.back();
-    if ((last == nullptr || is_before(known.key, last->key)) && !mutant(chains_mutation::merges_past_page))
-      last = &known;
   }
 
   replication::query_result merged;

@@ -28,7 +28,7 @@ private:
 
   [[nodiscard]] bool is_before(const bytes& one, const bytes& other) const noexcept;
   [[nodiscard]] std::vector<replication::entry*> sorted_objects();
-  [[nodiscard]] std::vector<std::size_t> chains_with_more(const bytes* before) const;
+  [[nodiscard]] std::vector<std::size_t> chains_with_more(const replication::entry* before) const;
 
   replication::query whole_;
   replication::query question_;
