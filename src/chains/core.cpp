@@ -149,16 +149,8 @@ void core::take_questions(step& at) {
 
 /// No replica starts before the directory names its cluster. Otherwise an emptied table could not be noticed.
 void core::host_replicas(step& at) {
-  own_problems_.clear();
-  if (!store_problem_.empty()) own_problems_.push_back(store_problem_);
-  for (const auto& [chain, own] : at.facts.replicas) {
-    const std::string start = "the replica of chain " + std::to_string(chain) + " at this node";
-    if (!own.failure.empty())
-      own_problems_.push_back(start + " has ended: " + own.failure + ". Repair that and restart the node, or drain it");
-    if (own.failure.empty() && !own.status.disk_remark.empty())
-      own_problems_.push_back(start + ": " + own.status.disk_remark);
-    for (const std::string& each : own.status.alarms) own_problems_.push_back(start + ": " + each);
-  }
+  own_problems_ = problems_of_replicas(at.facts, hosts_);
+  if (!store_problem_.empty()) own_problems_.insert(own_problems_.begin(), store_problem_);
   if (table().cluster.id == 0) return;
   restored_.update(table(), hosts_, at);
   if (is_cluster_stored_) return replicas_.update(copy_, hosts_, departure_.is_leaving(), at);

@@ -9,6 +9,7 @@
 #include "base/codec/cursor.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
+#include "replication/chain/slow_notices.hpp"
 
 namespace artillery::chains {
 
@@ -231,6 +232,25 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   warn_of_outsiders(table, hosts, now, known);
   if (!own.id.is_none()) warn_of_placement(own, placement{table, hosts, now - own.replace_after}, known);
   return known;
+}
+
+std::vector<std::string> problems_of_replicas(const facts& here, const host_list& hosts) {
+  std::vector<std::string> found;
+  for (const auto& [chain, own] : here.replicas) {
+    const auto add = [&found, number = chain](const std::string& text) {
+      found.push_back("the replica of chain " + std::to_string(number) + " at this node" + text);
+    };
+    for (const std::string& each : own.status.alarms) add(": " + each);
+    if (!own.failure.empty()) {
+      add(" has ended: " + own.failure + ". Repair that and restart the node, or drain it");
+      continue;
+    }
+    if (!own.status.disk_remark.empty()) add(": " + own.status.disk_remark);
+    for (const replication::learner_status& each : own.status.learners) {
+      if (each.slows_writes) add(": " + replication::describe_slowed_writes(hosts.name_of(each.id.node)));
+    }
+  }
+  return found;
 }
 
 std::string why_not_to_stop(const status& known) {

@@ -37,6 +37,8 @@ using survey_answers = std::map<node_id, node_report>;
 /// `answers` is null without a survey.
 [[nodiscard]] status status_of(const settings& own, const table_rows& table, const host_list& hosts,
                                const survey_answers* answers, time_point now);
+/// Returns the warnings about this node's replicas.
+[[nodiscard]] std::vector<std::string> problems_of_replicas(const facts& here, const host_list& hosts);
 /// Returns why no node should be stopped now; empty if any one can.
 [[nodiscard]] std::string why_not_to_stop(const status& known);
 
