@@ -190,7 +190,9 @@ void redis_service::keyspace_info(std::function<void(const std::string&)> done) 
   count_objects([this, timer, begun](std::error_code error, const artillery::replication::count_result& result) {
     if (!error) keys_ = result.count;
     next_count_at_ = artillery::clock::now();
-    if (!error && result.count > always_counted_max) next_count_at_ += pause_per_count * (next_count_at_ - begun);
+    // A few large values take several pages, too. A count of many chains is never atomic.
+    const bool is_large = result.count > always_counted_max || (!has_many_chains() && !result.is_atomic);
+    if (!error && is_large) next_count_at_ += pause_per_count * (next_count_at_ - begun);
     timer->cancel();
   });
 }
