@@ -103,6 +103,9 @@ TEST_CASE("the status names the cause and the remedy when writes are not answere
   }
   SECTION("nothing is wrong here, but writes get no answer") {
     all.client.unanswered_since = status_time - 12s;
+    CHECK_THAT(all.remark(), Catch::EndsWith("for 12 s: see the status at each other replica"));
+
+    all.own = all.chain.replicas.back().id;
     CHECK_THAT(all.remark(), Catch::Contains("for 12 s: see the status at the head, a ("));
   }
   SECTION("the tail slows the writes for a new replica") {

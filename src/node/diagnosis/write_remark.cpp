@@ -81,7 +81,9 @@ std::string why_no_writes(const write_facts& facts, const chain_lives& lives) {
   const auto since = facts.client->unanswered_since;
   if (!since || facts.now - *since < usual_wait) return {};
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.now - *since).count();
-  const std::string advice = slow.empty() ? "see the status at the head, " + lives.name_of(head.id.node) + hint : slow;
+  const std::string where =
+      lives.is_own(head.id.node) ? "each other replica" : "the head, " + lives.name_of(head.id.node);
+  const std::string advice = slow.empty() ? "see the status at " + where + hint : slow;
   return with_remark("a write of this node has had no answer for " + std::to_string(seconds) + " s: " + advice, node);
 }
 
