@@ -183,7 +183,12 @@ TEST_CASE("broadcasts beyond the queue limit wait for space, keep their order, a
 TEST_CASE("a waiting broadcast ends when it is cancelled, or when its cluster leaves or is destroyed",
           "[membership][socket][congestion][cancel]") {
   asio::io_context context;
-  auto two = std::make_unique<pair>(context);
+  // Gossip and probes free space in the queue. They are rare here, so that it stays full on a slow machine, too.
+  const auto slow = [](membership::config made) {
+    made.gossip_interval = made.push_spacing = made.probe_interval = 1min;
+    return made;
+  };
+  auto two = std::make_unique<pair>(context, slow(quick("a")), slow(quick("b")));
   std::vector<std::error_code> ends;
   std::error_code last;
   const auto note = [&](std::error_code error) { ends.push_back(error); };
