@@ -153,7 +153,7 @@ need_for_tier() {
   # Without root, the tests that make network namespaces are skipped.
   if ((EUID == 0)); then packages+=("$packages_namespaces" "$packages_mdns"); fi
   (need "${packages[@]}") || true
-  (need "$packages_clang") || true # builds a released command in half the time of g++
+  (need "$packages_clang") || true # builds a released command faster than g++
   if ((EUID == 0)); then need_avahi || true; fi
   unpack build/prometheus prometheus || say "dev: promtool is missing, so its test is skipped"
   unpack_storage_peers || say "dev: etcd is missing, so its tests are skipped"
