@@ -45,7 +45,10 @@ struct scanned_chains {
     std::vector<entry>& page = result.found.objects;
     for (std::size_t size = 0; page.size() < std::min(matches.size(), asked.page.limit());) {
       size += matches[page.size()].size() + value.size();
-      if (size > bytes_max && !page.empty()) break;
+      if (size > bytes_max && !page.empty()) {
+        left_out = std::max(left_out, matches[page.size()].size() + value.size());
+        break;
+      }
       page.push_back({bytes{matches[page.size()]}, value, {1, 1}});
     }
     if (page.size() < matches.size()) result.found.cursor = bytes{"more"};
@@ -54,6 +57,7 @@ struct scanned_chains {
   }
 
   objects_result next_page(const query& whole) {
+    left_out = 0;
     merged_scan scan = merged_scan::begin(whole, keys.size()).value();
     for (int round = 1;; ++round) {
       REQUIRE(round <= 2);
@@ -73,19 +77,18 @@ struct scanned_chains {
       std::size_t size = 0;
       for (const entry& each : page.objects) size += found.emplace_back(each.key.text()).size() + value.size();
       REQUIRE(page.objects.size() <= first.limit());
-      const bool has_room = page.objects.size() < first.limit() && size + key_size_max + value.size() <= bytes_max;
-      REQUIRE((!has_room || page.cursor.empty()));
+      REQUIRE((page.objects.size() == first.limit() || size + left_out > bytes_max || page.cursor.empty()));
       whole.page.cursor(page.cursor);
     } while (!whole.page.cursor().empty());
     return found;
   }
 
   static constexpr std::size_t bytes_max = scan_options::page_bytes_max;
-  static constexpr std::size_t key_size_max = 10;
   std::vector<std::set<std::string>> keys;
   bytes value;
   std::size_t objects_read = 0;
   std::size_t second_rounds = 0;
+  std::size_t left_out = 0;  ///< size of the largest object for which a chain had no room in this page
 };
 
 }  // namespace
