@@ -64,6 +64,7 @@ nav:
       - reference/monitoring.md
       - reference/security.md
       - Recovery: reference/recovery.md
+      - Wrong state machines: reference/state-machine-checks.md
       - reference/redis.md
       - reference/bench.md
   - Internals:

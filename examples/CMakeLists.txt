@@ -56,7 +56,7 @@ endif()
 if(artillery_has_lmdb)
   artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
 endif()
-if(artillery_has_sqlite)  # its limit is 150 lines; tests/system/sqlite runs it under faults
+if(artillery_has_sqlite)  # its limit is 165 lines; tests/system/sqlite runs it under faults
   artillery_example(sqlite LINKS node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
   set_tests_properties("example: sqlite" PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)(failed|refused) ")
 endif()

@@ -12,6 +12,8 @@ artillery_library(replication
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
     machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
     machines/batch.cpp machines/backup_source.cpp machines/log_backup.cpp
+    machines/digest_check.cpp machines/history_id.cpp machines/initial_digest.cpp machines/journal_patch.cpp
+    machines/journal_repair.cpp
     machines/disk_worker.cpp machines/file_format.cpp machines/journal.cpp machines/journal_segment.cpp
     machines/machine_worker.cpp machines/snapshot_file.cpp machines/state_machine.cpp
     machines/io/check_state_machine.cpp machines/io/folder_files.cpp machines/io/temporary_files.cpp
@@ -55,7 +57,7 @@ artillery_library(replication
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 artillery_optional_parts(replication
   PARTS
-    "^machines/(disk_worker|journal|io/folder_files)"  # the files of a replicated log, which backups need, too
+    "^machines/(disk_worker|journal[.]|journal_patch|journal_segment|io/folder_files)"  # the files of a replicated log, which backups need, too
     "^machines/"
     "^storage/io/(backup_reader|backup_restore|stored_log)"
     "^(client/io/(download|lock|session|upload|watch)|model/(lock_holder|lock_waiter|session_keeper))"

@@ -552,6 +552,10 @@ void core::expire(const step_context& given) {
   callers_.expire(step);
 }
 
+bool core::may_join() const noexcept {
+  return space_.may_join(persistence_, place_, config_) && attached_.may_join(place_, config_);
+}
+
 void core::poll_space(const replica_step& step) {
   if (persistence_.space().is_measured()) {
     persistence_.manage_space(ledger_, step);
@@ -801,6 +805,8 @@ void core::poll_repair(const replica_step& step) {
     auto without_full = space_.next_step(settings_.limits(feeds_, place_), step);
     if (without_full && step.now >= authority_.propose_at()) return propose(std::move(*without_full), step);
   }
+  if (auto next = attached_.next_step(place_); next && step.now >= authority_.propose_at())
+    return propose(std::move(*next), step);
   const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, step);
   // Not in the first epoch, which ends when every replica has adopted it.
   const bool has_new_storage =
@@ -1125,7 +1131,7 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     return withhold(step);
   if (is_expected && place_.wants_feed()) {
     space_.note_demand(*peer);
-    if (!space_.may_join(persistence_, place_, config_)) return drop_opened(link, step);
+    if (!may_join()) return drop_opened(link, step);
   }
   if (peer->status != reply_status::ok || !is_expected) {
     ++counters_.refused_epoch;
@@ -1214,7 +1220,7 @@ void core::link(const connection& which, link_state state, const step_context& g
   }
   const bool was_open = link->open();
   switch (state) {
-    case link_state::up: return links_.send_hello(*link, space_.may_join(persistence_, place_, config_), step);
+    case link_state::up: return links_.send_hello(*link, may_join(), step);
     case link_state::down:
       forget_opened(*link, step);
       link->lost(step.now, random_);
@@ -1413,7 +1419,7 @@ replica_status core::status() const {
   now.readmissions = reconfiguration_.readmissions();
   now.stored_epoch = persistence_.stored_epoch();
   now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
-  now.machine = attached_.state(ledger_);
+  attached_.describe(ledger_, place_, now);
   ledger_.describe(now);
   probes_.describe(now);
   now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;

@@ -157,11 +157,9 @@ public:
   /// Cancels a change: no answer follows, but the change may still happen.
   void forget_change(request_id request) { reconfiguration_.cancel(request); }
 
-  /// Reports whether this node runs a `replicated_log`, and its `log_core::stored_position` and `has_entries`. A flush
-  /// must follow if `is_attached` changes. model/log_window.hpp has the log's write and query.
-  void set_log(bool is_attached, const std::optional<machines::position>& reached, bool has_entries = false) noexcept {
-    attached_.set(is_attached, reached, has_entries);
-  }
+  /// Reports whether this node runs a `replicated_log`, and its `log_core::facts`. A flush must follow.
+  /// model/log_window.hpp has the log's write and query.
+  void set_log(bool is_attached, const machines::copy_facts& copy) noexcept { attached_.set(is_attached, copy); }
   /// Calls the log of the node whose replica listens at `to`. `call_ended(request, …)` follows once, now or later.
   /// Calls that are open together have no order. Errors:
   /// - `not_running` (that node runs no log), `unsupported_version` (it runs an older release),
@@ -241,6 +239,7 @@ private:
   void write_series(const asker& who, const write_request& request, const write_step& step);
   void handle_listen(const connection& from, const bytes& frame, const replica_step& step);
   void poll_expiry(const replica_step& step);
+  [[nodiscard]] bool may_join() const noexcept;
   void poll_space(const replica_step& step);
   void handle_append(const connection& from, const frame_header& header, const bytes& frame, const replica_step& step);
   void append(record&& next, detail::short_list<asker> waiting, const replica_step& step);

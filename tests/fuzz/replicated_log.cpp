@@ -23,9 +23,10 @@ void open_log_file(const std::string& name, bytes_view data) {
   const machines::disk_result opened = worker.run(machines::disk::open{});
   if (opened.error == artillery::errc::newer_format) return;
   check(!opened.error, "damage does not prevent a start");
-  const auto batches = worker.run(machines::disk::read{opened.stored.first, data.size()}).batches;
-  check((batches.empty() ? opened.stored.first - 1 : batches.back().last.index) == opened.stored.last.index,
-        "all entries that opening has found can be read");
+  const std::uint64_t first = opened.stored.intact_from();
+  const auto batches = worker.run(machines::disk::read{first, data.size()}).batches;
+  check((batches.empty() ? first - 1 : batches.back().last.index) == opened.stored.last.index,
+        "all entries after the damage that opening has found can be read");
   check(worker.run(machines::disk::open{}).stored.last == opened.stored.last, "a second start finds the same entries");
   if (!opened.stored.snapshot) return;
   const auto sent = worker.run(machines::disk::read_piece{0, data.size()});
@@ -54,6 +55,8 @@ void run_log_batch(bytes_view data) {
 
 void run_replicated_log(bytes_view data) {
   run_log_batch(data);
+  const std::string id = machines::history_id::from_text(artillery::as_text(data)).text();
+  check(machines::history_id::from_text(id).text() == id, "a history id is read as it was written");
   open_log_file(machines::journal_segment{}.name(), data);
   open_log_file(machines::snapshot_names::accepted, data);
   check_round_trip(
@@ -77,6 +80,7 @@ std::vector<input> replicated_log_examples() {
   message.from.problem = "slow";
   for (const message_kind each : {message_kind::report, message_kind::entries, message_kind::snapshot}) {
     message.what = each;
+    message.from.digest_version = each == message_kind::entries ? 2 : 0;
     all.push_back(copy_of(machines::encode_peer_message(message)));
   }
   return all;

@@ -70,7 +70,7 @@ public:
   explicit replica_under_test(unsigned place)
       : authority_{chain_of_three()}, core_{config_of(place), artillery::detail::random{7}} {
     step([&](const auto& at) { core_.start(replica_address(place), at); });
-    core_.set_log(true, std::nullopt);
+    core_.set_log(true, {});
   }
 
   void take(const conversation::step& next) {

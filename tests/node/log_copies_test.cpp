@@ -103,6 +103,18 @@ TEST_CASE("all nodes of a chain with a log can leave together", "[node][machine]
   CHECK(all.did<action::retire>());
 }
 
+TEST_CASE("a node whose log has ended stays while no other node has entries", "[node][machine]") {
+  chain_with_log all;
+  all.facts.replica.machine = machine_state::absent;
+  if (GENERATE(false, true)) all.facts.replica.machine.reset();  // as at a spare
+  all.facts.replica.has_log_entries = true;
+  all.leave();
+  all.answer("absent", "incomplete");
+  CHECK_FALSE(all.did<action::retire>());
+  all.answer("absent", GENERATE("complete", "stopped"));
+  CHECK(all.did<action::retire>());
+}
+
 TEST_CASE("a node that has no copy of a log asks nobody for one", "[node][machine]") {
   chain_with_log all;
   all.facts.replica.machine = machine_state::absent;

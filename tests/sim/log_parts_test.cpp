@@ -49,6 +49,7 @@ struct noted_effects : log_effects {
     log.finished(last, {.stored = {.last = {1, 1, 10}, .synced = 10}}, step());
     machine.flush(log, step());
     machine.finished({.last_applied = applied, .is_durable = true}, log, step());
+    machine.finished({.of = machine_job::kind::digest}, log, step());
   }
 
   log_setup setup;
@@ -125,7 +126,8 @@ TEST_CASE("an entry that a force has lost does not get the result of its success
   calls.send(1, {}, out.step());
   calls.appended(out.last, {.first = 5}, out.step());
   calls.recognise({{1, 1, 4}, {1, 2, 5}, {out.setup.submitter + 1, 1}, {}}, out.step());
-  calls.complete(5, {bytes{"of another entry"}}, out.step());
+  calls.note_results(5, {bytes{"of another entry"}});
+  calls.complete(5, {}, out.step());
   CHECK(out.errors.at(1) == errc::outcome_unknown);
 }
 
@@ -216,6 +218,49 @@ TEST_CASE("a machine whose entries cannot be read counts as stalled", "[log]") {
   machine.on_read(out.last, {std::make_error_code(std::errc::permission_denied), "no access"}, log, {});
   CHECK(machine.is_stalled());
   CHECK(machine.problem() == "no access");
+}
+
+TEST_CASE("release 0.3 gets no digest of another version", "[log]") {
+  peer_message sent{.from = {.digests = {{7, 9}}, .digest_version = GENERATE(0U, 2U)}};
+  const bytes whole = encode_peer_message(sent);
+  CHECK(decode_peer_message(whole).value().from.digests.size() == 1);
+  sent.from.is_of_0_3 = true;
+  const bytes known_part = whole.slice(0, encode_peer_message(sent).size());
+  CHECK(decode_peer_message(known_part).value().from.digests.empty() == (sent.from.digest_version != 0));
+}
+
+TEST_CASE("the window waits for silent replicas, and for stalled ones of release 0.3 that the chain needs", "[log]") {
+  noted_effects out;
+  const std::vector<member> three{{{{0, 1}, 1}, {}}, {{{0, 2}, 2}, {}}, {{{0, 3}, 3}, {}}};
+  out.chain = {.self = three[0], .epoch = 4, .replicas = three, .replicas_wanted = 3};
+  const auto report = [&](std::size_t of, machine_state state) {
+    return machine_report{.self = three[of],
+                          .checked_in = 4,
+                          .state = state,
+                          .stored = state == machine_state::complete ? 9U : 0U,
+                          .is_of_0_3 = of != 0};
+  };
+  const machine_report own = report(0, machine_state::complete);
+  peer_reports peers;
+  peers.follow_view(out.step());
+  out.now += std::chrono::minutes{1};
+  peers.note(report(1, machine_state::complete), own, out.now);
+  peers.follow_view(out.step());
+  CHECK(peers.stored_by_all(own, out.chain) == 0);
+  peers.note(report(2, machine_state::stalled), own, out.now);
+  CHECK(peers.stored_by_all(own, out.chain) == 9);
+  peers.note(report(1, machine_state::stalled), own, out.now);
+  CHECK(peers.stored_by_all(own, out.chain) == 0);
+}
+
+TEST_CASE("a history id names the epoch of an entry, and a malformed one names no log", "[log]") {
+  const history_id id = history_id::from_text("1-7-5-11-3");
+  CHECK(id.position_at(12) == position{7, 5, 12});
+  CHECK(id.position_at(10) == position{7, 3, 10});
+  CHECK(id.position_at(9) == position{7, 0, 9});
+  CHECK(history_id::from_text("").log == 0);
+  const history_id bad = history_id::from_text(GENERATE("1", "1-7-5-11", "2-7-5-11-3", "1-7-5-11-3 ", "NULL"));
+  CHECK((bad.log != 0 && bad.log % 2 == 0));
 }
 
 TEST_CASE("the window shrinks although a full chain refuses the entries", "[log]") {

@@ -1,129 +1,7 @@
 // The replicated log at whole nodes, in virtual time. The checks of `./dev sim nodes` run beside each scenario.
-#include <algorithm>
-#include <chrono>
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <string>
-#include <string_view>
-#include <vector>
+#include "sim/log_scene.hpp"
 
-#include "artillery/error.hpp"
-#include "catch.hpp"
-#include "worlds/log/log_users.hpp"
-#include "worlds/nodes/node_cluster.hpp"
-#include "worlds/nodes/node_process.hpp"
-
-namespace {
-
-using namespace artillery;
-using namespace std::chrono_literals;
-using replication::machine_state;
-using sim::log_kind;
-
-/// The nodes 0 to 2 form the chain. Node 3 is a spare, once it is started.
-class log_scene {
-public:
-  explicit log_scene(log_kind kind) {
-    for (sim::machine& each : cluster.machines()) each.log.kind = kind;
-    for (std::size_t i = 0; i < 3; ++i) cluster.start(at(i));
-    world.run_for(3s);
-    converge();
-  }
-  log_scene(const log_scene&) = delete;
-  log_scene& operator=(const log_scene&) = delete;
-  ~log_scene() {
-    cluster.checks_of_log().finish();
-    CHECK(cluster.checks().violations() == std::vector<std::string>{});
-    kill_all();
-  }
-
-  sim::machine& at(std::size_t node) { return cluster.machines().at(node); }
-  sim::log_directory& disk(std::size_t node) { return at(node).directory.entries; }
-  sim::log_process& log(std::size_t node) { return *sim::log_at(at(node)); }
-  replication::log_status status(std::size_t node) { return log(node).core().status(); }
-  std::uint64_t epoch() { return cluster.checks().newest_view().epoch; }
-  void kill_all() {
-    for (sim::machine& each : cluster.machines()) cluster.kill(each, true);
-  }
-  void restart_all() {
-    kill_all();
-    for (std::size_t i = 0; i < 3; ++i) cluster.start(at(i));
-  }
-
-  void await(const std::function<bool()>& done) {
-    for (int left = 60'000; left > 0 && !done(); --left) world.run_for(1ms);
-    for (const sim::machine& each : cluster.machines()) {
-      if (sim::log_at(each) != nullptr) UNSCOPED_INFO(each.config.name << ": " << status(each.index).problem);
-    }
-    REQUIRE(done());
-  }
-  sim::log_answer answer(const sim::log_users::outcome& call) {
-    await([&] { return call->has_value(); });
-    return **call;
-  }
-  void await_problem(std::size_t node, std::string_view text) {
-    await([&] { return status(node).problem.find(text) != std::string::npos; });
-  }
-  void converge() {
-    await([this] {
-      return std::ranges::all_of(cluster.machines(), [this](const sim::machine& each) {
-        if (sim::log_at(each) == nullptr) return true;
-        const auto now = status(each.index);
-        return now.state == machine_state::complete && now.applied == cluster.checks_of_log().newest().index;
-      });
-    });
-  }
-  /// Submits all entries at once. Each must succeed, with a result if there is a machine.
-  void write(std::size_t node, std::size_t count) {
-    std::vector<sim::log_users::outcome> calls(count);
-    for (auto& each : calls) each = users.submit(at(node));
-    for (const auto& each : calls) {
-      const sim::log_answer got = answer(each);
-      INFO(got.result.problem);
-      REQUIRE(got.error == std::error_code{});
-      REQUIRE(got.result.value.has_value() == (at(node).log.kind != log_kind::alone));
-    }
-  }
-  /// Writes until no journal has the entries up to now.
-  void write_past_trim(std::size_t node) {
-    const std::uint64_t before = status(node).committed;
-    write(node, 250);
-    world.run_for(1s);
-    REQUIRE(status(node).first > before + 1);
-  }
-
-  /// Makes the first request of a backup, and no further one.
-  void begin_backup(std::size_t node) {
-    with_core(node, [](sim::logs::log_core& core) {
-      core.hold_files(true);
-      core.backup().ask(1, {});
-    });
-    await([&] { return log(node).core().held_files().has_value(); });
-  }
-  void with_core(std::size_t node, const std::function<void(sim::logs::log_core&)>& use) {
-    log(node).begin([use](sim::logs::log_core& core, auto&&...) { use(core); }, {});
-    world.run_for(10ms);
-  }
-
-  sim::world world{1};
-  sim::node_cluster cluster{world, configs(), detail::random{1}};
-  sim::log_users users{cluster.checks_of_log()};
-
-private:
-  static std::vector<node_config> configs() {
-    std::vector<node_config> all(4);
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      all[i].name = "n" + std::to_string(i);
-      all[i].directory = all[i].name;
-      all[i].expect = 3;
-      all[i].store_objects = true;
-    }
-    return all;
-  }
-};
-
-}  // namespace
+namespace artillery::log_scenarios {
 
 TEST_CASE("after a power cut, only machines in memory load a snapshot", "[log][sim]") {
   const log_kind kind = GENERATE(log_kind::in_memory, log_kind::on_disk);
@@ -234,8 +112,7 @@ TEST_CASE("a slow machine slows the writers, without a timeout or a change of th
   CHECK(scene.epoch() == epoch);
 }
 
-TEST_CASE("a machine that hangs or throws blocks neither writers nor trimming, and returns by a snapshot",
-          "[log][sim]") {
+TEST_CASE("a machine that hangs or throws blocks neither writers nor trimming, and returns", "[log][sim]") {
   const bool hangs = GENERATE(false, true);
   log_scene scene{log_kind::on_disk};
   const std::uint64_t epoch = scene.epoch();
@@ -250,7 +127,7 @@ TEST_CASE("a machine that hangs or throws blocks neither writers nor trimming, a
   scene.await([&] { return scene.status(0).first > 100 && scene.status(1).first > 100; });
   scene.at(2).ailments = {};
   scene.converge();
-  CHECK(scene.status(2).snapshots_loaded == 1);
+  CHECK(scene.status(2).snapshots_loaded == (hangs ? 0U : 1U));
   CHECK(scene.epoch() == epoch);
 }
 
@@ -267,14 +144,19 @@ TEST_CASE("a snapshot that never ends is reported, and another node supplies one
   scene.converge();
 }
 
-TEST_CASE("a node whose log has a full disk says so, blocks nobody, and returns", "[log][sim]") {
+TEST_CASE("a node whose log has a full disk says so, leaves the chain, and returns", "[log][sim]") {
   log_scene scene{log_kind::in_memory};
   scene.disk(2).files.set_capacity(300);
   scene.write_past_trim(0);
   scene.await_problem(2, "Free space");
   CHECK(scene.status(2).state == machine_state::stalled);
+  CHECK(scene.replicas() == 2);
+  const std::uint64_t epoch = scene.epoch();
+  scene.world.run_for(20s);
+  CHECK(scene.epoch() == epoch);
   scene.disk(2).files.set_capacity({});
   scene.converge();
+  scene.await([&] { return scene.replicas() == 3; });
 }
 
 TEST_CASE("an entry at which all machines throw is named and kept", "[log][sim]") {
@@ -295,7 +177,7 @@ TEST_CASE("an entry at which all machines throw is named and kept", "[log][sim]"
 
 TEST_CASE("a divergence is reported until the machine is replaced", "[log][sim]") {
   log_scene scene{log_kind::on_disk};
-  scene.at(2).ailments.has_other_digest = true;
+  scene.at(2).ailments.diverges = true;
   scene.write(0, 7);
   for (std::size_t i = 0; i < 3; ++i) scene.await_problem(i, "after entry 7, the state of this machine differs");
   scene.cluster.kill(scene.at(2), false);
@@ -308,11 +190,11 @@ TEST_CASE("a divergence is reported until the machine is replaced", "[log][sim]"
 TEST_CASE("a machine that differs from most others supplies no snapshot", "[log][sim]") {
   log_scene scene{log_kind::on_disk};
   const std::size_t wrong = GENERATE(0U, 1U);
-  scene.at(wrong).ailments.has_other_digest = true;
+  scene.at(wrong).ailments.diverges = true;
   scene.write(0, 7);
   scene.await_problem(wrong, "differs from that of most replicas");
   scene.at(2).ailments.throws = true;
-  scene.write(0, 1);
+  scene.write(1 - wrong, 1);
   scene.await_problem(2, "failed at entry 8");
   scene.at(2).ailments = {};
   scene.await([&] { return scene.status(2).snapshots_loaded == 1; });
@@ -321,7 +203,7 @@ TEST_CASE("a machine that differs from most others supplies no snapshot", "[log]
 
 TEST_CASE("a machine that differs from most others is no copy, and blocks nobody", "[log][sim]") {
   log_scene scene{log_kind::on_disk};
-  scene.at(2).ailments.has_other_digest = true;
+  scene.at(2).ailments.diverges = true;
   scene.write(0, 7);
   scene.await_problem(2, "differs from that of most replicas");
   scene.write_past_trim(0);
@@ -513,3 +395,5 @@ TEST_CASE("a node without a machine is named, and blocks nobody", "[log][sim]") 
   CHECK(std::ranges::count(scene.status(0).others, machine_state::absent, &replication::machine_status::state) == 1);
   scene.write_past_trim(0);
 }
+
+}  // namespace artillery::log_scenarios

@@ -29,11 +29,12 @@ struct log_config {
   /// Size in bytes of the applied entries that stay on disk. A node that has missed less returns without a snapshot.
   /// A machine in memory writes a snapshot after as many bytes, or after the size of its last one if that is more.
   std::uint64_t kept_bytes = std::uint64_t{64} << 20U;
-  /// A machine counts as stalled while one call of `apply` has lasted this long. Writers then no longer wait for it.
+  /// A machine counts as stalled while one call of `apply` has lasted this long. Writers then no longer wait for it,
+  /// and its node keeps the entries on disk.
   duration apply_timeout = std::chrono::seconds{3};
   /// Like `apply_timeout` for its other functions, for which the writers at other nodes wait at most 200 ms.
   duration snapshot_timeout = std::chrono::minutes{10};
-  /// Digests are compared at each multiple of this index, and when the log is idle.
+  /// Digests are compared at each multiple of this index, when the log is idle, and when a state machine starts.
   std::uint64_t digest_interval = 100'000;
   /// Maximum number of calls of one kind that wait at this node.
   std::size_t waiting_max = 65'536;
@@ -58,7 +59,7 @@ enum class machine_state : std::uint8_t {
   catching_up,  ///< it starts, or lacks older entries or a snapshot
   complete,     ///< it counts as a copy
   stalled,      ///< its machine or its disk makes no progress
-  failed        ///< its machine has thrown and needs a snapshot, or differs from those of most replicas
+  failed        ///< its machine has thrown and needs a snapshot, or is refused since its digest differs
 };
 
 /// What this node knows of the machine of another replica.

@@ -81,7 +81,8 @@ public:
   /// Completes: when every replica holds the entry, and this node's machine has applied it.
   /// Signature: void(std::error_code, submit_result).
   /// Errors: `errc::outcome_unknown` (the entry may still be appended). After all others, nothing was appended:
-  /// `errc::timed_out`, `errc::too_large`, `errc::would_overflow`, `errc::machine_failed` (at all replicas),
+  /// `errc::timed_out`, `errc::too_large`, `errc::would_overflow`, `errc::machine_failed` (no state machine can
+  /// apply it, or this one has diverged),
   /// `errc::unsupported_version`, `errc::disk_full`, `errc::store_full`, `errc::not_running`,
   /// `errc::not_serving` (the node finds two chains), `errc::invalid_argument` (the timeout is not above 0).
   /// Cancellation: all types. An entry that was sent may still be appended.
@@ -116,7 +117,8 @@ public:
   /// Returns the entries from an index on, at least one, until they exceed `bytes_max` (default: 1 MiB). It waits for
   /// them without a time limit, so a loop follows the log. Index 0 stands for the oldest entry.
   /// Signature: void(std::error_code, std::vector<committed_entry>).
-  /// Errors: `errc::compacted` (see `log_status::first`), `errc::would_overflow`, `errc::not_running`, errors of files.
+  /// Errors: `errc::compacted` (see `log_status::first`), `errc::would_overflow`, `errc::not_running`, errors of files,
+  /// `errc::damaged_data` (no node has an intact copy), `errc::machine_failed` (this state machine has diverged).
   /// Cancellation: all types.
   template <class Token>
   auto async_read(std::uint64_t from, std::size_t bytes_max, Token&& token) {

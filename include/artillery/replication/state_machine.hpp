@@ -87,8 +87,19 @@ public:
   /// A machine on disk makes its state durable, and returns true. Otherwise the log keeps a snapshot of it on disk.
   /// Called at the start, and before old entries are deleted.
   [[nodiscard]] virtual bool sync() { return false; }
-  /// Returns a hash of the state, if the machine offers one. The nodes compare it, and report a divergence.
+  /// Returns a hash of the state, if the machine offers one. The nodes compare it at the start and at intervals. A
+  /// machine that differs from a majority of the replicas stops serving.
   [[nodiscard]] virtual std::optional<std::uint64_t> digest() { return std::nullopt; }
+  /// Only digests of equal versions are compared. Change the version whenever equal states get another digest.
+  [[nodiscard]] virtual std::uint64_t digest_version() { return 0; }
+
+  /// A machine on disk should return the last argument of `store_history_id`, or an empty text if there was none. The
+  /// log then refuses data of another history, such as a database file from before a restore.
+  [[nodiscard]] virtual std::optional<std::string> stored_history_id() { return std::nullopt; }
+  /// Stores an id of up to 100 digits and hyphens in the machine's data. It need not sync, but a crash that keeps a
+  /// later entry must keep the id. Leave the id out of digests and snapshots. Called between entries when the chain
+  /// has changed, and after `load_snapshot`.
+  virtual void store_history_id(const std::string& /*id*/) {}
 
 protected:
   state_machine() = default;

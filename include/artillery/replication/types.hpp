@@ -689,6 +689,10 @@ struct replica_status {
   /// Set if this replica's data has a replicated log: `absent`, `catching_up` or `complete`. Only a node that is
   /// `complete` counts as a copy. A machine that has stalled or failed shows as `catching_up`.
   std::optional<machine_state> machine = {};
+  /// True if this node holds entries of the replicated log, also while no `replicated_log` runs here.
+  bool has_log_entries = false;
+  /// True if the `replicated_log` of this replica has ended, but its files are still a complete copy.
+  bool has_ended_log_copy = false;
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
   /// moment, so use this time to judge whether the authority answers. It gives no right to read.

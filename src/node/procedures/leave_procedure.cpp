@@ -25,6 +25,10 @@ constexpr duration remark_interval = std::chrono::seconds{10};
 /// Other tickets have the place of the notified node, from 1 on.
 constexpr ticket of_leaving_cluster{ticket::owner::leave, 0};
 
+bool runs_log(const replication::replica_status& here) noexcept {
+  return here.machine && *here.machine != replication::machine_state::absent;
+}
+
 }  // namespace
 
 void leave_procedure::begin(call_id call, std::string reason, const leave_options& how, time_point now) {
@@ -95,7 +99,10 @@ departure_facts leave_procedure::facts_of(const node_step& step) const {
 void leave_procedure::decide(node_step& step) {
   const departure_facts facts = facts_of(step);
   const std::vector<node_id> heirs = find_log_heirs(facts, step);
-  const auto keeps_log = [this](const node_id& who) { return request_->census.keeps_log(who); };
+  // A program may end the logs of all its nodes first.
+  const auto keeps_log = [&](const node_id& who) {
+    return request_->census.keeps_log(who) || (!runs_log(step.facts.replica) && request_->census.has_stopped_log(who));
+  };
   if (!heirs.empty() && std::ranges::none_of(heirs, keeps_log)) return wait_for_log(heirs, step);
 
   departure& decision = request_->decision;
@@ -118,8 +125,8 @@ void leave_procedure::decide(node_step& step) {
 /// If this node may have a copy of the replicated log, returns the nodes that will continue the chain.
 std::vector<node_id> leave_procedure::find_log_heirs(const departure_facts& facts, node_step& step) {
   // The only copy is not complete during a long call of its machine.
-  const auto& own = step.facts.replica.machine;
-  if (step.settings.has_register() && own && *own != replication::machine_state::absent) request_->has_log = true;
+  const replication::replica_status& own = step.facts.replica;
+  if (step.settings.has_register() && (runs_log(own) || own.has_log_entries)) request_->has_log = true;
   if (!request_->has_log) return {};
   std::set<node_id> all{facts.newcomers.begin(), facts.newcomers.end()};
   for (const replication::member& each : step.newest_view().replicas) all.insert(each.id.node);

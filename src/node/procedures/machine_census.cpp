@@ -13,12 +13,14 @@ constexpr std::string_view census_complete = "complete";
 constexpr std::string_view census_incomplete = "incomplete";
 constexpr std::string_view census_absent = "absent";
 constexpr std::string_view census_leaving = "leaving";
+constexpr std::string_view census_stopped = "stopped";
 
 }  // namespace
 
 std::string_view machine_census::answer_of(const replication::replica_status& here, bool leaves) noexcept {
   if (leaves) return census_leaving;
-  if (here.machine == replication::machine_state::absent) return census_absent;
+  if (here.machine == replication::machine_state::absent)
+    return here.has_ended_log_copy ? census_stopped : census_absent;
   return here.machine == replication::machine_state::complete ? census_complete : census_incomplete;
 }
 
@@ -45,6 +47,10 @@ bool machine_census::keeps_log(const node_id& who) const {
 /// Older releases send an empty answer.
 bool machine_census::lacks_log(const node_id& who) const {
   return has_answered(who, census_absent) || has_answered(who, {});
+}
+
+bool machine_census::has_stopped_log(const node_id& who) const {
+  return has_answered(who, census_stopped);
 }
 
 bool machine_census::is_leaving(const node_id& who) const {

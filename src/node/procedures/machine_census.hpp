@@ -25,6 +25,8 @@ public:
   // These are false for a node that did not answer the last question.
   [[nodiscard]] bool keeps_log(const node_id& who) const;
   [[nodiscard]] bool lacks_log(const node_id& who) const;
+  /// Whether its files are a complete copy, but it runs no log now.
+  [[nodiscard]] bool has_stopped_log(const node_id& who) const;
   [[nodiscard]] bool is_leaving(const node_id& who) const;
 
 private:

@@ -70,8 +70,10 @@ void replace_procedure::advance(replacement& one, node_step& step, bool is_servi
 bool replace_procedure::may_lose_log(replacement& one, node_step& step) {
   const node_id& gone = one.call.gone;
   const auto& own = step.facts.replica.machine;
-  if (!own || gone == one.call.by || !step.lives.is_present(gone)) return false;
-  if (step.lives.is_own(gone) ? *own == replication::machine_state::absent : !is_incomplete(own)) return false;
+  if ((!own && !step.facts.replica.has_log_entries) || gone == one.call.by || !step.lives.is_present(gone))
+    return false;
+  const bool has_none = own == replication::machine_state::absent && !step.facts.replica.has_log_entries;
+  if (step.lives.is_own(gone) ? has_none : !is_incomplete(own)) return false;
   std::vector<node_id> asked = step.lives.others();
   std::erase_if(asked, [&](const node_id& who) {
     return who != gone && who != one.call.by && !lists_node(step.newest_view().replicas, who);

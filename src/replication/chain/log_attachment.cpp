@@ -2,18 +2,41 @@
 
 #include <chrono>
 
+#include "replication/views/enough_copies.hpp"
+#include "replication/views/next_view.hpp"
+
 namespace artillery::replication {
 
 std::optional<machine_state> log_attachment::state(const ledger& data) const noexcept {
   const std::optional<machines::window_bounds>& window = data.log_window();
   // A spare node follows the log without the window.
   if (!window) {
-    if (!is_attached_ || !has_entries_) return std::nullopt;
-    return stored_ ? machine_state::complete : machine_state::catching_up;
+    if (!is_attached_ || !copy_.has_entries) return std::nullopt;
+    return copy_.stored ? machine_state::complete : machine_state::catching_up;
   }
   if (!is_attached_) return machine_state::absent;
-  const bool is_of_log = stored_ && (stored_->log == 0 || stored_->log == window->last.log);
-  return is_of_log && stored_->index + 1 >= window->first ? machine_state::complete : machine_state::catching_up;
+  return reaches(*window) ? machine_state::complete : machine_state::catching_up;
+}
+
+bool log_attachment::reaches(const machines::window_bounds& window) const noexcept {
+  const std::optional<machines::position>& stored = copy_.stored;
+  return stored && (stored->log == 0 || stored->log == window.last.log) && stored->index + 1 >= window.first;
+}
+
+void log_attachment::describe(const ledger& data, const placement& place, replica_status& into) const noexcept {
+  into.machine = state(data);
+  // A replica that has never run a log is an agent, whatever its directory holds.
+  into.has_log_entries = copy_.has_entries && (!place.is_replica() || (was_attached_ && data.log_window()));
+  into.has_ended_log_copy = !is_attached_ && data.log_window() && reaches(*data.log_window());
+}
+
+std::optional<view> log_attachment::next_step(const placement& place) const {
+  if (copy_.withdraws_in != place.view().epoch || place.is_new_chain()) return std::nullopt;
+  return without(place.view(), {&place.self(), 1}, place.tail_opened());
+}
+
+bool log_attachment::may_join(const placement& place, const replica_config& config) const noexcept {
+  return !copy_.is_blocked || !are_enough_copies(place.view().replicas.size(), config);
 }
 
 /// A restart accepts the loss of data, as `force_options::older_copy` does. A refusal would leave no way to continue.
@@ -38,8 +61,14 @@ void log_attachment::poll(const ledger& data, const replica_step& step) {
 }
 
 void log_attachment::hash(detail::state_hash& into, time_point now) const {
-  into.add(is_attached_).add(has_entries_).add(has_warned_).add(warns_at_, now).add(stored_.has_value());
-  if (stored_) into.add(stored_->log).add(stored_->index);
+  into.add(is_attached_)
+      .add(was_attached_)
+      .add(copy_.has_entries)
+      .add(has_warned_)
+      .add(warns_at_, now)
+      .add(copy_.stored.has_value());
+  if (copy_.is_blocked) into.add(copy_.withdraws_in);
+  if (copy_.stored) into.add(copy_.stored->log).add(copy_.stored->index);
 }
 
 }  // namespace artillery::replication

@@ -12,15 +12,23 @@ namespace artillery::replication {
 /// What a replica knows of the `replicated_log` of its own node.
 class log_attachment {
 public:
-  void set(bool is_attached, const std::optional<machines::position>& reached, bool has_entries) noexcept {
+  /// Entries stay on disk when the log ends, and are there before it opens its files.
+  void set(bool is_attached, machines::copy_facts copy) noexcept {
     is_attached_ = is_attached;
-    stored_ = reached;
-    has_entries_ = has_entries;
+    was_attached_ = was_attached_ || is_attached;
+    if (!is_attached) copy.stored = copy_.stored;
+    copy.has_entries = copy.has_entries || copy_.has_entries;
+    copy_ = copy;
   }
   [[nodiscard]] bool is_attached() const noexcept { return is_attached_; }
   /// See `replica_status::machine`.
   [[nodiscard]] std::optional<machine_state> state(const ledger& data) const noexcept;
 
+  void describe(const ledger& data, const placement& place, replica_status& into) const noexcept;
+  /// L4: returns a view without this replica, if its log cannot store entries and the chain can spare it.
+  [[nodiscard]] std::optional<view> next_step(const placement& place) const;
+  /// Such a node stays out, unless the chain needs it.
+  [[nodiscard]] bool may_join(const placement& place, const replica_config& config) const noexcept;
   /// Warns if a restart of the chain at this node may lose entries.
   void check_restart(const ledger& data, const replica_step& step) const;
   /// Warns once if this replica stays without a log, although the chain has one.
@@ -29,10 +37,12 @@ public:
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
+  [[nodiscard]] bool reaches(const machines::window_bounds& window) const noexcept;
+
   bool is_attached_ = false;
-  bool has_entries_ = false;
+  bool was_attached_ = false;
   bool has_warned_ = false;
-  std::optional<machines::position> stored_;
+  machines::copy_facts copy_;
   std::optional<time_point> warns_at_;
 };
 

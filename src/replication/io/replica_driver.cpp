@@ -12,6 +12,7 @@
 #include "net/shortage.hpp"
 #include "replication/deadline.hpp"
 #include "replication/io/trim_heap.hpp"
+#include "replication/machines/io/folder_files.hpp"
 #include "replication/metrics.hpp"
 #include "replication/storage/io/live_log.hpp"
 #include "replication/storage/io/saved_data.hpp"
@@ -110,6 +111,8 @@ replica_driver::replica_driver(asio::any_io_executor executor, replica_config co
       sink_{*this},
       events_{options_.events_max, [](std::uint64_t lost) { return event{event::kind::overflow, 0, {}, lost}; }},
       advertised_{options_.advertise} {
+  // The node may be asked to leave before its log runs.
+  core_.set_log(false, {.has_entries = !options_.directory.empty() && machines::has_journal_in(options_.directory)});
   for (const asio::any_io_executor& each : options_.clients_on) {
     add_lane(std::make_shared<net::lane>(each ? each : user_executor(), driver_options_for(config_, options_).streams,
                                          front_.make_responder()));

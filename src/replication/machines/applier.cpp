@@ -18,8 +18,8 @@ constexpr duration machine_pause_max = std::chrono::minutes{1};
 
 }  // namespace
 
-void applier::flush(local_log& log, const log_step& step) {
-  if (!running_ && !log.is_being_replaced()) begin_next(log, step);
+void applier::flush(local_log& log, const log_step& step, const digest_demand& demand) {
+  if (!running_ && !log.is_being_replaced() && !unchecked_position()) begin_next(log, demand, step);
   if (!running_ || is_stalled()) return;
   const bool applies = running_ == machine_job::kind::apply;
   if (!step.is_due(began_at_ + (applies ? step.setup.config.apply_timeout : step.setup.config.snapshot_timeout)))
@@ -36,17 +36,26 @@ void applier::run(machine_job job, const log_step& step) {
   step.out.run(std::move(job));
 }
 
-void applier::begin_next(local_log& log, const log_step& step) {
+void applier::begin_next(local_log& log, const digest_demand& demand, const log_step& step) {
+  if (phase_ == phase::starting && log.stored().outvoted_at != 0 && !mutant(log_mutation::forgets_verdict))
+    note_verdict(log.stored().outvoted_at, log);
   if (should_load(log)) {
     if (is_writing_ || !log.is_settled()) return;
     if (synced_ && !log.stored().must_load) return log.change(disk::mark_loaded{false});  // L6, for its own snapshot
     worked_before_load_ = works();
     phase_ = phase::loading;
+    is_state_known_ = true;
     ready_.clear();
     return run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at}, step);
   }
   if (phase_ == phase::starting && (!log.stored().must_load || mutant(log_mutation::forgets_partial_load)))
     return sync(step);
+  const bool is_empty = phase_ == phase::starting || (phase_ == phase::working && applied_ == 0);
+  if (outvoted_at_ != 0 && is_empty) {
+    was_emptied_ = true;
+    phase_ = phase::lacking;
+    failure_ = "this node's state machine was outvoted, and waits for a snapshot of another node";
+  }
   if (phase_ == phase::starting || (works() && applied_ + 1 < log.stored().first)) {
     phase_ = phase::lacking;
     stall_.clear();
@@ -54,36 +63,78 @@ void applier::begin_next(local_log& log, const log_step& step) {
   if (!works()) return;
   // The machine has loaded the snapshot, or has passed it.
   if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{});
-  if (wants_digest(log, step)) return run({machine_job::kind::digest}, step);
-  apply_next(log, step);
+  if (wants_digest(log, demand, step)) return run({machine_job::kind::digest}, step);
+  apply_next(log, demand.applies_to, step);
+}
+
+std::optional<position> applier::unchecked_position() const noexcept {
+  if (is_history_checked_ || !history_ || history_->log == 0 || applied_ == 0 ||
+      mutant(log_mutation::ignores_history_id))
+    return std::nullopt;
+  return history_->position_at(applied_);
+}
+
+void applier::outvote(std::uint64_t index, local_log& log) {
+  note_verdict(index, log);
+  log.change(disk::set_verdict{index});
+}
+
+void applier::note_verdict(std::uint64_t index, local_log& log) {
+  outvoted_at_ = index;
+  was_emptied_ = false;
+  log.distrust_snapshot();
+  failure_ = "after entry " + std::to_string(index) +
+             ", the state of this machine differs from that of most replicas, so this node serves nothing. Nothing was "
+             "erased. Check its data and its disk, that apply is deterministic, and that a changed digest has a new "
+             "digest_version. Then start this node with an empty state machine: it loads a snapshot of another node. "
+             "To keep its state instead, stop it and remove the file 'machine/diverged' in its directory";
 }
 
 bool applier::should_load(const local_log& log) const noexcept {
   const std::optional<snapshot_info> snapshot = log.usable_snapshot();
-  if (!snapshot) return false;
+  if (!snapshot || has_wrong_state()) return false;
   if (phase_ == phase::starting) return log.stored().must_load && !mutant(log_mutation::forgets_partial_load);
   if (!works()) return log.stored().must_load && snapshot->at.index >= std::max(applied_, failed_at_);
   return snapshot->at.index > applied_ && (!synced_ || applied_ + 1 < log.stored().first || log.stored().must_load);
 }
 
-bool applier::wants_digest(const local_log& log, const log_step& step) const noexcept {
-  if (!has_digests_ || applied_ == (digests_.empty() ? 0 : digests_.back().index)) return false;
+bool applier::wants_digest(const local_log& log, const digest_demand& demand, const log_step& step) const noexcept {
+  if (!digested_at_) return true;
+  if (!has_digests_ || applied_ == digested_at_) return false;
+  if (demand.wants_digest) return true;
   return applied_ % step.setup.config.digest_interval == 0 || (applied_ >= log.end().index && step.is_due(digests_at_));
 }
 
-void applier::apply_next(const local_log& log, const log_step& step) {
+void applier::apply_next(const local_log& log, std::uint64_t last, const log_step& step) {
+  if (applied_ >= last) return;
+  // An existing database acquires its id without a new entry.
+  const position& end = log.end();
+  if (is_history_checked_ && applied_ == end.index && end.epoch != 0 &&
+      store_history({end.log, end.epoch, end.index}, step))
+    return;
   if (applied_ >= log.applicable()) return;
   if (ready_.empty()) prepare(log.in_memory(applied_ + 1, step.setup.piece_size()), log);
   if (ready_.empty()) {
     if (reading_ == 0 && step.is_due(reads_at_)) reading_ = step.run(disk::read{applied_ + 1, step.setup.piece_size()});
     return;
   }
+  if (store_history({end.log, ready_epoch_, applied_ + 1, epoch_}, step)) return;
   const std::uint64_t interval = step.setup.config.digest_interval;
-  const auto count = std::min<std::uint64_t>({ready_.size(), credit_.at_once(), interval - applied_ % interval});
-  const auto end = ready_.begin() + static_cast<std::ptrdiff_t>(count);
-  machine_job job{machine_job::kind::apply, {std::make_move_iterator(ready_.begin()), std::make_move_iterator(end)}};
-  ready_.erase(ready_.begin(), end);
+  const auto count =
+      std::min<std::uint64_t>({ready_.size(), credit_.at_once(), interval - applied_ % interval, last - applied_});
+  const auto rest = ready_.begin() + static_cast<std::ptrdiff_t>(count);
+  machine_job job{machine_job::kind::apply, {std::make_move_iterator(ready_.begin()), std::make_move_iterator(rest)}};
+  ready_.erase(ready_.begin(), rest);
   run(std::move(job), step);
+}
+
+/// Returns false if the machine needs no new id.
+bool applier::store_history(const history_id& next, const log_step& step) {
+  if (!history_ || (history_->first <= next.first && history_->log == next.log && history_->epoch == next.epoch))
+    return false;
+  history_ = next;
+  run({.what = machine_job::kind::store_history, .history = next}, step);
+  return true;
 }
 
 void applier::prepare(const std::vector<batch>& batches, const local_log& log) {
@@ -133,6 +184,8 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
     phase_ = phase::working;
     return step.out.report(log_level::warning, result.problem);
   }
+  // A digest may need what the first entries create.
+  if (result.error && result.of == machine_job::kind::digest && applied_ == 0) return note_digest({});
   if (result.error) return fail(result, log, step.now);
   const duration took = step.now - began_at_;
   if (result.of == machine_job::kind::apply) {
@@ -143,25 +196,39 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
     return;
   }
   if (result.of == machine_job::kind::digest) {
-    has_digests_ = result.digest.has_value();
-    if (digests_.size() == machine_report::digests_max) digests_.erase(digests_.begin());
-    if (result.digest) digests_.push_back({applied_, *result.digest});
+    note_digest(result);
     digests_at_ = step.now + 100 * took;
     return;
   }
+  if (result.of == machine_job::kind::store_history) return;
   if (works() && result.last_applied != applied_)
     return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
-  if (result.of == machine_job::kind::load_snapshot) {
-    ++snapshots_loaded_;
-    epoch_ = log.stored().snapshot.value_or(snapshot_info{}).at.epoch;
-    failure_.clear();
-    digests_.clear();
-    step.out.report(log_level::info,
-                    "the machine has loaded a snapshot of entry " + std::to_string(result.last_applied));
-  }
+  if (result.of == machine_job::kind::load_snapshot) note_load(result.last_applied, log, step);
+  if (phase_ == phase::starting && result.history) epoch_ = result.history->position_at(result.last_applied).epoch;
+  history_ = result.history;
+  is_state_known_ = true;
   phase_ = phase::working;
   applied_ = result.last_applied;
   synced_ = result.is_durable ? std::optional{applied_} : std::nullopt;
+}
+
+void applier::note_digest(const machine_result& result) {
+  digested_at_ = applied_;
+  has_digests_ = result.digest || applied_ == 0;  // an empty machine may have none yet
+  if (std::exchange(digest_version_, result.digest_version) != result.digest_version || !result.digest)
+    digests_.clear();
+  if (digests_.size() == machine_report::digests_max) digests_.erase(digests_.begin());
+  if (result.digest) digests_.push_back({applied_, *result.digest});
+}
+
+void applier::note_load(std::uint64_t index, local_log& log, const log_step& step) {
+  ++snapshots_loaded_;
+  epoch_ = log.stored().snapshot.value_or(snapshot_info{}).at.epoch;
+  failure_.clear();
+  digests_.clear();
+  digested_at_.reset();
+  if (std::exchange(outvoted_at_, 0) != 0) log.change(disk::set_verdict{});
+  step.out.report(log_level::info, "the machine has loaded a snapshot of entry " + std::to_string(index));
 }
 
 void applier::fail(const machine_result& result, local_log& log, time_point now) {
@@ -176,6 +243,7 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
     return;
   }
   phase_ = phase::failed;
+  if (has_wrong_state()) return;
   const bool applies = result.of == machine_job::kind::apply;
   if (applies) failed_at_ = applied_ + 1 + std::min(result.results.size(), given_ - 1);
   const std::string where =
@@ -201,7 +269,12 @@ void applier::update_credit(bool counts, std::uint64_t newest, const local_log& 
 
 void applier::describe(machine_report& into) const {
   into.allows = credit_.limit().value_or(machine_report::no_limit);
+  into.outvoted_at = outvoted_at_;
+  if (outvoted_at_ != 0) return;
   into.digests = digests_;
+  into.digest_version = digest_version_;
+  if (is_stalled() || has_failed() || phase_ == phase::lacking) return;
+  into.offer = works() && has_tried_digest() ? digest_offer::ready : digest_offer::soon;
 }
 
 void applier::describe(log_status& into) const {

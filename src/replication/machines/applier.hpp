@@ -13,24 +13,39 @@
 
 namespace artillery::replication::machines {
 
+/// What the comparison of digests needs of the machine.
+struct digest_demand {
+  std::uint64_t applies_to = UINT64_MAX;
+  bool wants_digest = false;  ///< of its present state
+};
+
 /// Makes all calls of the machine (L2, L6), and knows its state.
 class applier {
 public:
   /// Starts the machine, loads a snapshot, or applies the next entries.
-  void flush(local_log& log, const log_step& step);
+  void flush(local_log& log, const log_step& step, const digest_demand& demand = {});
   void finished(const machine_result& result, local_log& log, const log_step& step);
   void on_read(ticket which, const disk_result& result, const local_log& log, time_point now);
   // These two need `is_idle()`.
   void sync(const log_step& step) { run({machine_job::kind::sync}, step); }
   void write_snapshot(const local_log& log, const log_step& step);
   void resume() noexcept;
+  /// L7: the chain has `unchecked_position()`, and that of the journal.
+  void accept_history() noexcept { is_history_checked_ = true; }
+  /// L8: stops the machine, also across restarts, until it starts empty and has loaded a snapshot of another node.
+  void outvote(std::uint64_t index, local_log& log);
   /// Sets the writers' limit. `counts`: this node is complete.
   void update_credit(bool counts, std::uint64_t newest, const local_log& log, const log_step& step) noexcept;
 
   /// Whether `applied()` is known, or does not matter since the state will be replaced.
   [[nodiscard]] bool has_started() const noexcept { return phase_ != phase::starting; }
-  [[nodiscard]] bool works() const noexcept { return phase_ == phase::working; }
+  [[nodiscard]] bool works() const noexcept { return phase_ == phase::working && outvoted_at_ == 0; }
   [[nodiscard]] bool has_failed() const noexcept { return phase_ == phase::failed; }
+  /// Whether it has thrown before it named its index. It may then have entries that L7 could not check.
+  [[nodiscard]] bool has_unknown_state() const noexcept { return has_failed() && !is_state_known_; }
+  [[nodiscard]] std::uint64_t outvoted_at() const noexcept { return outvoted_at_; }
+  /// Whether it still has the state that was outvoted. Only an operator removes that.
+  [[nodiscard]] bool has_wrong_state() const noexcept { return outvoted_at_ != 0 && !was_emptied_; }
   [[nodiscard]] bool is_stalled() const noexcept { return !stall_.empty(); }
   [[nodiscard]] bool is_idle() const noexcept { return works() && !running_; }
   [[nodiscard]] bool is_writing_snapshot() const noexcept { return is_writing_; }
@@ -39,6 +54,14 @@ public:
     return is_writing_ || phase_ == phase::loading || should_load(log);
   }
   [[nodiscard]] std::uint64_t applied() const noexcept { return applied_; }
+  /// Returns the epoch of that entry; 0 if it is not known.
+  [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
+  /// Returns the position that its history id names, until `accept_history`. The machine gets no call meanwhile.
+  [[nodiscard]] std::optional<position> unchecked_position() const noexcept;
+  /// Whether it was asked for a digest since its start or its last load.
+  [[nodiscard]] bool has_tried_digest() const noexcept { return digested_at_.has_value(); }
+  [[nodiscard]] const std::vector<state_digest>& digests() const noexcept { return digests_; }
+  [[nodiscard]] std::uint64_t digest_version() const noexcept { return digest_version_; }
   /// Returns the index up to which the machine has synced. Nothing for a machine in memory.
   [[nodiscard]] std::optional<std::uint64_t> synced() const noexcept { return synced_; }
   /// Returns the size of all entries that it was given.
@@ -54,10 +77,15 @@ private:
   enum class phase : std::uint8_t { starting, loading, working, lacking, failed };
 
   void run(machine_job job, const log_step& step);
-  void begin_next(local_log& log, const log_step& step);
+  void begin_next(local_log& log, const digest_demand& demand, const log_step& step);
+  void note_verdict(std::uint64_t index, local_log& log);
   [[nodiscard]] bool should_load(const local_log& log) const noexcept;
-  [[nodiscard]] bool wants_digest(const local_log& log, const log_step& step) const noexcept;
-  void apply_next(const local_log& log, const log_step& step);
+  [[nodiscard]] bool wants_digest(const local_log& log, const digest_demand& demand,
+                                  const log_step& step) const noexcept;
+  void apply_next(const local_log& log, std::uint64_t last, const log_step& step);
+  [[nodiscard]] bool store_history(const history_id& next, const log_step& step);
+  void note_digest(const machine_result& result);
+  void note_load(std::uint64_t index, local_log& log, const log_step& step);
   void prepare(const std::vector<batch>& batches, const local_log& log);
   void fail(const machine_result& result, local_log& log, time_point now);
 
@@ -66,6 +94,7 @@ private:
   std::size_t given_ = 0;                     // entries in that call
   bool is_writing_ = false;
   bool worked_before_load_ = false;
+  bool is_state_known_ = false;
   time_point began_at_{};
   std::uint64_t applied_ = 0;
   std::uint64_t epoch_ = 0;  // of that entry; 0: not known
@@ -78,7 +107,14 @@ private:
   ticket reading_ = 0;
   time_point reads_at_ = time_point::min();
 
+  std::optional<history_id> history_;  // as the machine has it
+  bool is_history_checked_ = false;
+  std::uint64_t outvoted_at_ = 0;
+  bool was_emptied_ = false;  // since that verdict
+
   bool has_digests_ = true;
+  std::optional<std::uint64_t> digested_at_;
+  std::uint64_t digest_version_ = 0;
   std::vector<state_digest> digests_;
   time_point digests_at_{};  // if nothing else is to be done
 

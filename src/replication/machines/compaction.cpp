@@ -29,9 +29,10 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   const bool is_full = log.may_be_full();
   const std::uint64_t durable = base(machine, log, step.setup);
   const std::uint64_t since = machine.bytes_applied() - bytes_at_base_;
+  const bool has_applied_lost = entry_range{durable + 1, machine.applied()}.holds(log.stored().intact_from() - 1);
   const bool is_due =
-      durable < machine.applied() && (durable + 1 < log.stored().first || is_full ||
-                                      since >= (is_in_memory ? std::max(kept, snapshot.size) : kept / 2));
+      durable < machine.applied() &&
+      (has_applied_lost || is_full || since >= (is_in_memory ? std::max(kept, snapshot.size) : kept / 2));
   const bool is_asked =
       demand.is_backup || (snapshot.at.index < demand.snapshot_from && demand.snapshot_from <= machine.applied());
   const bool wants_snapshot = (is_asked || (is_due && is_in_memory)) && machine.applied() > 0;

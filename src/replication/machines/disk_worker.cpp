@@ -9,8 +9,31 @@
 
 namespace artillery::replication::machines {
 
+namespace {
+
+/// A file that consists of a header.
+struct note_file {
+  const char* name;
+  std::string_view magic;
+
+  void write(files& folder, const position& content) const {
+    folder.append(name, {});  // the name alone fits on a full disk
+    folder.truncate(name, 0);
+    folder.sync(name);
+    folder.append(name, encode_file_header(magic, content));
+    folder.sync(name);
+  }
+};
+
+constexpr note_file verdict_file{"diverged", "artillery wrong\n"};
+constexpr note_file initial_file{"initial", "artillery start\n"};
+
+}  // namespace
+
 disk_result disk_worker::run(const disk_job& job) {
   disk_result result;
+  const auto* const reading = std::get_if<disk::read>(&job);
+  const bool reads_hole = reading != nullptr && any_holds(journal_.holes(), reading->from);
   try {
     if (std::holds_alternative<disk::open>(job))
       is_open_ = false;
@@ -22,14 +45,15 @@ disk_result disk_worker::run(const disk_job& job) {
     is_unsettled_ = false;
   } catch (const std::exception&) {
     const job_failure failed = current_file_failure();
-    result = {.error = failed.code(), .problem = failed.what()};
+    result = {.error = failed.code(), .problem = failed.what(), .is_known_damage = reads_hole};
   }
   try {
     if (is_open_ && is_unsettled_) settle_names();
   } catch (const std::exception&) {  // the next job tries again, and reports it
   }
   if (is_open_)
-    result.stored = {journal_.first(), journal_.last(), journal_.synced(), journal_.size(), snapshot_, must_load_};
+    result.stored = {journal_.first(), journal_.last(),  journal_.synced(), journal_.size(), snapshot_,
+                     must_load_,       journal_.holes(), outvoted_at_,      initial_};
   return result;
 }
 
@@ -37,6 +61,11 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   // A newer format is refused before anything changes.
   for (const bool must_load : {false, true}) static_cast<void>(read_snapshot_info(folder_, snapshot_name(must_load)));
   const std::optional<snapshot_info> accepted = read_snapshot_info(folder_, snapshot_names::accepted);
+  const auto verdict = read_header_if_intact(folder_, verdict_file.name, verdict_file.magic);
+  outvoted_at_ =
+      has_file(folder_, verdict_file.name) ? verdict.value_or(position{.index = 1}).index : 0;  // also if it is empty
+  if (const auto found = read_header_if_intact(folder_, initial_file.name, initial_file.magic))
+    initial_ = {found->log, found->epoch};
   result.problem = journal_.open();
   folder_.remove(snapshot_names::writing);
   const auto report_damage = [&](const char* name) {
@@ -74,6 +103,20 @@ void disk_worker::perform(const disk::append& job, disk_result& /*result*/) {
 
 void disk_worker::perform(const disk::read& job, disk_result& result) {
   result.batches = journal_.read(job.from, job.bytes_max);
+}
+
+void disk_worker::perform(const disk::patch& job, disk_result& /*result*/) {
+  journal_.patch(job.first, job.batches);
+}
+
+void disk_worker::perform(const disk::set_initial& job, disk_result& /*result*/) {
+  initial_file.write(folder_, {job.digest.version, job.digest.value});
+  initial_ = job.digest;
+}
+
+void disk_worker::perform(const disk::set_verdict& job, disk_result& /*result*/) {
+  job.outvoted_at == 0 ? folder_.remove(verdict_file.name) : verdict_file.write(folder_, {.index = job.outvoted_at});
+  outvoted_at_ = job.outvoted_at;
 }
 
 void disk_worker::perform(const disk::trim& job, disk_result& /*result*/) {

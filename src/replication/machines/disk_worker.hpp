@@ -30,6 +30,9 @@ private:
   void perform(const disk::mark_loaded& job, disk_result& result);
   void perform(const disk::accept_written& job, disk_result& result);
   void perform(const disk::erase_snapshot& job, disk_result& result);
+  void perform(const disk::patch& job, disk_result& result);
+  void perform(const disk::set_initial& job, disk_result& result);
+  void perform(const disk::set_verdict& job, disk_result& result);
 
   void receive(const disk::write_piece& piece);
   void finish_accepting(const snapshot_info& accepted);
@@ -38,6 +41,8 @@ private:
   files& folder_;
   journal journal_;
   bool is_open_ = false;
+  std::uint64_t outvoted_at_ = 0;
+  std::optional<versioned_digest> initial_;
   std::optional<snapshot_info> snapshot_;
   bool must_load_ = false;
   bool is_unsettled_ = false;             // an error has interrupted a change of the snapshots' names

@@ -16,12 +16,16 @@ void entry_reads::cancel(ticket request) {
   std::erase_if(waiting_, [request](const waiting& each) { return each.request == request; });
 }
 
-void entry_reads::flush(std::uint64_t first, const local_log& log, const log_step& step) {
+void entry_reads::flush(std::uint64_t first, bool is_repair_stuck, const local_log& log, const log_step& step) {
   for (waiting& each : waiting_) {
     if (each.job != 0) continue;
     each.next = each.from == 0 ? first : each.from;
     if (each.next < first) answer(each, errc::compacted, {}, step);
-    if (each.next < std::max(first, log.stored().first) || each.next > log.end().index) continue;
+    if (each.next < first || each.next > log.end().index) continue;
+    if (each.next < log.stored().first || any_holds(log.stored().holes, each.next)) {
+      if (is_repair_stuck) answer(each, errc::damaged_data, {}, step);
+      continue;
+    }
     const std::vector<batch> found = log.in_memory(each.next, each.bytes_max);
     if (found.empty()) each.job = step.run(disk::read{each.next, each.bytes_max});
     if (!found.empty()) answer(each, {}, found, step);
@@ -34,6 +38,7 @@ void entry_reads::on_read(ticket which, const disk_result& result, const log_ste
   if (found == waiting_.end()) return;
   found->job = 0;
   if (!result.error && result.batches.empty()) return;  // trimmed meanwhile
+  if (result.error == errc::damaged_data) return;
   answer(*found, result.error, result.batches, step);
   waiting_.erase(found);
 }

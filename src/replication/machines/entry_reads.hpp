@@ -15,8 +15,8 @@ class entry_reads {
 public:
   void add(ticket request, std::uint64_t from, std::size_t bytes_max, const log_step& step);
   void cancel(ticket request);
-  /// `first`: older entries are trimmed.
-  void flush(std::uint64_t first, const local_log& log, const log_step& step);
+  /// `first`: older entries are trimmed. A read of a damaged entry waits for the repair, unless that is stuck.
+  void flush(std::uint64_t first, bool is_repair_stuck, const local_log& log, const log_step& step);
   void on_read(ticket which, const disk_result& result, const log_step& step);
   void fail(std::error_code error, const log_step& step);
 

@@ -74,6 +74,10 @@ std::optional<position> read_file_header(files& folder, const std::string& name,
   return at;
 }
 
+std::optional<position> read_header_if_intact(files& folder, const std::string& name, std::string_view magic) {
+  return unless_damaged([&] { return read_file_header(folder, name, magic); });
+}
+
 bool has_file(files& folder, std::string_view name) {
   const std::vector<std::string> names = folder.names();
   return std::find(names.begin(), names.end(), name) != names.end();

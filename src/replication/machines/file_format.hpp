@@ -40,11 +40,24 @@ private:
 [[nodiscard]] job_failure current_file_failure();
 /// Whether this error of a read means that the data is lost.
 [[nodiscard]] bool means_damage(const std::error_code& error) noexcept;
+/// Returns the result of `read`, or `at_damage` if it ends with such an error.
+template <class Read>
+[[nodiscard]] auto unless_damaged(const Read& read, decltype(read()) at_damage = {}) {
+  try {
+    return read();
+  } catch (const std::system_error& error) {
+    if (!means_damage(error.code())) throw;
+    return at_damage;
+  }
+}
 
 [[nodiscard]] std::vector<std::byte> encode_file_header(std::string_view magic, const position& at,
                                                         std::uint16_t format = file_format_newest);
 /// Returns nothing if the header is damaged. Throws if it has a newer format.
 [[nodiscard]] std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic);
+/// Likewise, but also returns nothing if the file is missing or unreadable.
+[[nodiscard]] std::optional<position> read_header_if_intact(files& folder, const std::string& name,
+                                                            std::string_view magic);
 [[nodiscard]] bool has_file(files& folder, std::string_view name);
 /// Returns fewer bytes only at the end of the file.
 [[nodiscard]] bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count);

@@ -30,6 +30,10 @@ position follower::answered(ticket which, std::error_code error, const window_pa
     doubt();
     return asked;
   }
+  if (checks_machine_) {
+    machine_checked_in_ = polled_in_;
+    return asked;
+  }
   if (hinted_ == hinted_at_poll_) hinted_ = 0;
   if (std::exchange(checked_in_, polled_in_) != polled_in_) bounds_ = page.bounds;  // a forced chain may have less
   if (page.bounds.last.index < bounds_.last.index && page.batches.empty()) polls_at_ = step.now + follower_pause;
@@ -43,14 +47,16 @@ void follower::note(const window_bounds& bounds) noexcept {
     bounds_ = bounds;
 }
 
-void follower::poll_window(const position& own, std::uint64_t from, const log_step& step) {
+void follower::poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
+                           const log_step& step) {
   if (polling_ != 0 || step.chain.epoch == 0) return;
   const bool is_wanted = is_doubted_ || checked_in_ != step.chain.epoch || has_missed(from, step);
   if (!is_wanted || !step.is_due(polls_at_)) return;
   if (std::exchange(is_doubted_, false)) polls_at_ = step.now + follower_pause;
   polled_in_ = step.chain.epoch;
   hinted_at_poll_ = hinted_;
-  polling_ = ask({own, from, step.setup.piece_size()}, step);
+  checks_machine_ = of_machine && of_machine != own && machine_checked_in_ != polled_in_;
+  polling_ = ask({checks_machine_ ? *of_machine : own, from, step.setup.piece_size()}, step);
 }
 
 bool follower::has_missed(std::uint64_t from, const log_step& step) noexcept {

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <system_error>
 
+#include "replication/client/chain_range.hpp"
 #include "replication/machines/log_effects.hpp"
 
 namespace artillery::replication::machines {
@@ -17,8 +19,9 @@ public:
   /// Returns the position that the query named.
   position answered(ticket which, std::error_code error, const window_page& page, const log_step& step);
   /// Queries the chain if this view has not checked the position yet, or if the window has more entries than `own`.
-  /// `from`: the next entry, or 0 if this node takes none now.
-  void poll_window(const position& own, std::uint64_t from, const log_step& step);
+  /// `from`: the next entry, or 0 if this node takes none now. `of_machine`: a position to be checked first.
+  void poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
+                   const log_step& step);
 
   void note(const window_bounds& bounds) noexcept;
   void note_trim(std::uint64_t before) noexcept { bounds_.kept_from = std::max(bounds_.kept_from, before); }
@@ -31,6 +34,10 @@ public:
   [[nodiscard]] std::uint64_t newest() const noexcept { return std::max(hinted_, bounds_.last.index); }
   /// Returns the epoch of the last check; 0 before the first one.
   [[nodiscard]] std::uint64_t checked_in() const noexcept { return checked_in_; }
+  /// False after a force, until the next check. The entries are then not those of others that checked in the same view.
+  [[nodiscard]] bool has_checked(const chain_facts& chain) const noexcept {
+    return checked_in_ != 0 && are_of_one_chain(checked_in_, chain.epoch);
+  }
 
 private:
   [[nodiscard]] bool has_missed(std::uint64_t from, const log_step& step) noexcept;
@@ -41,6 +48,8 @@ private:
   time_point polls_at_ = time_point::min();
   std::uint64_t checked_in_ = 0;
   bool is_doubted_ = false;
+  std::uint64_t machine_checked_in_ = 0;
+  bool checks_machine_ = false;  // the open poll does
   window_bounds bounds_;
 
   std::uint64_t hinted_ = 0;

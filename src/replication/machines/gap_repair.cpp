@@ -15,8 +15,7 @@ void gap_repair::flush(const copy_gap& gap, const machine_report& own, const pee
 
   problem_.clear();
   const bool is_refused = download_.is_refused(step);
-  if ((lowest == 0 && gap.lost_from == 0) || (download_.is_active() && !is_refused) || gap.uses_snapshot)
-    return stuck_since_.reset();
+  if (lowest == 0 || (download_.is_active() && !is_refused) || gap.uses_snapshot) return stuck_since_.reset();
   if (!stuck_since_) stuck_since_ = step.now;
   if (!step.is_due(*stuck_since_ + std::chrono::seconds{3})) return;
   if (is_refused) {
@@ -25,7 +24,7 @@ void gap_repair::flush(const copy_gap& gap, const machine_report& own, const pee
         "backups end";
     return;
   }
-  problem_ = "this node lacks entry " + std::to_string(gap.lost_from != 0 ? gap.lost_from : own.applied + 1) +
+  problem_ = "this node lacks entry " + std::to_string(own.applied + 1) +
              ", which lies before the start of the log, and no node offers it or a snapshot. Start a node that has a "
              "complete copy, or restore a backup";
 }

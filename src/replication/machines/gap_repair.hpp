@@ -14,8 +14,7 @@ namespace artillery::replication::machines {
 struct copy_gap {
   std::uint64_t entries_from = 0;   ///< the entry after the journal
   std::uint64_t snapshot_from = 0;  ///< the machine needs a snapshot that includes this entry
-  std::uint64_t lost_from = 0;      ///< without machines: the oldest entry that damage has cost
-  bool uses_snapshot = false;       ///< the file may not be replaced now
+  bool uses_snapshot = false;       ///< the file, or the state, may not be replaced now
 };
 
 /// Closes a gap from other nodes: with entries of a journal, or else with a snapshot.
@@ -29,6 +28,8 @@ public:
   }
 
   [[nodiscard]] const snapshot_download& download() const noexcept { return download_; }
+  /// Whether no node has supplied what this one lacks, for some time.
+  [[nodiscard]] bool is_stuck() const noexcept { return !problem_.empty(); }
   [[nodiscard]] const std::string& problem() const noexcept {
     return download_.problem().empty() ? problem_ : download_.problem();
   }

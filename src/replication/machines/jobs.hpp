@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "replication/machines/batch.hpp"
+#include "replication/machines/history_id.hpp"
 
 // Work that blocks. The core describes it, and `disk_worker` and `machine_worker` do it on other threads.
 
@@ -22,14 +24,39 @@ struct snapshot_info {
   friend bool operator==(const snapshot_info&, const snapshot_info&) noexcept = default;
 };
 
-/// What the files of a node hold: a journal of entries without gaps, and at most one snapshot.
+struct versioned_digest {
+  std::uint64_t version = 0;
+  std::uint64_t value = 0;
+
+  friend bool operator==(const versioned_digest&, const versioned_digest&) noexcept = default;
+};
+
+struct entry_range {
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+
+  [[nodiscard]] bool holds(std::uint64_t index) const noexcept { return first <= index && index <= last; }
+  friend bool operator==(const entry_range&, const entry_range&) noexcept = default;
+};
+
+[[nodiscard]] inline bool any_holds(const std::vector<entry_range>& ranges, std::uint64_t index) noexcept {
+  return std::ranges::any_of(ranges, [index](const entry_range& each) { return each.holds(index); });
+}
+
+/// What the files of a node hold: a journal of consecutive entries, and at most one snapshot.
 struct stored_state {
   std::uint64_t first = 1;  ///< `last.index + 1` if the journal is empty
   position last{};          ///< stays known if the journal is empty
   std::uint64_t synced = 0;
   std::uint64_t journal_bytes = 0;
   std::optional<snapshot_info> snapshot{};
-  bool must_load = false;  ///< the snapshot came from elsewhere, and the machine may hold only a part of it
+  bool must_load = false;            ///< the snapshot came from elsewhere, and the machine may hold only a part of it
+  std::vector<entry_range> holes{};  ///< entries of the journal that were found damaged, in order
+  std::uint64_t outvoted_at = 0;     ///< see `disk::set_verdict`
+  std::optional<versioned_digest> initial{};
+
+  /// Returns the entry from which on no damage is known.
+  [[nodiscard]] std::uint64_t intact_from() const noexcept { return holes.empty() ? first : holes.back().last + 1; }
 };
 
 /// Each job is atomic in a crash, and can be repeated after an error.
@@ -42,10 +69,16 @@ struct append {
   bool syncs = false;
 };
 /// Returns the batch with this entry, and later ones until they exceed `bytes_max`. None if the journal lacks it.
-/// At damage, the journal then begins behind it, and the error is `errc::damaged_data`.
+/// If the entry is damaged, the error is `errc::damaged_data`, and `stored_state::holes` lists it.
 struct read {
   std::uint64_t from = 0;
   std::size_t bytes_max = 0;
+};
+/// Adds to a new segment that begins with the entry `first`; the batch with that entry starts it. The segment takes
+/// effect once it reaches the next one. After an error, start it again.
+struct patch {
+  std::uint64_t first = 0;
+  std::vector<batch> batches;
 };
 /// Deletes whole files of entries before this one, as long as `kept_bytes` remain.
 struct trim {
@@ -78,11 +111,19 @@ struct mark_loaded {
 /// Makes the file that the machine has written the snapshot.
 struct accept_written {};
 struct erase_snapshot {};
+/// Records the digest before the first entry. A crash may leave none.
+struct set_initial {
+  versioned_digest digest;
+};
+/// L8: records that the state after this entry differed from that of a majority. 0 removes the record.
+struct set_verdict {
+  std::uint64_t outvoted_at = 0;
+};
 }  // namespace disk
 
-using disk_job =
-    std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece, disk::write_piece,
-                 disk::accept_received, disk::mark_loaded, disk::accept_written, disk::erase_snapshot>;
+using disk_job = std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece,
+                              disk::write_piece, disk::accept_received, disk::mark_loaded, disk::accept_written,
+                              disk::erase_snapshot, disk::patch, disk::set_initial, disk::set_verdict>;
 
 struct disk_result {
   std::error_code error{};
@@ -90,13 +131,15 @@ struct disk_result {
   stored_state stored{};  ///< after the job, also if it failed
   std::vector<batch> batches{};
   bytes piece{};
+  bool is_known_damage = false;  ///< an earlier job has reported the problem
 };
 
 struct machine_job {
   enum class kind : std::uint8_t {
-    sync,           ///< `sync`, then `last_applied`
+    sync,           ///< `sync`, then `last_applied` and `stored_history_id`
     apply,          ///< `entries`; checks the number of results
-    digest,         ///< `digest`
+    digest,         ///< `digest` and `digest_version`
+    store_history,  ///< `history`
     load_snapshot,  ///< checks the stored snapshot, loads it, and continues like `sync`; checks the index
     write_snapshot  ///< `at`; writes and syncs a new file, on a thread of its own
   };
@@ -104,6 +147,7 @@ struct machine_job {
   kind what = kind::sync;
   std::vector<committed_entry> entries{};
   position at{};
+  history_id history{};
 };
 
 struct machine_result {
@@ -115,6 +159,8 @@ struct machine_result {
   std::uint64_t last_applied = 0;
   bool is_durable = false;
   std::optional<std::uint64_t> digest{};
+  std::uint64_t digest_version = 0;
+  std::optional<history_id> history{};  ///< nothing if the machine stores none
 };
 
 }  // namespace artillery::replication::machines

@@ -36,17 +36,28 @@ void expect_file_size(files& folder, const std::string& name, std::uint64_t size
                     folder.path_of(name) + " was changed or deleted by another program. Restart this node"};
 }
 
-/// Returns the name of the copy.
+/// Returns the name of the copy; an empty one if a part cannot be read.
 std::string copy_segment_aside(files& folder, const journal_segment& damaged) {
   std::uint64_t offset = 0;
   do {
-    folder.append(unfinished_journal_name, read_file_part(folder, damaged.name(), offset, unsynced_bytes_max));
+    const auto part = unless_damaged(
+        [&] { return std::optional{read_file_part(folder, damaged.name(), offset, unsynced_bytes_max)}; });
+    if (!part) {
+      folder.remove(unfinished_journal_name);
+      return {};
+    }
+    folder.append(unfinished_journal_name, *part);
     folder.sync(unfinished_journal_name);
     offset += unsynced_bytes_max;
   } while (offset < damaged.size);
   std::string copy = free_aside_prefix(folder) + damaged.name();
   folder.rename(unfinished_journal_name, copy);
   return copy;
+}
+
+/// Returns the entries that are lost between `end` and the next valid batch, which does not continue it.
+entry_range hole_between(const position& end, const batch& later) noexcept {
+  return {end.index + 1, later.holds(end.index + 1) ? later.last.index : later.previous.index};
 }
 
 }  // namespace
@@ -57,7 +68,7 @@ std::string journal::open() {
   *this = journal{*folder_, kept_bytes_};
   std::vector<journal_segment> found;
   for (const std::string& name : folder_->names()) {
-    if (name == unfinished_journal_name) leftovers_.push_back(name);
+    if (name == unfinished_journal_name || name == journal_patch::unfinished_name) leftovers_.push_back(name);
     if (const auto each = journal_segment::from_name(name)) found.push_back(*each);
   }
   std::sort(found.begin(), found.end(), [](const journal_segment& a, const journal_segment& b) {
@@ -79,29 +90,46 @@ std::string journal::open() {
 std::string journal::open_newest() {
   journal_segment& newest = segments_.back();
   last_.index = newest.first - 1;
-  const std::optional<position> before = read_file_header(*folder_, newest.name(), journal_magic);
+  const std::optional<position> before = read_header_if_intact(*folder_, newest.name(), journal_magic);
   remove_leftovers();  // only now, since a newer format may need them
   const bool has_header = before && before->index == last_.index;
   if (has_header) last_ = *before;
   journal_scan scan{*folder_, newest, file_header_size};
-  while (const std::optional<batch> next = scan.next(last_)) last_ = next->last;
   folder_->sync(newest.name());
+  bool is_damaged = !has_header;
+  for (;;) {
+    while (const auto next = unless_damaged([&] { return scan.next(last_); })) last_ = next->last;
+    const std::uint64_t offset = scan.offset();
+    const bool has_ended = has_header ? !unless_damaged([&] { return scan.finds_later_mark(); }, true)
+                                      : offset == newest.size && last_.index >= newest.first;
+    if (has_ended) break;
+    is_damaged = true;
+    const std::optional<batch> later = scan.next_intact(last_.index);
+    if (!later) return continue_before_damage(has_header ? offset : 0);
+    if (!later->continues(last_)) holes_.add(hole_between(last_, *later));
+    last_ = later->last;
+  }
   synced_ = last_.index;
-  if (!has_header) return continue_before_damage(0);
-  if (scan.finds_later_mark()) return continue_before_damage(scan.offset());
   if (scan.offset() < newest.size) {
     newest.size = scan.offset();
     folder_->truncate(newest.name(), newest.size);
     folder_->sync(newest.name());
   }
   if (!scan.is_marked()) write_mark();
-  return {};
+  if (!is_damaged) return {};
+  const std::string path = folder_->path_of(newest.name());
+  begin_segment(newest.generation, last_);
+  return path + " is damaged. This node fetches the damaged entries again. Check the disk";
 }
 
-/// The segment stays in use, since the window or another node can supply the entries after the damage.
+/// The damage reaches the end of the journal. The window or another node can supply these entries.
 std::string journal::continue_before_damage(std::uint64_t offset) {
   const journal_segment damaged = segments_.back();
-  const std::string copy = copy_segment_aside(*folder_, damaged);
+  std::string copy = copy_segment_aside(*folder_, damaged);
+  if (copy.empty() && last_.index < damaged.first) {  // the next segment needs its name
+    copy = free_aside_prefix(*folder_) + damaged.name();
+    folder_->rename(damaged.name(), copy);
+  }
   // L7: the machine may have applied the lost entries, whose epoch is not known.
   begin_segment(damaged.generation, {last_.log, 0, last_.index});
   if (segments_.back().first == damaged.first) {  // the new file has replaced it
@@ -109,8 +137,8 @@ std::string journal::continue_before_damage(std::uint64_t offset) {
     older_bytes_ -= damaged.size;
   }
   return folder_->path_of(damaged.name()) + " is damaged at byte " + std::to_string(offset) +
-         ". This node fetches the entries after " + std::to_string(last_.index) +
-         " again. Check the disk, and delete the copy " + folder_->path_of(copy) + " when the node is complete";
+         ". This node fetches the entries after " + std::to_string(last_.index) + " again. Check the disk" +
+         (copy.empty() ? "" : ", and delete the copy " + folder_->path_of(copy) + " when the node is complete");
 }
 
 // --- writing ---
@@ -220,6 +248,10 @@ void journal::trim(std::uint64_t before, std::uint64_t kept_bytes) {
   while (segments_.size() > 1 && segments_[1].first <= before && size() - segments_.front().size >= kept_bytes) {
     leftovers_.push_back(segments_.front().name());
     forget_oldest();
+    holes_.remove({0, first() - 1});
+    if (!patch_ || patch_->segment().first >= first()) continue;
+    patch_.reset();
+    leftovers_.emplace_back(journal_patch::unfinished_name);
   }
   remove_leftovers();
 }
@@ -227,6 +259,8 @@ void journal::trim(std::uint64_t before, std::uint64_t kept_bytes) {
 void journal::reset(const position& at) {
   begin_segment(segments_.empty() ? 1 : segments_.back().generation + 1, at);
   cursors_.clear();
+  holes_ = {};
+  if (std::exchange(patch_, std::nullopt)) leftovers_.emplace_back(journal_patch::unfinished_name);
   trim(std::numeric_limits<std::uint64_t>::max(), 0);
 }
 
@@ -246,17 +280,23 @@ void journal::forget_oldest() noexcept {
 std::vector<batch> journal::read(std::uint64_t from, std::size_t bytes_max) {
   std::vector<batch> found;
   if (from < first() || from > last_.index) return found;
-  const auto later = std::partition_point(segments_.begin(), segments_.end(),
-                                          [from](const journal_segment& each) { return each.first <= from; });
-  auto number = static_cast<std::size_t>(later - segments_.begin()) - 1;
+  std::size_t number = segments_up_to(from) - 1;
   std::size_t bytes_left = std::max<std::size_t>(bytes_max, 1);
   while (bytes_left > 0 && from <= last_.index && read_segment(number, from, bytes_left, found)) {
     from = found.back().last.index + 1;
     ++number;
   }
   // Batches before damage are returned first. The next read reports it.
-  if (found.empty()) set_aside_through(number, from);
-  return found;
+  if (!found.empty()) return found;
+  throw job_failure{errc::damaged_data, "entry " + std::to_string(from) + " is damaged or missing in " +
+                                            folder_->path_of(segments_[number].name()) +
+                                            ". This node fetches it again if it is still needed. Check the disk"};
+}
+
+/// Returns how many segments begin with this entry or an earlier one.
+std::size_t journal::segments_up_to(std::uint64_t index) const noexcept {
+  return static_cast<std::size_t>(std::ranges::upper_bound(segments_, index, {}, &journal_segment::first) -
+                                  segments_.begin());
 }
 
 /// Returns false at damage.
@@ -270,19 +310,23 @@ bool journal::read_segment(std::size_t number, std::uint64_t from, std::size_t& 
   }
   journal_scan scan{*folder_, segments_[number], start.offset};
   position end = into.empty() ? position{last_.log, 0, from - 1} : into.back().last;
-  try {
-    while (bytes_left > 0 && end.index < last) {
-      std::optional<batch> next = scan.next(end);
-      if (!next || next->last.index > last) return false;
-      end = next->last;
-      bytes_left -= std::min(bytes_left, next->encoded.size());
-      // The first place serves a reader that uses only a part of the result.
-      if (into.empty() || bytes_left == 0 || end.index == last) remember({end.index + 1, scan.offset()});
-      into.push_back(std::move(*next));
+  while (bytes_left > 0 && end.index < last) {
+    std::optional<batch> next = unless_damaged([&] { return scan.next(end); });
+    if (!next) next = scan.next_intact(end.index);
+    if (!next || !next->continues(end)) {
+      if (!into.empty()) return false;
+      if (is_newest) close_damaged_newest();
+      holes_.add({from, next ? std::min(last, hole_between(end, *next).last) : last});
+      return false;
     }
-  } catch (const std::system_error& error) {
-    if (!means_damage(error.code())) throw;
-    return false;
+    holes_.remove({end.index + 1, std::min(last, next->last.index)});  // an error of the disk may pass
+    end = next->last;
+    bytes_left -= std::min(bytes_left, next->encoded.size());
+    // The first place serves a reader that uses only a part of the result. The last batch may reach into the next
+    // segment.
+    if (end.index <= last && (into.empty() || bytes_left == 0 || end.index == last))
+      remember({end.index + 1, scan.offset()});
+    into.push_back(std::move(*next));
   }
   return true;
 }
@@ -293,24 +337,40 @@ void journal::remember(const read_cursor& cursor) {
   cursors_.push_back(cursor);
 }
 
-/// The older segments go with the damaged one, since a journal has no gaps.
-void journal::set_aside_through(std::size_t number, std::uint64_t index) {
-  const journal_segment damaged = segments_[number];
+// --- repairing ---
+
+void journal::close_damaged_newest() {
+  const journal_segment& newest = segments_.back();
+  const bool is_whole = has_file(*folder_, newest.name()) && folder_->size(newest.name()) >= newest.size;
+  if (is_whole && synced_ < last_.index) write({}, true);
+  begin_segment(newest.generation, last_);
+}
+
+/// A segment ends where the next one begins. So the damaged file still supplies its entries before `from`.
+void journal::patch(std::uint64_t from, std::span<const batch> batches) {
+  std::optional<journal_patch> written = std::exchange(patch_, std::nullopt);
   remove_leftovers();
-  if (number + 1 == segments_.size()) begin_segment(damaged.generation, last_);
-  const std::string prefix = free_aside_prefix(*folder_);
-  for (; first() <= damaged.first; forget_oldest()) {
-    try {
-      folder_->rename(segments_.front().name(), prefix + segments_.front().name());
-    } catch (const std::system_error& error) {
-      if (error.code() != std::errc::no_such_file_or_directory) throw;
+  leftovers_ = {journal_patch::unfinished_name};  // until this job has succeeded
+  const std::size_t next = segments_up_to(from);
+  if (!batches.empty() && batches.front().holds(from) && next < segments_.size())
+    written.emplace(*folder_, journal_segment{segments_.back().generation, from}, batches.front());
+  if (!written || written->segment().first != from)
+    throw job_failure{errc::compacted, "entry " + std::to_string(from) + " was deleted during its repair"};
+  const std::uint64_t last = segments_[next].first - 1;
+  if (written->add(batches, last)) {
+    cursors_.clear();
+    written->finish();
+    const auto added = segments_.insert(segments_.begin() + static_cast<std::ptrdiff_t>(next), written->segment());
+    older_bytes_ += added->size;
+    if (next > 0 && std::prev(added)->first == from) {  // the new file has replaced it
+      older_bytes_ -= std::prev(added)->size;
+      segments_.erase(std::prev(added));
     }
+    holes_.remove({from, last});
+  } else {
+    patch_ = written;
   }
-  throw job_failure{errc::damaged_data, "entry " + std::to_string(index) + " is damaged or missing in " +
-                                            folder_->path_of(damaged.name()) +
-                                            ". This node's journal now begins with entry " + std::to_string(first()) +
-                                            ". Check the disk, and delete the older files " + folder_->path_of(prefix) +
-                                            "* if other nodes have their entries"};
+  leftovers_.clear();
 }
 
 }  // namespace artillery::replication::machines

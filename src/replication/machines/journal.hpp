@@ -3,15 +3,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "replication/machines/journal_holes.hpp"
+#include "replication/machines/journal_patch.hpp"
 #include "replication/machines/journal_segment.hpp"
 
 namespace artillery::replication::machines {
 
-/// Batches without gaps, in segment files. jobs.hpp describes the operations. They throw, and can then be repeated.
+/// Consecutive batches, in segment files. jobs.hpp describes the operations. They throw, and can then be repeated.
 class journal {
 public:
   journal(files& folder, std::uint64_t kept_bytes) : folder_{&folder}, kept_bytes_{kept_bytes} {}
@@ -20,12 +23,14 @@ public:
   [[nodiscard]] std::string open();
   void append(std::span<const batch> batches, bool syncs);
   [[nodiscard]] std::vector<batch> read(std::uint64_t from, std::size_t bytes_max);
+  void patch(std::uint64_t from, std::span<const batch> batches);
   void trim(std::uint64_t before, std::uint64_t kept_bytes);
   void reset(const position& at);
 
   [[nodiscard]] std::uint64_t first() const noexcept { return segments_.empty() ? 1 : segments_.front().first; }
   [[nodiscard]] const position& last() const noexcept { return last_; }
   [[nodiscard]] std::uint64_t synced() const noexcept { return synced_; }
+  [[nodiscard]] const std::vector<entry_range>& holes() const noexcept { return holes_.all(); }
   [[nodiscard]] std::uint64_t size() const noexcept {
     return segments_.empty() ? 0 : older_bytes_ + segments_.back().size;
   }
@@ -51,7 +56,8 @@ private:
   [[nodiscard]] bool read_segment(std::size_t number, std::uint64_t from, std::size_t& bytes_left,
                                   std::vector<batch>& into);
   void remember(const read_cursor& cursor);
-  [[noreturn]] void set_aside_through(std::size_t number, std::uint64_t index);
+  [[nodiscard]] std::size_t segments_up_to(std::uint64_t index) const noexcept;
+  void close_damaged_newest();
 
   files* folder_;
   std::uint64_t kept_bytes_;
@@ -64,6 +70,8 @@ private:
   tail_state tail_ = tail_state::intact;
   std::vector<std::string> leftovers_;  // files to be removed before the next change
   std::deque<read_cursor> cursors_;
+  journal_holes holes_;  // never in the newest segment
+  std::optional<journal_patch> patch_;
 };
 
 }  // namespace artillery::replication::machines

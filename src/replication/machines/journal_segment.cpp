@@ -85,6 +85,38 @@ std::optional<batch> journal_scan::next(const position& end) {
   }
 }
 
+std::optional<batch> journal_scan::next_intact(std::uint64_t after) {
+  while (offset_ < segment_.size) {
+    try {
+      skip_to_record();
+      const bytes header = fetch(offset_, journal_record_header_size);
+      detail::reader in{header};
+      const auto last = in.take<std::uint64_t>();
+      const auto size = in.take<std::uint32_t>();
+      const std::uint64_t body = offset_ + journal_record_header_size;
+      if (in.failed() || body + size > segment_.size) break;
+      std::optional<batch> found = size != 0 && last > after ? decode_batch(fetch(body, size)) : std::nullopt;
+      offset_ = body + size;
+      is_marked_ = false;
+      if (found && found->last.index == last) return found;
+    } catch (const std::system_error& error) {
+      if (!means_damage(error.code())) throw;
+      offset_ += file_chunk_size;
+    }
+  }
+  return std::nullopt;
+}
+
+/// A header is valid only at its own offset, so it can be found without the records before it.
+void journal_scan::skip_to_record() {
+  for (; offset_ < segment_.size; ++offset_) {
+    const bytes header = fetch(offset_, journal_record_header_size);
+    if (header.size() < journal_record_header_size) break;
+    if (is_journal_record(segment_, offset_, header)) return;
+  }
+  offset_ = segment_.size;
+}
+
 bool journal_scan::finds_later_mark() {
   for (std::uint64_t from = offset_; from < segment_.size; from += file_chunk_size) {
     const bytes chunk = fetch(from, file_chunk_size + journal_record_header_size);

@@ -33,6 +33,8 @@ public:
 
   /// Skips the entries up to `end`, and returns the batch that continues there. Nothing if no valid one does.
   [[nodiscard]] std::optional<batch> next(const position& end);
+  /// Passes over damage, and returns the next valid batch that has an entry after this one.
+  [[nodiscard]] std::optional<batch> next_intact(std::uint64_t after);
   /// End of the last valid record.
   [[nodiscard]] std::uint64_t offset() const noexcept { return offset_; }
   /// Whether a mark follows the last batch that `next` has returned.
@@ -41,6 +43,7 @@ public:
   [[nodiscard]] bool finds_later_mark();
 
 private:
+  void skip_to_record();
   [[nodiscard]] bytes fetch(std::uint64_t from, std::size_t count);
 
   files& folder_;

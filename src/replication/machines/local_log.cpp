@@ -35,8 +35,8 @@ void local_log::flush(std::uint64_t applied, const log_step& step) {
     began_at_ = step.now;
   }
   if (running_ == 0 || !is_open_ || !problem_.empty()) return;
-  // Erasing a large file takes seconds. That delays nobody while new entries fit into memory. After that, the window
-  // must not wait for this journal.
+  // Erasing a large file takes seconds. That delays nobody while new entries fit into memory. After that, the chain
+  // should continue without this replica.
   const bool erases = !appending_ && is_erasing_snapshot();
   const log_config& config = step.setup.config;
   if (!step.is_due(began_at_ + (erases && has_room(step.setup) ? config.snapshot_timeout : config.apply_timeout)))
@@ -61,7 +61,8 @@ void local_log::finished(ticket which, const disk_result& result, const log_step
   if (held_from_ != 0 && held_from_ <= stored_.synced)
     held_from_ = epoch_begins_ <= stored_.synced ? 0 : stored_.synced + 1;
   const bool is_own = which == running_;
-  if (!result.problem.empty() && !(is_own && result.error)) step.out.report(log_level::warning, result.problem);
+  if (!result.problem.empty() && !result.is_known_damage && !(is_own && result.error))
+    step.out.report(log_level::warning, result.problem);
   if (!is_own) return;
   running_ = 0;
   const std::optional<std::size_t> appended = std::exchange(appending_, std::nullopt);

@@ -27,6 +27,14 @@ log_ending lost_position(const position& own, const position& last) {
                                   "machine's data and the node's folder 'machine' away, and start it again"};
 }
 
+log_ending other_history(std::uint64_t index) {
+  return {errc::foreign_data,
+          "the state machine has entries up to " + std::to_string(index) +
+              ", but its history id shows that they are not those of this chain. Its data may be from before a restore "
+              "or a force, or from another cluster. Nothing was erased. Move that data and the node's folder 'machine' "
+              "away, and start the node with an empty state machine"};
+}
+
 log_ending unknown_state(std::uint64_t index) {
   return {errc::foreign_data,
           "the machine has entries up to " + std::to_string(index) +
@@ -118,6 +126,7 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   const log_step step = make_step(given);
   const position asked = follower_.answered(which, error, page, step);
   barriers_.answered(which, error ? std::nullopt : std::optional{page.bounds.last.index}, step.now);
+  damage_.on_batches(which, page.batches, step);
   if (error == errc::unsupported_version) {
     older_release_ = older_release_advice;
     submissions_.refuse(error, older_release_, step);
@@ -127,7 +136,8 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   check_kind(page.bounds);
   if (has_machine_without_files()) ending_ = unknown_state(applied());
   if (!page.has_position && !mutant(log_mutation::ignores_lost_position))
-    ending_ = lost_position(asked, page.bounds.last);
+    ending_ =
+        asked == applier_.unchecked_position() ? other_history(asked.index) : lost_position(asked, page.bounds.last);
   for (const batch& each : page.batches) take(each, step);
 }
 
@@ -151,7 +161,9 @@ void log_core::take(const batch& next, const log_step& step) {
 void log_core::called(std::uint64_t caller, const bytes& request, const log_context& given) {
   const machine_report own = own_report();
   peer_message message = receive(request, own, given.now).value_or(peer_message{});
-  if (message.what == peer_message::kind::snapshot && peers_.is_outvoted()) message.what = peer_message::kind::report;
+  const bool is_doubtful = digests_.is_contested() || applier_.outvoted_at() != 0;
+  if (is_wrong() || (is_doubtful && message.what == peer_message::kind::snapshot))
+    message.what = peer_message::kind::report;
   const bool is_snapshot_held = holds_files_ && log_.usable_snapshot();
   const bool can_snapshot =
       setup_.has_machine && !is_snapshot_held && own.state == machine_state::complete && compaction_.problem().empty();
@@ -164,6 +176,7 @@ void log_core::call_ended(ticket which, std::error_code error, const bytes& answ
   const std::uint64_t before = log_.end().index;
   for (std::size_t i = 0; reply && i < reply->batches.size(); ++i) take(reply->batches[i], step);
   peers_.call_ended(which, error);
+  damage_.on_batches(which, reply ? reply->batches : std::vector<batch>{}, step);
   repair_.call_ended(which, reply, log_.end().index > before, step);
 }
 
@@ -188,6 +201,7 @@ void log_core::finished(ticket which, const disk_result& result, const log_conte
   reads_.on_read(which, result, step);
   backup_.on_read(which, result);
   repair_.on_written(which, result, log_, step);
+  damage_.finished(which, result, step);
   if (donor_.awaits(which)) donor_.on_read(which, result, own_report(), step);
 }
 
@@ -197,26 +211,36 @@ void log_core::finished(machine_result result, const log_context& given) {
   applier_.finished(result, log_, step);
   if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
   if (result.of == machine_job::kind::apply && !result.error)
-    submissions_.complete(next, std::move(result.results), step);
+    submissions_.note_results(next, std::move(result.results));
+  if (result.of != machine_job::kind::load_snapshot || result.error) return;
+  if (!digests_.is_confirmed()) submissions_.skip_to(applied(), {}, step);
+  digests_ = {};
 }
 
 // --- decisions ---
 
 void log_core::flush(const log_context& given) {
   wakes_at_ = time_point::max();
-  if (ending_) return;
+  if (ending_) {
+    facts_ = {.has_entries = facts_.has_entries};
+    return;
+  }
   const log_step step = make_step(given);
   peers_.follow_view(step);
   if (log_.is_open()) tend_copy(step);
   const machine_report own = own_report();
   if (has_started()) catch_up(own, step);
   log_.flush(applied(), step);
+  watch_blockage(step);
   serve_calls(own, step);
   if (backup_.is_asked()) {
     const bool may_wait = own.state == machine_state::complete && compaction_.problem().empty();
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
   }
   peers_.flush(own, step);
+  facts_.stored = stored_position();
+  facts_.has_entries = own_position().index > 0;
+  facts_.withdraws_in = facts_.is_blocked && peers_.can_spare_incomplete(own, chain_) ? chain_.epoch : 0;
   if (problem() == reported_) return;
   reported_ = problem();
   step.out.report(reported_.empty() ? log_level::info : log_level::warning,
@@ -231,65 +255,103 @@ void log_core::tend_copy(const log_step& step) {
     if (is_checked && !holds_files_) compaction_.trim({follower_.bounds().kept_from, 0}, log_, step);
     return;
   }
+  if (is_checked) applier_.accept_history();
+  if (const std::uint64_t index = digests_.flush(applier_, follower_, peers_, step)) {
+    applier_.outvote(index, log_);
+    digests_ = {};
+  }
+  if (works()) initial_.flush(applier_, log_.stored(), peers_, step);
   file_demand demand = donor_.demand(step);
   demand.entries_from = peers_.oldest_needed(log_.stored().first);
   demand.is_backup = holds_files_;
-  if (is_checked && !repair_.download().is_active() && applied() <= log_.end().index)
+  // A full disk must get space for the entries that lead to the first comparison.
+  const bool is_trusted = digests_.is_confirmed() || (log_.may_be_full() && !is_wrong());
+  if (is_checked && is_trusted && !repair_.download().is_active() && applied() <= log_.end().index)
     compaction_.flush(demand, applier_, log_, step);
-  applier_.flush(log_, step);
+  applier_.flush(log_, step, digests_.demand());
   applier_.update_credit(state() == machine_state::complete, follower_.newest(), log_, step);
+}
+
+/// L4: the window waits for this replica's journal. So the chain should continue without one that makes no progress.
+void log_core::watch_blockage(const log_step& step) {
+  if (can_continue_journal())
+    halted_since_.reset();
+  else if (!halted_since_)
+    halted_since_ = step.now;
+  const bool is_halted = halted_since_ && step.is_due(*halted_since_ + setup_.config.apply_timeout);
+  const bool cannot_write = !log_.problem().empty() && log_.stored().synced < follower_.newest();
+  facts_.is_blocked = is_halted || cannot_write || (has_stopped() && is_far_ahead_of_machine());
 }
 
 /// Gets what this node lacks: from the window, from another node's journal, or as a snapshot.
 void log_core::catch_up(const machine_report& own, const log_step& step) {
   const std::uint64_t next = log_.end().index + 1;
-  follower_.poll_window(own_position(), takes_entries() ? next : 0, step);
+  follower_.poll_window(own_position(), applier_.unchecked_position(), takes_entries() ? next : 0, step);
   if (follower_.checked_in() == 0 || log_.is_being_replaced()) return;
   if (const auto at = new_beginning()) {
+    // Only a state that is not in doubt may take the place of the journal.
+    const bool is_compared = applier_.has_tried_digest() && digests_.demand().applies_to > applied();
+    if (is_wrong() || (applier_.works() && !is_compared)) return;
     if (setup_.has_machine && setup_.has_directory && at->epoch == 0)
       step.out.report(log_level::warning, unchecked_state(at->index));
     return log_.change(disk::reset{*at});
   }
+  const std::vector<entry_range> lost = lost_entries();
+  if (!lost.empty() && mutant(log_mutation::resets_before_repair))
+    return log_.change(disk::reset{{log_.end().log, 0, needed_from() - 1}});
+  damage_.flush(lost, follower_, own, peers_, step);
+  std::uint64_t snapshot_from = applier_.lacks_snapshot(step);
+  // An older snapshot would displace the journal.
+  if (snapshot_from != 0) snapshot_from = std::max(snapshot_from, log_.stored().first - 1);
+  if (damage_.is_stuck() && lost.back().last > applied()) snapshot_from = std::max(snapshot_from, lost.back().last);
+  const bool keeps_state = is_wrong() || (applier_.works() && !applier_.has_tried_digest());
   repair_.flush({.entries_from = takes_entries() && next < follower_.bounds().first ? next : 0,
-                 .snapshot_from = applier_.lacks_snapshot(step),
-                 .lost_from = has_lost_start() ? first() : 0,
-                 .uses_snapshot = applier_.uses_snapshot(log_) || !log_.is_settled()},
+                 .snapshot_from = snapshot_from,
+                 .uses_snapshot = keeps_state || applier_.uses_snapshot(log_) || !log_.is_settled()},
                 own, peers_, step);
 }
 
 /// Returns where the journal must begin anew, if it must.
-std::optional<position> log_core::new_beginning() const {
+std::optional<position> log_core::new_beginning() const noexcept {
   const window_bounds& window = follower_.bounds();
   const position own = own_position();
   const std::uint64_t next = log_.end().index + 1;
   if (own.index >= next && (own.epoch == 0 || next < window.first))
-    return position{window.last.log, own.epoch, own.index};
-  const auto has_all = [&](const machine_report& each) {
-    return each.state == machine_state::complete && each.first <= window.kept_from;
-  };
-  const bool copies_again =
-      has_lost_start() && (window.first <= window.kept_from || peers_.source({}, chain_, has_all));
-  if (next < window.kept_from || copies_again) return position{window.last.log, 0, window.kept_from - 1};
+    return position{window.last.log, own.epoch == 0 && own.index == applied() ? applier_.epoch() : own.epoch,
+                    own.index};
+  if (next < window.kept_from) return position{window.last.log, 0, window.kept_from - 1};
   return std::nullopt;
 }
 
 void log_core::serve_calls(const machine_report& own, const log_step& step) {
   const bool is_checked = follower_.checked_in() != 0;
-  submissions_.skip_to(applier_.has_failed() ? UINT64_MAX : applied(), applier_.problem(), step);
+  const bool has_failed = applier_.has_failed() || is_wrong();
+  if (works()) submissions_.complete(applied(), applier_.problem(), step);
+  if (has_failed) submissions_.skip_to(UINT64_MAX, problem(), step);
   submissions_.expire(problem(), step);
   if (std::exchange(is_chain_full_, false)) shrink_window(own, step);
-  if (submissions_.sendable() > 0 && is_checked) {
-    if (const auto failure = peers_.common_failure(own)) submissions_.refuse(errc::machine_failed, *failure, step);
-    const std::uint64_t allowed = peers_.allowed(own);
-    submissions_.send(allowed - std::min(allowed, follower_.newest()), next_append(own), step);
-  }
+  if (submissions_.sendable() > 0 && is_checked) send_entries(own, step);
   peers_.wait_for(submissions_.sendable() > 0 ? follower_.newest() + 1 : 0);
 
-  if (applier_.has_failed()) barriers_.fail(errc::machine_failed, step);
+  const bool ignores_verdict = applier_.has_wrong_state() && mutant(log_mutation::outvoted_serves);
+  if (has_failed && !ignores_verdict) barriers_.fail(errc::machine_failed, step);
+  if (is_wrong()) reads_.fail(errc::machine_failed, step);
   if (is_checked && barriers_.needs_query(step)) barriers_.asked(follower_.ask({own_position()}, step));
   const std::uint64_t reached = mutant(log_mutation::barrier_skips_apply) ? log_.end().index : applied();
-  barriers_.flush(works() ? std::optional{reached} : std::nullopt, step);
-  if (is_checked && !log_.is_being_replaced()) reads_.flush(first(), log_, step);
+  barriers_.flush(works() || ignores_verdict ? std::optional{reached} : std::nullopt, step);
+  if (is_checked && !log_.is_being_replaced()) reads_.flush(first(), damage_.is_stuck(), log_, step);
+}
+
+/// L1: entries wait until some machine can apply them.
+void log_core::send_entries(const machine_report& own, const log_step& step) {
+  if (is_wrong()) return submissions_.refuse(errc::machine_failed, problem(), step);
+  if (const auto failure = peers_.common_failure(own)) return submissions_.refuse(errc::machine_failed, *failure, step);
+  if (setup_.has_machine && !own.can_apply && !peers_.can_any_apply() && !mutant(log_mutation::appends_for_nobody)) {
+    if (repair_.is_stuck() || damage_.is_stuck()) return submissions_.refuse(errc::machine_failed, problem(), step);
+    return submissions_.hold("no state machine can apply entries yet: see the status of the logs");
+  }
+  const std::uint64_t allowed = peers_.allowed(own);
+  submissions_.send(allowed - std::min(allowed, follower_.newest()), next_append(own), step);
 }
 
 /// A full chain refuses an append together with its erasures. It accepts one without entries.
@@ -321,12 +383,37 @@ bool log_core::has_started() const noexcept {
 }
 
 bool log_core::works() const noexcept {
-  return !ending_ && (setup_.has_machine ? applier_.works() : log_.is_open());
+  return !ending_ && (setup_.has_machine ? applier_.works() && digests_.is_confirmed() : log_.is_open());
 }
 
-/// Whether damage has cost a log without machines some entries that the user has not trimmed.
-bool log_core::has_lost_start() const noexcept {
-  return !setup_.has_machine && follower_.checked_in() != 0 && log_.stored().first > first();
+/// Like `works`, but a node that cannot reach its chain keeps counting as a copy. A chain can then be forced there.
+bool log_core::has_state() const noexcept {
+  return works() || (!ending_ && follower_.checked_in() == 0 && applier_.works());
+}
+
+/// Returns the oldest entry that the journal must hold.
+std::uint64_t log_core::needed_from() const noexcept {
+  return setup_.has_machine ? compaction::base(applier_, log_, setup_) + 1 : follower_.bounds().kept_from;
+}
+
+/// Returns the needed entries that damage has cost. A machine that lacks the start of its journal takes a snapshot.
+std::vector<entry_range> log_core::lost_entries() const {
+  std::vector<entry_range> lost;
+  const std::uint64_t from = needed_from();
+  if (!setup_.has_machine && from < log_.stored().first) lost.push_back({from, log_.stored().first - 1});
+  for (const entry_range& each : log_.stored().holes) {
+    if (each.last >= from) lost.push_back({std::max(each.first, from), each.last});
+  }
+  return lost;
+}
+
+/// L4: returns the newest entry that this node does not need from the window after a power cut.
+std::uint64_t log_core::stored_index() const noexcept {
+  std::uint64_t synced = mutant(log_mutation::window_ignores_sync) ? log_.end().index : log_.stored().synced;
+  for (const entry_range& each : log_.stored().holes) {
+    if (each.first >= follower_.bounds().first && each.last >= needed_from()) synced = std::min(synced, each.first - 1);
+  }
+  return setup_.has_machine && has_state() ? std::max(synced, needed_from() - 1) : synced;
 }
 
 /// L7: a journal is on disk before the first entry is applied. So this machine got its entries with another directory.
@@ -334,20 +421,30 @@ bool log_core::has_machine_without_files() const noexcept {
   return setup_.has_directory && applier_.applied() > 0 && log_.stored().journal_bytes == 0 && !log_.stored().snapshot;
 }
 
-/// No writer waits for a spare or an outvoted machine. Others must go on, since the window waits for their journals.
 bool log_core::is_far_ahead_of_machine() const noexcept {
   const stored_state& stored = log_.stored();
-  return (!peers_.is_at_replica() || peers_.is_outvoted()) && applier_.works() && applied() < stored.last.index &&
+  return applied() < stored.last.index &&
          stored.journal_bytes > setup_.journal_bytes_max(stored.snapshot.value_or(snapshot_info{}).size);
 }
 
-bool log_core::takes_entries() const noexcept {
-  return !ending_ && follower_.checked_in() != 0 && log_.has_room(setup_) && !applier_.has_failed() &&
-         !applier_.is_stalled() && !is_far_ahead_of_machine();
+bool log_core::can_continue_journal() const noexcept {
+  return has_started() && !applier_.has_unknown_state() && !new_beginning();
 }
 
+/// The writers wait for the machine of a replica, unless it has stopped. Every other journal needs a limit.
+bool log_core::takes_entries() const noexcept {
+  return !ending_ && follower_.checked_in() != 0 && log_.has_room(setup_) && can_continue_journal() &&
+         ((peers_.is_at_replica() && !has_stopped()) || !is_far_ahead_of_machine());
+}
+
+/// Beside a machine, damage is not repaired in entries that could be trimmed.
 std::uint64_t log_core::first() const noexcept {
-  return setup_.has_machine ? log_.stored().first : follower_.bounds().kept_from;
+  if (!setup_.has_machine) return follower_.bounds().kept_from;
+  std::uint64_t oldest = log_.stored().first;
+  for (const entry_range& each : log_.stored().holes) {
+    if (each.first < needed_from()) oldest = std::min(each.last + 1, needed_from());
+  }
+  return oldest;
 }
 
 std::uint64_t log_core::applied() const noexcept {
@@ -368,12 +465,13 @@ std::optional<position> log_core::applied_position() const noexcept {
 }
 
 std::optional<position> log_core::stored_position() const noexcept {
-  if (!works() || applier_.is_stalled() || has_lost_start() || peers_.is_outvoted()) return std::nullopt;
-  const std::uint64_t base = setup_.has_machine ? compaction::base(applier_, log_, setup_) : log_.stored().synced;
-  if (base + 1 < log_.stored().first && !mutant(log_mutation::trims_behind_applied)) return std::nullopt;
-  const std::uint64_t synced = mutant(log_mutation::window_ignores_sync) ? log_.end().index : log_.stored().synced;
-  if (std::max(base, synced) + 1 < follower_.bounds().first) return std::nullopt;  // a spare's replica cannot tell
-  return position{log_.end().log, 0, std::max(base, synced)};
+  if (!has_state() || applier_.is_stalled()) return std::nullopt;
+  const bool knows_start = setup_.has_machine || follower_.checked_in() != 0;
+  const std::uint64_t needed = knows_start ? needed_from() : log_.stored().first;
+  if (needed < log_.stored().intact_from() && !mutant(log_mutation::trims_behind_applied)) return std::nullopt;
+  const std::uint64_t stored = stored_index();
+  if (stored + 1 < follower_.bounds().first) return std::nullopt;  // a spare's replica cannot tell
+  return position{log_.end().log, 0, stored};
 }
 
 std::optional<stored_state> log_core::held_files() const {
@@ -384,7 +482,7 @@ std::optional<stored_state> log_core::held_files() const {
 }
 
 machine_state log_core::state() const noexcept {
-  if (applier_.has_failed() || ending_ || peers_.is_outvoted()) return machine_state::failed;
+  if (applier_.has_failed() || ending_ || is_wrong()) return machine_state::failed;
   if (applier_.is_stalled() || !log_.problem().empty()) return machine_state::stalled;
   const bool is_complete = follower_.checked_in() != 0 && stored_position();
   return is_complete ? machine_state::complete : machine_state::catching_up;
@@ -392,8 +490,10 @@ machine_state log_core::state() const noexcept {
 
 const std::string& log_core::problem() const noexcept {
   if (ending_) return ending_->problem;
+  if (is_wrong()) return applier_.has_wrong_state() ? applier_.problem() : digests_.problem();
+  if (!applier_.has_failed() && damage_.is_stuck() && !repair_.download().is_active()) return damage_.problem();
   if (!applier_.has_failed() && !repair_.problem().empty()) return repair_.problem();
-  for (const std::string* each : {&applier_.problem(), &log_.problem(), &peers_.problem(), &older_release_}) {
+  for (const std::string* each : {&applier_.problem(), &log_.problem(), &digests_.problem(), &older_release_}) {
     if (!each->empty()) return *each;
   }
   return compaction_.problem();
@@ -402,18 +502,24 @@ const std::string& log_core::problem() const noexcept {
 machine_report log_core::own_report() const {
   machine_report own{.self = chain_.self,
                      .log = follower_.bounds().last.log,
-                     .checked_in = ending_ ? 0 : follower_.checked_in(),
+                     .checked_in = ending_ || !follower_.has_checked(chain_) ? 0 : follower_.checked_in(),
                      .state = state(),
                      .has_directory = setup_.has_directory,
-                     .first = log_.stored().first,
+                     .first = is_wrong() ? log_.end().index + 1 : log_.stored().intact_from(),
                      .last = log_.end().index,
-                     .stored = stored_position().value_or(position{}).index,
+                     .stored = stored_index(),
                      .applied = applied(),
                      .needs = repair_.download().continues_at(),
                      .kept_from = follower_.bounds().kept_from,
-                     .problem = problem()};
+                     .problem = problem(),
+                     .compares_from = digests_.compares_from()};
+  own.is_behind = std::max(own.last, own.stored) + 1 < follower_.bounds().first;
+  const bool has_gap = own.is_behind || own.applied + 1 < log_.stored().intact_from();
+  own.can_apply = works() && follower_.checked_in() != 0 && !has_gap;
   if (own.needs == 0 && own.state == machine_state::catching_up) own.needs = own.last + 1;
   applier_.describe(own);
+  initial_.describe(own);
+  if (has_gap || facts_.is_blocked || digests_.is_refused()) own.offer = digest_offer::none;
   return own;
 }
 
@@ -424,6 +530,7 @@ log_status log_core::status() const {
                  .applied = applied(),
                  .disk_bytes = log_.stored().journal_bytes + log_.stored().snapshot.value_or(snapshot_info{}).size,
                  .snapshot_bytes_left = repair_.download().bytes_left(),
+                 .diverged_at = applier_.outvoted_at() != 0 ? applier_.outvoted_at() : digests_.diverged_at(),
                  .problem = problem()};
   applier_.describe(now);
   peers_.describe(now);

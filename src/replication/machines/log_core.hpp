@@ -5,15 +5,19 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <vector>
 
 #include "replication/machines/applier.hpp"
 #include "replication/machines/backup_source.hpp"
 #include "replication/machines/barriers.hpp"
 #include "replication/machines/compaction.hpp"
+#include "replication/machines/digest_check.hpp"
 #include "replication/machines/donor.hpp"
 #include "replication/machines/entry_reads.hpp"
 #include "replication/machines/follower.hpp"
 #include "replication/machines/gap_repair.hpp"
+#include "replication/machines/initial_digest.hpp"
+#include "replication/machines/journal_repair.hpp"
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
 #include "replication/machines/peer_reports.hpp"
@@ -84,8 +88,8 @@ public:
   /// Returns the position up to which this node needs no other one. Nothing if its machine does not work, or lags
   /// behind the window.
   [[nodiscard]] std::optional<position> stored_position() const noexcept;
-  /// Whether the files or the machine have any entry. This node may then have the only copy, even if it is incomplete.
-  [[nodiscard]] bool has_entries() const noexcept { return own_position().index > 0; }
+  /// Returns what the replica must know, as of the last flush.
+  [[nodiscard]] const copy_facts& facts() const noexcept { return facts_; }
   [[nodiscard]] log_status status() const;
 
 private:
@@ -94,17 +98,27 @@ private:
   void take(const batch& next, const log_step& step);
   [[nodiscard]] std::optional<peer_message> receive(const bytes& encoded, const machine_report& own, time_point now);
   void tend_copy(const log_step& step);
+  void watch_blockage(const log_step& step);
   void catch_up(const machine_report& own, const log_step& step);
-  [[nodiscard]] std::optional<position> new_beginning() const;
+  [[nodiscard]] std::optional<position> new_beginning() const noexcept;
   void serve_calls(const machine_report& own, const log_step& step);
+  void send_entries(const machine_report& own, const log_step& step);
   void shrink_window(const machine_report& own, const log_step& step);
   [[nodiscard]] log_append next_append(const machine_report& own) const;
 
   [[nodiscard]] bool has_started() const noexcept;
   [[nodiscard]] bool works() const noexcept;
-  [[nodiscard]] bool has_lost_start() const noexcept;
+  [[nodiscard]] bool has_state() const noexcept;
+  [[nodiscard]] bool is_wrong() const noexcept { return applier_.has_wrong_state() || digests_.is_refused(); }
+  [[nodiscard]] bool has_stopped() const noexcept {
+    return applier_.is_stalled() || applier_.has_failed() || is_wrong();
+  }
+  [[nodiscard]] std::uint64_t needed_from() const noexcept;
+  [[nodiscard]] std::vector<entry_range> lost_entries() const;
+  [[nodiscard]] std::uint64_t stored_index() const noexcept;
   [[nodiscard]] bool has_machine_without_files() const noexcept;
   [[nodiscard]] bool is_far_ahead_of_machine() const noexcept;
+  [[nodiscard]] bool can_continue_journal() const noexcept;
   [[nodiscard]] bool takes_entries() const noexcept;
   [[nodiscard]] std::uint64_t first() const noexcept;
   [[nodiscard]] std::uint64_t applied() const noexcept;
@@ -120,6 +134,8 @@ private:
   bool holds_files_ = false;
   bool is_chain_full_ = false;  // an append was just refused for that reason
   ticket shrinking_ = 0;
+  copy_facts facts_;
+  std::optional<time_point> halted_since_;  // the journal cannot be continued
   std::optional<log_ending> ending_;
   std::string older_release_;  // why the chain refuses the log; kept until the next view or append
   std::string reported_;       // the last problem
@@ -129,6 +145,9 @@ private:
   applier applier_;
   compaction compaction_;
   gap_repair repair_;
+  journal_repair damage_;
+  digest_check digests_;
+  initial_digest initial_;
   donor donor_;
   peer_reports peers_;
   submissions submissions_;

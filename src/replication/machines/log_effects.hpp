@@ -29,6 +29,7 @@ struct chain_facts {
   std::vector<member> replicas{};  ///< of that view
   std::size_t replicas_min = 1;
   bool waits_for_disks = false;
+  std::size_t replicas_wanted = 1;
 };
 
 struct append_outcome {

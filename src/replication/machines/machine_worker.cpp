@@ -136,7 +136,9 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
       case machine_job::kind::apply: apply(job, result); break;
       case machine_job::kind::digest:
         result.digest = call_machine("digest", [this] { return machine_.digest(); });
+        result.digest_version = call_machine("digest_version", [this] { return machine_.digest_version(); });
         break;
+      case machine_job::kind::store_history: store_history(job.history); break;
       case machine_job::kind::load_snapshot: load_snapshot(result); break;
       case machine_job::kind::write_snapshot: write_snapshot(job.at, resume_applying); break;
     }
@@ -151,6 +153,16 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
 void machine_worker::sync(machine_result& result) {
   result.is_durable = call_machine("sync", [this] { return machine_.sync(); });
   result.last_applied = call_machine("last_applied", [this] { return machine_.last_applied(); });
+  result.history = stored_history();
+}
+
+std::optional<history_id> machine_worker::stored_history() {
+  const auto text = call_machine("stored_history_id", [this] { return machine_.stored_history_id(); });
+  return text ? std::optional{history_id::from_text(*text)} : std::nullopt;
+}
+
+void machine_worker::store_history(const history_id& id) {
+  call_machine("store_history_id", [&] { machine_.store_history_id(id.text()); });
 }
 
 void machine_worker::apply(const machine_job& job, machine_result& result) {
@@ -187,6 +199,7 @@ void machine_worker::load_snapshot(machine_result& result) {
   } catch (const std::exception& error) {
     throw job_failure{errc::machine_failed, error.what()};  // whatever the cause, its state is now unknown
   }
+  if (stored_history()) store_history({info->at.log, info->at.epoch, info->at.index});
   sync(result);
   if (result.last_applied != info->at.index) {
     throw job_failure{errc::machine_failed, "last_applied is " + std::to_string(result.last_applied) +

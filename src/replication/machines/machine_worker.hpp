@@ -21,6 +21,8 @@ public:
 
 private:
   void sync(machine_result& result);
+  [[nodiscard]] std::optional<history_id> stored_history();
+  void store_history(const history_id& id);
   void apply(const machine_job& job, machine_result& result);
   void load_snapshot(machine_result& result);
   void write_snapshot(const position& at, const std::function<void()>& resume_applying);

@@ -11,19 +11,27 @@ namespace artillery::replication::machines {
 /// Mistakes in the rules of the replicated log, as mutants. The simulator must find each of them.
 enum class log_mutation : std::uint8_t {
   none,
-  retry_goes_last,        ///< L1: refused entries are queued behind later ones
-  repeats_unknown,        ///< L1: entries with an unknown outcome are sent again
-  applies_whole_batch,    ///< L2: a machine that continues within a batch gets all of it
-  barrier_shares_query,   ///< L3: a barrier uses a query that began before it
-  barrier_skips_apply,    ///< L3: a barrier ends when the journal has the entries
-  window_ignores_sync,    ///< L4: the window is trimmed behind entries that are not on disk yet
-  trims_behind_applied,   ///< L5: the journal is trimmed behind what the machine has not made durable
-  applies_in_snapshot,    ///< L6: entries are applied before the machine has fixed the state of its snapshot
-  forgets_partial_load,   ///< L6: a load that a crash interrupted is not repeated
-  ignores_lost_position,  ///< L7: a node continues with entries that the chain lacks
+  retry_goes_last,         ///< L1: refused entries are queued behind later ones
+  repeats_unknown,         ///< L1: entries with an unknown outcome are sent again
+  applies_whole_batch,     ///< L2: a machine that continues within a batch gets all of it
+  barrier_shares_query,    ///< L3: a barrier uses a query that began before it
+  barrier_skips_apply,     ///< L3: a barrier ends when the journal has the entries
+  window_ignores_sync,     ///< L4: the window is trimmed behind entries that are not on disk yet
+  trims_behind_applied,    ///< L5: the journal is trimmed behind what the machine has not made durable
+  applies_in_snapshot,     ///< L6: entries are applied before the machine has fixed the state of its snapshot
+  forgets_partial_load,    ///< L6: a load that a crash interrupted is not repeated
+  ignores_lost_position,   ///< L7: a node continues with entries that the chain lacks
+  window_skips_stalled,    ///< L4: the window waits only for complete replicas
+  ignores_history_id,      ///< L7: only the index of a machine is checked
+  skips_first_comparison,  ///< L8: a machine serves before its digest was compared
+  outvoted_serves,         ///< L8: barriers pass at an outvoted machine
+  forgets_verdict,         ///< L8: a restart ends the verdict
+  ignores_digest_version,  ///< L8: digests of different versions are compared
+  appends_for_nobody,      ///< L1: entries are sent although no machine can apply them
+  resets_before_repair,    ///< L9: a damaged journal is emptied, and then copied
 };
 
-inline constexpr std::size_t log_mutations = static_cast<std::size_t>(log_mutation::ignores_lost_position) + 1;
+inline constexpr std::size_t log_mutations = static_cast<std::size_t>(log_mutation::resets_before_repair) + 1;
 inline constexpr auto log_mutation_names = detail::enumerator_names<log_mutation, log_mutations>();
 
 using detail::mutant;

@@ -1,5 +1,6 @@
 #include "replication/machines/peer_message.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -31,6 +32,41 @@ auto numbers_of(Message& all) {
                     &all.offset};
 }
 
+void put_digests(const std::vector<state_digest>& digests, detail::writer& out) {
+  out.put_varint(digests.size());
+  for (const state_digest& each : digests) out.put(each.index).put(each.value);
+}
+
+std::vector<state_digest> take_digests(detail::reader& body) {
+  std::vector<state_digest> digests(body.take_count(machine_report::digests_max, sizeof(state_digest)));
+  for (state_digest& each : digests) {
+    each.index = body.take<std::uint64_t>();
+    each.value = body.take<std::uint64_t>();
+  }
+  return digests;
+}
+
+void put_later_fields(const machine_report& from, detail::writer& out) {
+  out.put(from.is_behind).put(from.can_apply).put(static_cast<std::uint8_t>(from.offer));
+  out.put_varint(from.digest_version).put_varint(from.compares_from).put_varint(from.outvoted_at);
+  if (from.digest_version != 0) put_digests(from.digests, out);
+}
+
+void take_later_fields(detail::reader& body, machine_report& from) {
+  from.is_of_0_3 = body.left() == 0;
+  if (from.is_of_0_3) {
+    from.is_behind = from.state == machine_state::catching_up;
+    from.can_apply = from.state == machine_state::complete || from.state == machine_state::stalled;
+    return;
+  }
+  from.is_behind = body.take<bool>();
+  from.can_apply = body.take<bool>();
+  from.offer = std::min(static_cast<digest_offer>(body.take<std::uint8_t>()), digest_offer::ready);
+  for (std::uint64_t* number : {&from.digest_version, &from.compares_from, &from.outvoted_at})
+    *number = body.take_varint();
+  if (from.digest_version != 0) from.digests = take_digests(body);
+}
+
 }  // namespace
 
 bytes encode_peer_message(const peer_message& message) {
@@ -40,12 +76,13 @@ bytes encode_peer_message(const peer_message& message) {
   out.put(static_cast<std::uint8_t>(message.what)).put(static_cast<std::uint8_t>(from.state)).put(from.has_directory);
   out.put(from.self.id.node).put(from.self.at).put(message.snapshot.checksum);
   for (const std::uint64_t* number : numbers_of(message)) out.put_varint(*number);
-  out.put_varint(from.digests.size());
-  for (const state_digest& each : from.digests) out.put(each.index).put(each.value);
+  // Release 0.3 would compare digests of any version.
+  put_digests(from.digest_version == 0 ? from.digests : std::vector<state_digest>{}, out);
   out.put_sized(from.problem.substr(0, machine_report::problem_size_max));
   out.put_varint(message.batches.size());
   for (const batch& each : message.batches) out.put_sized(each.encoded.view());
   out.put_sized(message.piece.view());
+  if (!from.is_of_0_3) put_later_fields(from, out);
   return bytes::copy(encoded);
 }
 
@@ -65,11 +102,7 @@ std::optional<peer_message> decode_peer_message(const bytes& in) {
   from.self.at = body.take_endpoint();
   message.snapshot.checksum = body.take<std::uint32_t>();
   for (std::uint64_t* number : numbers_of(message)) *number = body.take_varint();
-  from.digests.resize(body.take_count(machine_report::digests_max, sizeof(state_digest)));
-  for (state_digest& each : from.digests) {
-    each.index = body.take<std::uint64_t>();
-    each.value = body.take<std::uint64_t>();
-  }
+  from.digests = take_digests(body);
   from.problem = as_text(body.take_sized(machine_report::problem_size_max));
   for (std::size_t left = body.take_count(in.size(), 1); left > 0; --left) {
     auto next = decode_batch(take_bytes());
@@ -77,6 +110,7 @@ std::optional<peer_message> decode_peer_message(const bytes& in) {
     message.batches.push_back(*std::move(next));
   }
   message.piece = take_bytes();
+  take_later_fields(body, from);
   if (body.failed()) return std::nullopt;  // later releases may append fields
   return message;
 }

@@ -17,6 +17,9 @@ struct state_digest {
   std::uint64_t value = 0;
 };
 
+/// Whether a node that waits for a comparison can expect a digest of this one.
+enum class digest_offer : std::uint8_t { none, soon, ready };
+
 /// What a node tells the others about its copy.
 struct machine_report {
   static constexpr std::size_t digests_max = 4;
@@ -28,7 +31,7 @@ struct machine_report {
   std::uint64_t checked_in = 0;  ///< epoch of the view in which it has checked its position
   machine_state state = machine_state::unknown;
   bool has_directory = false;
-  std::uint64_t first = 1;  ///< of its journal
+  std::uint64_t first = 1;  ///< of its journal, after all known damage
   std::uint64_t last = 0;
   std::uint64_t stored = 0;  ///< newest entry that outlasts a power cut
   std::uint64_t applied = 0;
@@ -37,6 +40,14 @@ struct machine_report {
   std::uint64_t kept_from = 1;
   std::vector<state_digest> digests{};
   std::string problem{};
+
+  bool is_of_0_3 = false;  ///< that release does not send the following fields; the first two are derived for it
+  bool is_behind = false;  ///< its journal ends before the window
+  bool can_apply = false;  ///< its machine will apply a new entry without the help of another node
+  digest_offer offer = digest_offer::none;
+  std::uint64_t digest_version = 0;
+  std::uint64_t compares_from = no_limit;  ///< it waits for a digest of this index or a later one
+  std::uint64_t outvoted_at = 0;
 };
 
 /// A request or a reply between two logs (docs/internals/replicated-log.md, "Messages").

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "artillery/error.hpp"
+#include "replication/machines/mutant.hpp"
+#include "replication/views/enough_copies.hpp"
 
 namespace artillery::replication::machines {
 
@@ -49,8 +51,8 @@ void peer_reports::follow_view(const log_step& step) {
 void peer_reports::ask(peer& whom, const machine_report& own, const log_step& step) const {
   const bool is_outdated = whom.report.state == machine_state::complete && whom.report.checked_in < step.chain.epoch;
   const bool has_news = whom.told_applied != own.applied || whom.told_state != own.state;
-  duration interval =
-      has_news || is_outdated || whom.is_new || awaited_ != 0 ? busy_report_interval : idle_report_interval;
+  const bool waits = awaited_ != 0 || own.compares_from != machine_report::no_limit;
+  duration interval = has_news || is_outdated || whom.is_new || waits ? busy_report_interval : idle_report_interval;
   if (whom.report.allows < awaited_) interval = urgent_report_interval;
   if (whom.call != 0 || !step.is_due(whom.asked_at + interval)) return;
   whom.call = step.next_ticket();
@@ -68,46 +70,18 @@ void peer_reports::note(const machine_report& report, const machine_report& own,
   known.heard_at = now;
   known.is_new = false;
   known.report = report;
-  if (report.checked_in == own.checked_in) compare_digests(report, own);
 }
 
 void peer_reports::call_ended(ticket which, std::error_code error) {
   for (auto& [node, each] : peers_) {
     if (each.call != which) continue;
     each.call = 0;
+    if (error && each.report.state == machine_state::absent) each.report = {};  // it may have started a log since
     if (error != errc::not_running && error != errc::unsupported_version) continue;
     each.is_new = false;
     each.report = {.state = machine_state::absent,
                    .problem = error == errc::not_running ? "it runs no replicated_log: give it one, or replace it"
                                                          : "its release has no replicated log: upgrade it"};
-  }
-}
-
-void peer_reports::compare_digests(const machine_report& other, const machine_report& own) {
-  for (const state_digest& mine : own.digests) {
-    const auto theirs = std::ranges::find(other.digests, mine.index, &state_digest::index);
-    if (theirs == other.digests.end()) continue;
-    const bool is_named = other.self.id.node == diverged_from_ || !peers_.contains(diverged_from_);
-    if (theirs->value == mine.value && is_named && mine.index >= diverged_at_) {
-      diverged_at_ = 0;
-      is_outvoted_ = false;
-      problem_.clear();
-    }
-    if (theirs->value != mine.value && !is_outvoted_ && has_majority(*theirs, own)) {
-      is_outvoted_ = true;
-      diverged_at_ = mine.index;
-      diverged_from_ = other.self.id.node;
-      problem_ = "after entry " + std::to_string(mine.index) +
-                 ", the state of this machine differs from that of most replicas, so it does not count as a copy. "
-                 "Check the disk, and make apply deterministic. Then start this node with an empty machine, and "
-                 "without its folder 'machine'";
-    }
-    if (theirs->value == mine.value || diverged_at_ != 0) continue;
-    diverged_at_ = mine.index;
-    diverged_from_ = other.self.id.node;
-    problem_ = "after entry " + std::to_string(mine.index) + ", the state of this machine differs from that at " +
-               to_string(other.self.at) + ". Make apply deterministic. Then start the node that differs from the " +
-               "others with an empty machine, and without its folder 'machine'";
   }
 }
 
@@ -119,32 +93,41 @@ void peer_reports::visit_replicas(const machine_report& own, Visitor visit) cons
   }
 }
 
-bool peer_reports::has_majority(const state_digest& digest, const machine_report& own) const {
-  std::size_t replicas = 0;
-  std::size_t equal = 0;
-  visit_replicas(own, [&](const machine_report& each) {
-    ++replicas;
-    const auto found = std::ranges::find(each.digests, digest.index, &state_digest::index);
-    if (each.checked_in == own.checked_in && found != each.digests.end() && found->value == digest.value) ++equal;
-  });
-  return equal >= 2 && equal > replicas / 2;
-}
-
 std::uint64_t peer_reports::allowed(const machine_report& own) const {
   std::uint64_t least = own.allows;
   visit_replicas(own, [&](const machine_report& each) { least = std::min(least, each.allows); });
   return least;
 }
 
+/// Silence is no evidence: a replica without a report holds the window until a view drops it.
 std::uint64_t peer_reports::stored_by_all(const machine_report& own, const chain_facts& chain) const {
   std::uint64_t least = machine_report::no_limit;
+  visit_replicas(own, [&](const machine_report& each) {
+    const bool is_current = each.checked_in == chain.epoch;
+    if (each.state == machine_state::absent || (each.is_behind && is_current)) return;
+    // Release 0.3 stops its journal with its machine, and does not withdraw.
+    const bool is_excused =
+        (each.is_of_0_3 && can_spare_incomplete(own, chain)) || mutant(log_mutation::window_skips_stalled);
+    if (each.state == machine_state::complete || !is_excused) least = std::min(least, is_current ? each.stored : 0);
+  });
+  return complete_copies(own, chain) >= std::max<std::size_t>(chain.replicas_min, 1) ? least : 0;
+}
+
+std::size_t peer_reports::complete_copies(const machine_report& own, const chain_facts& chain) const {
   std::size_t copies = 0;
   visit_replicas(own, [&](const machine_report& each) {
-    if (each.state != machine_state::complete) return;
-    least = std::min(least, each.checked_in == chain.epoch ? each.stored : 0);
-    if (each.has_directory || !chain.waits_for_disks) ++copies;
+    const bool is_durable = each.has_directory || !chain.waits_for_disks;
+    if (each.state == machine_state::complete && each.checked_in == chain.epoch && is_durable) ++copies;
   });
-  return knows_all() && copies >= std::max<std::size_t>(chain.replicas_min, 1) ? least : 0;
+  return copies;
+}
+
+bool peer_reports::can_spare_incomplete(const machine_report& own, const chain_facts& chain) const {
+  return are_enough_copies(complete_copies(own, chain), chain);
+}
+
+bool peer_reports::can_any_apply() const {
+  return std::ranges::any_of(peers_, [](const auto& each) { return each.second.report.can_apply; });
 }
 
 std::uint64_t peer_reports::oldest_needed(std::uint64_t first) const {
@@ -170,7 +153,6 @@ bool peer_reports::knows_all() const {
 }
 
 void peer_reports::describe(log_status& into) const {
-  into.diverged_at = diverged_at_;
   for (const auto& [node, each] : peers_) {
     if (each.is_replica) into.others.push_back({node, each.report.state, each.report.applied, each.report.problem});
   }

@@ -32,8 +32,10 @@ public:
   [[nodiscard]] std::uint64_t oldest_needed(std::uint64_t first) const;
   /// Returns the problem of one machine, if those of all replicas have failed.
   [[nodiscard]] std::optional<std::string> common_failure(const machine_report& own) const;
-  /// Whether most replicas had another digest than this machine. Its state must then not be copied.
-  [[nodiscard]] bool is_outvoted() const noexcept { return is_outvoted_; }
+  /// Whether enough other replicas are complete for the chain to continue without an incomplete one.
+  [[nodiscard]] bool can_spare_incomplete(const machine_report& own, const chain_facts& chain) const;
+  /// Whether the machine of any other node would apply a new entry.
+  [[nodiscard]] bool can_any_apply() const;
   /// Whether each replica has answered, or had the time for it.
   [[nodiscard]] bool knows_all() const;
   /// Returns a node whose report fits, and that has checked its position in this view. They take turns, after `former`.
@@ -48,7 +50,12 @@ public:
     return found;
   }
 
-  [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
+  [[nodiscard]] bool knows(const node_id& node) const { return peers_.contains(node); }
+  /// Calls `visit(node, report, is_replica)` for each other node.
+  template <class Visitor>
+  void visit_others(Visitor visit) const {
+    for (const auto& [node, each] : peers_) visit(node, each.report, each.is_replica);
+  }
   void describe(log_status& into) const;
 
 private:
@@ -65,18 +72,13 @@ private:
   };
 
   void ask(peer& whom, const machine_report& own, const log_step& step) const;
-  void compare_digests(const machine_report& other, const machine_report& own);
-  [[nodiscard]] bool has_majority(const state_digest& digest, const machine_report& own) const;
+  [[nodiscard]] std::size_t complete_copies(const machine_report& own, const chain_facts& chain) const;
   template <class Visitor>
   void visit_replicas(const machine_report& own, Visitor visit) const;
 
   std::map<node_id, peer> peers_;
   bool is_replica_ = false;
-  bool is_outvoted_ = false;
   std::uint64_t awaited_ = 0;
-  std::uint64_t diverged_at_ = 0;
-  node_id diverged_from_;
-  std::string problem_;
 };
 
 }  // namespace artillery::replication::machines

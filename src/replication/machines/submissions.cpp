@@ -122,12 +122,17 @@ void submissions::place(std::uint64_t first, const log_step& step) {
   delay_.clear();
 }
 
-void submissions::complete(std::uint64_t first, std::vector<bytes> results, const log_step& step) {
-  skip_to(first - 1, {}, step);
-  for (; !placed_.empty() && placed_.front().index - first < results.size(); placed_.pop_front()) {
-    const item& next = placed_.front();
-    step.out.submitted(next.request, {},
-                       {next.index, std::move(results[static_cast<std::size_t>(next.index - first)])});
+void submissions::note_results(std::uint64_t first, std::vector<bytes> results) {
+  auto next = std::ranges::lower_bound(placed_, first, {}, &item::index);
+  for (; next != placed_.end() && next->index - first < results.size(); ++next)
+    next->result = std::move(results[static_cast<std::size_t>(next->index - first)]);
+}
+
+void submissions::complete(std::uint64_t index, const std::string& problem, const log_step& step) {
+  for (; !placed_.empty() && placed_.front().index <= index; placed_.pop_front()) {
+    item& next = placed_.front();
+    next.result ? step.out.submitted(next.request, {}, {next.index, std::move(next.result)})
+                : answer(next, {}, problem, step);
   }
 }
 

@@ -21,11 +21,15 @@ public:
   void cancel(ticket request);
   /// Sends at most so many of the waiting entries, unless an append is in flight. `what` lacks only them.
   void send(std::uint64_t count_max, log_append what, const log_step& step);
+  /// Names the cause for which nothing is sent now.
+  void hold(const char* cause) { delay_ = cause; }
   void appended(ticket which, const append_outcome& outcome, const log_step& step);
   /// A committed batch may arrive before the outcome of its append.
   void recognise(const batch& committed, const log_step& step);
-  /// Completes the entries from `first` on.
-  void complete(std::uint64_t first, std::vector<bytes> results, const log_step& step);
+  /// Keeps the machine's results for the entries from `first` on.
+  void note_results(std::uint64_t first, std::vector<bytes> results);
+  /// Completes the entries up to this one, with the results that were noted. `problem` explains a missing one.
+  void complete(std::uint64_t index, const std::string& problem, const log_step& step);
   /// Completes the entries up to this one without a result.
   void skip_to(std::uint64_t index, const std::string& problem, const log_step& step);
   /// Ends the entries that were not sent.
@@ -49,6 +53,7 @@ private:
     bytes data;
     time_point deadline;
     std::uint64_t index = 0;
+    std::optional<bytes> result{};
   };
   struct open_trim {
     ticket request = 0;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "replication/machines/batch.hpp"
@@ -30,7 +31,7 @@ struct log_append {
   batch_origin origin{};
   bytes packed{};               ///< see `pack_entries`; may be empty
   std::uint64_t kept_from = 0;  ///< raises that of the bounds
-  /// Enough nodes have the entries up to this one in their own files. It counts only in the view `stored_in`.
+  /// L4: the replicas have the entries up to this one in their own files. It counts only in the view `stored_in`.
   std::uint64_t stored = 0;
   std::uint64_t stored_in = 0;
   std::uint64_t kept_weight = 0;  ///< a batch is erased only if the window is heavier than this
@@ -48,6 +49,16 @@ struct window_page {
   std::uint64_t epoch = 0;       ///< of the view in which it was read
   bool has_position = false;     ///< `window_query::own` is a position of this log
   std::vector<batch> batches{};  ///< none if the window lacks the entry
+};
+
+/// What a log reports to the replica of its node.
+struct copy_facts {
+  std::optional<position> stored{};  ///< see `log_core::stored_position`
+  bool has_entries = false;          ///< this node may then have the only copy, even if it is incomplete
+  bool is_blocked = false;           ///< it cannot store new entries
+  std::uint64_t withdraws_in = 0;    ///< epoch of a view that has enough copies without this blocked one
+
+  friend bool operator==(const copy_facts&, const copy_facts&) noexcept = default;
 };
 
 }  // namespace artillery::replication::machines

@@ -98,8 +98,9 @@ objection check_window_room(const machines::log_append& plan, const machines::wi
   const std::uint64_t limit = factor * std::min(plan.kept_weight, std::numeric_limits<std::uint64_t>::max() / factor);
   if (bounds.weight <= limit) return {};
   return {errc::busy, "the chain holds " + std::to_string(bounds.weight) + " bytes of entries; the limit is " +
-                          std::to_string(limit) + ". Too few replicas have stored entry " +
-                          std::to_string(bounds.first) + ": check their machines and disks"};
+                          std::to_string(limit) + ". Not all replicas have stored entry " +
+                          std::to_string(bounds.first) +
+                          ": check their logs and disks, and that this node reaches them"};
 }
 
 objection check_store_admits(const bytes& key, const bytes& value, const store& objects) try {

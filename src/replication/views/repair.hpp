@@ -10,6 +10,7 @@
 #include "artillery/replication/types.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/placement.hpp"
+#include "replication/views/enough_copies.hpp"
 
 namespace artillery::replication {
 
@@ -21,11 +22,6 @@ struct chain_health {
   std::vector<member> candidates;  // nodes that ask to join; only the tail knows them
   bool tail_opened = false;        // in this epoch
 };
-
-/// Whether this many replicas are enough to give up a further copy so that writes go on.
-[[nodiscard]] inline bool are_enough_copies(std::size_t replicas, const replica_config& config) noexcept {
-  return replicas >= 2 && replicas >= config.replicas_min && 2 * replicas > config.replicas_wanted;
-}
 
 /// Whether a replica may be dropped within beats (S2, S3).
 [[nodiscard]] inline bool can_spare_replica(const placement& place, const replica_config& config) noexcept {

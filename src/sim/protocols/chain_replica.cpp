@@ -490,7 +490,7 @@ void replica_program::change(request_id request, const view_change& what, std::o
 
 void replica_program::set_log(bool is_attached, const std::optional<replication::machines::position>& reached,
                               time_point now, network_effects& out) {
-  core_.set_log(is_attached, reached);
+  core_.set_log(is_attached, {reached});
   if (!reading_) after_input(now, out);
 }
 

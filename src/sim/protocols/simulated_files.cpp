@@ -20,6 +20,7 @@ std::uint64_t simulated_files::size(const std::string& name) {
 
 std::size_t simulated_files::read(const std::string& name, std::uint64_t offset, std::span<std::byte> into) {
   if (!begin_operation(name)) fail(name);
+  if (find(name).is_unreadable) throw std::system_error{std::make_error_code(std::errc::io_error), name};
   const bytes_view all = as_bytes(find(name).cached);
   if (offset >= all.size()) return 0;
   const std::size_t count = std::min(into.size(), all.size() - static_cast<std::size_t>(offset));

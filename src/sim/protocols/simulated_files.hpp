@@ -44,6 +44,8 @@ public:
   void set_capacity(std::optional<std::uint64_t> total) noexcept { capacity_ = total; }
   /// Flips one bit of this byte.
   void damage(const std::string& name, std::uint64_t offset);
+  /// Lets its reads fail, as damage does in a file system with checksums.
+  void make_unreadable(const std::string& name) { find(name).is_unreadable = true; }
   /// Flips any bit of any file. Returns false if there is none.
   bool damage();
   /// Lets a copy have other faults.
@@ -63,6 +65,7 @@ private:
     std::string durable;
     std::size_t clean = 0;  // a sync writes the bytes from here on
     bool has_durable_name = false;
+    bool is_unreadable = false;
   };
 
   [[nodiscard]] bool begin_operation(const std::string& name);

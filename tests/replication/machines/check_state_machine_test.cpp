@@ -34,6 +34,7 @@ enum class flaw {
   sync_stores_nothing,
   forgets_sync,
   index_stored_early,
+  forgets_history_id,
   random_digest,
   constant_digest
 };
@@ -41,6 +42,7 @@ enum class flaw {
 struct text_state {
   std::string text;
   std::uint64_t index = 0;
+  std::string history;
 };
 
 /// Appends each entry to a text, and returns that text.
@@ -83,6 +85,10 @@ public:
     if (has(flaw::in_memory)) return false;
     if (is_changed_ && !has(flaw::sync_stores_nothing)) disk_ = now_;
     return !has(flaw::forgets_sync);
+  }
+  std::optional<std::string> stored_history_id() override { return now_.history; }
+  void store_history_id(const std::string& id) override {
+    if (!has(flaw::forgets_history_id)) now_.history = id;
   }
   std::optional<std::uint64_t> digest() override {
     if (has(flaw::random_digest)) return number_;
@@ -141,6 +147,7 @@ TEST_CASE("the check of a machine names each fault", "[machines]") {
       {flaw::sync_stores_nothing, "sync returned true"},
       {flaw::forgets_sync, "sync returns false"},
       {flaw::index_stored_early, "a reopened machine"},
+      {flaw::forgets_history_id, "a history id: stored_history_id is ''"},
       {flaw::random_digest, "the digest at index 0 differs"},
       {flaw::constant_digest, "digest never changes"}};
   for (const auto& each : cases) {

@@ -148,7 +148,8 @@ TEST_CASE("a failed disk job that is not repeated does not undo later entries", 
   });
 }
 
-TEST_CASE("damage at any byte of the newest segment is reported, and the file is kept", "[machines][one_thread]") {
+TEST_CASE("damage at any byte of the newest segment is reported, and costs one batch at most",
+          "[machines][one_thread]") {
   sample_folder node;
   node.fill(0, 12);
   const simulated_files intact = node.folder;
@@ -161,19 +162,35 @@ TEST_CASE("damage at any byte of the newest segment is reported, and the file is
     const disk_result opened = node.reopen();
     REQUIRE_FALSE(opened.error);
     REQUIRE_THAT(opened.problem, Catch::Contains(segment_from(9) + " is damaged"));
-    REQUIRE(node.folder.size("damaged-1-" + segment_from(9)) == size);
-    REQUIRE(opened.stored.journal_bytes == node.folder.used() - size);
+    REQUIRE(node.folder.size(segment_from(9)) == size);
     REQUIRE(opened.stored.first == 1);
-    REQUIRE(opened.stored.last.epoch == 0);
+    REQUIRE((opened.stored.last == after(12) || opened.stored.last == position{7, 0, 10}));
+    if (!opened.stored.holes.empty()) {
+      REQUIRE(opened.stored.holes == std::vector<entry_range>{{9, 10}});
+      REQUIRE(node.run(disk::read{11, 0}).batches.size() == 1);
+      node.run(disk::patch{9, pairs(8, 12)});
+    }
     node.fill(opened.stored.last.index, 14);
     require_durable(node);
   }
 }
 
+TEST_CASE("a journal opens although the disk cannot read its newest file", "[machines]") {
+  sample_folder node;
+  node.fill(0, 12);
+  node.folder.make_unreadable(segment_from(9));
+  const disk_result opened = node.reopen();
+  REQUIRE_FALSE(opened.error);
+  CHECK_THAT(opened.problem, Catch::Contains("damaged-1-" + segment_from(9)));
+  node.fill(8, 14);
+  require_durable(node);
+}
+
 TEST_CASE("a crash while damage is set aside loses no file", "[machines]") {
   for (std::uint64_t count = 0; count < 40; ++count) {
     sample_folder node{count};
-    node.fill(0, 12);
+    node.fill(0, 10);
+    node.folder.sync(segment_from(9));  // its last mark
     node.folder.damage(segment_from(9), 100);
     node.folder.crash_after(count);
     node.reopen();
@@ -184,7 +201,7 @@ TEST_CASE("a crash while damage is set aside loses no file", "[machines]") {
   }
 }
 
-TEST_CASE("a journal begins behind the damage that a read finds", "[machines]") {
+TEST_CASE("a journal keeps all intact entries when a read finds damage, and can be patched", "[machines]") {
   const std::uint64_t first = GENERATE(9U, 17U);
   const bool is_missing = GENERATE(false, true);
   sample_folder node;
@@ -197,11 +214,45 @@ TEST_CASE("a journal begins behind the damage that a read finds", "[machines]") 
   const disk_result failed = node.worker->run(disk::read{first, 10'000});
   CHECK(failed.error == errc::damaged_data);
   CHECK_THAT(failed.problem, Catch::Contains(segment_from(first)));
-  CHECK(failed.stored.first == first + 8);
+  CHECK(failed.stored.first == 1);
+  CHECK(failed.stored.holes == std::vector<entry_range>{{first, first + (is_missing ? 7 : 1)}});
   CHECK(failed.stored.last == after(24));
-  CHECK(has_file(node.folder, "damaged-1-" + segment_from(1)));
+  CHECK(node.run(disk::patch{first, pairs(first - 1, first + 3)}).stored.holes == failed.stored.holes);
+  CHECK(node.run(disk::patch{first, pairs(first + 3, 24)}).stored.holes.empty());
+  CHECK(node.stored().journal_bytes == node.folder.used());
   node.fill(24, 26);
   require_durable(node);
+}
+
+TEST_CASE("a crash or an error at any operation of a patch loses no intact entry", "[machines]") {
+  const std::uint64_t damaged = GENERATE(9U, 11U);
+  const bool crashes = GENERATE(false, true);
+  for (std::uint64_t count = 0; count < 8; ++count) {
+    sample_folder node{count};
+    node.fill(0, 24);
+    node.folder.damage(segment_from(9), damaged == 9 ? 100 : 250);
+    REQUIRE(node.worker->run(disk::read{damaged, 0}).error == errc::damaged_data);
+    const disk::patch repair{damaged, pairs(damaged - 1, 16)};
+    crashes ? node.folder.crash_after(count) : node.folder.fail_after(count);
+    std::ignore = node.worker->run(repair);
+    crashes ? node.folder.power_cut() : node.folder.restart();
+    if (crashes) node.reopen();
+    REQUIRE(node.run(disk::read{1, 10'000}).batches.back().last.index >= damaged - 1);
+    REQUIRE(node.run(disk::read{damaged + 2, 10'000}).batches.back().last.index == 24);
+    node.run(repair);
+    require_durable(node);
+  }
+}
+
+TEST_CASE("a verdict outlasts a power cut, also on a full disk", "[machines]") {
+  const bool is_full = GENERATE(false, true);
+  sample_folder node;
+  if (is_full) node.folder.set_capacity(0);
+  CHECK(static_cast<bool>(node.worker->run(disk::set_verdict{7}).error) == is_full);
+  node.folder.power_cut();
+  CHECK(node.reopen().stored.outvoted_at == (is_full ? 1U : 7U));
+  node.run(disk::set_verdict{});
+  CHECK(node.reopen().stored.outvoted_at == 0);
 }
 
 TEST_CASE("a journal whose newest file was deleted reports no sync", "[machines]") {

@@ -73,3 +73,11 @@ TEST_CASE("a query cannot write past the log") {
   const sqlite_machine machine{folder.file("data")};
   CHECK_THROWS_WITH(machine.query("SELECT 1; CREATE TABLE t(x)"), "attempt to write a readonly database");
 }
+
+TEST_CASE("a database without a history id can store one") {
+  const support::scratch_directory folder;
+  connection{folder.file("data")}.run("CREATE TABLE _log AS SELECT 5 AS applied");
+  CHECK(sqlite_machine{folder.file("data")}.stored_history_id() == "");
+  sqlite_machine{folder.file("data")}.store_history_id("1-7-5-5-0");
+  CHECK(sqlite_machine{folder.file("data")}.stored_history_id() == "1-7-5-5-0");
+}

@@ -15,11 +15,13 @@ namespace artillery::sim {
 /// The state machine of a simulated node. The result of an entry is the hash of the state after it.
 class hashing_machine final : public replication::state_machine {
 public:
-  explicit hashing_machine(machine& on) noexcept : on_{on}, state_{on.directory.entries.written} {}
+  explicit hashing_machine(machine& on) : on_{on}, state_{on.directory.entries.written} {
+    if (!on.log.stores_history) state_.history.clear();
+  }
 
   [[nodiscard]] const hashed_state& state() const noexcept { return state_; }
   /// Leaves what an interrupted `load_snapshot` may leave: the index without the data.
-  void load_half(std::uint64_t index) noexcept {
+  void load_half(std::uint64_t index) {
     store({index, 0});
     on_.directory.entries.synced = on_.directory.entries.written;
   }
@@ -30,13 +32,14 @@ public:
         state_.hash = 0;  // only its disk is still sound
         throw std::runtime_error{"simulated fault"};
       }
+      if (on_.ailments.diverges) state_.flaw = on_.index + 1;
       store(state_.after(each));
       results.emplace_back(std::to_string(state_.hash));
     }
   }
   std::uint64_t last_applied() override { return state_.index; }
   void write_snapshot(replication::snapshot_writer& out) override {
-    out.write_text(std::to_string(state_.hash));
+    out.write_text(std::to_string(state_.hash) + ' ' + std::to_string(state_.flaw));
     if (on_.log.resumes_applying) out.resume_applying();
     throw_if_ill();
     out.write_text(std::string(500, ' '));  // for several pieces
@@ -44,20 +47,29 @@ public:
   void load_snapshot(std::uint64_t index, replication::snapshot_reader& in) override {
     load_half(index);
     throw_if_ill();
-    store({index, std::stoull(in.read_text())});
+    const std::string text = in.read_text();
+    store({index, std::stoull(text), std::stoull(text.substr(text.find(' ')))});
   }
   bool sync() override {
     throw_if_ill();
     on_.directory.entries.synced = on_.directory.entries.written;
     return on_.log.kind == log_kind::on_disk;
   }
-  std::optional<std::uint64_t> digest() override { return on_.ailments.has_other_digest ? ~state_.hash : state_.hash; }
+  std::optional<std::uint64_t> digest() override {
+    if (!on_.log.has_digest) return std::nullopt;
+    return detail::mix64(state_.hash + state_.flaw) + digest_version();
+  }
+  std::uint64_t digest_version() override { return on_.log.digest_version; }
+  std::optional<std::string> stored_history_id() override {
+    return on_.log.stores_history ? std::optional{state_.history} : std::nullopt;
+  }
+  void store_history_id(const std::string& id) override { store({state_.index, state_.hash, state_.flaw, id}); }
 
 private:
   void throw_if_ill() const {
     if (on_.ailments.throws) throw std::runtime_error{"simulated fault"};
   }
-  void store(const hashed_state& next) noexcept {
+  void store(const hashed_state& next) {
     state_ = next;
     if (on_.log.kind == log_kind::on_disk) on_.directory.entries.written = next;
   }

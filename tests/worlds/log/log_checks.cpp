@@ -5,7 +5,6 @@
 
 #include "artillery/error.hpp"
 #include "replication/client/chain_range.hpp"
-#include "replication/machines/disk_worker.hpp"
 
 namespace artillery::sim {
 
@@ -39,7 +38,7 @@ void log_checks::on_window(const machine& at, const logs::window_bounds& bounds,
 void log_checks::on_page(const machine& at, const logs::position& own, const logs::window_page& page) {
   on_window(at, page.bounds, page.epoch);
   for (const logs::batch& each : page.batches) on_batch(each, page.epoch);
-  if (!page.has_position)
+  if (!page.has_position && own.epoch != foreign_epoch)
     suspect(own.epoch, page.epoch, "the chain has lost entry " + std::to_string(own.index) + " of " + at.config.name);
 }
 
@@ -75,6 +74,10 @@ void log_checks::add_states(const logs::batch& next, hashed_state state) {
 
 // --- what users see ---
 
+void log_checks::on_use(const machine& at) {
+  if (at.directory.entries.is_outvoted) fail(at, "uses a state that was outvoted");
+}
+
 void log_checks::on_state(const machine& at, const hashed_state& state) {
   if (!states_.contains(state))
     fail(at, "has a state that the entries up to " + std::to_string(state.index) + " do not yield");
@@ -91,6 +94,7 @@ void log_checks::on_submitted(std::uint64_t submitter, std::uint64_t number, std
 }
 
 void log_checks::on_barrier(const machine& at, const progress& before, const progress& seen) {
+  on_use(at);
   if (seen.index < before.index)
     suspect(before.epoch, seen.epoch,
             "a barrier at " + at.config.name + " misses entry " + std::to_string(before.index));
@@ -119,24 +123,6 @@ void log_checks::check_submissions() {
     if (earlier.index >= each.result.index)
       suspect(earlier.epoch, (*found).epoch, name + " has overtaken an earlier call");
   }
-}
-
-// --- files ---
-
-void log_checks::check_recovery(const machine& at, std::uint64_t index, std::uint64_t kept_from) {
-  if (!at.has_directory() || at.directory.entries.is_damaged) return;
-  log_directory copy = at.directory.entries;
-  copy.files.power_cut();
-  copy.files.set_capacity(std::nullopt);
-  const logs::disk_result opened = logs::disk_worker{copy.files, at.log.config}.run(logs::disk::open{});
-  if (!opened.problem.empty()) return fail(at, "would be damaged by a power cut: " + opened.problem);
-  const logs::stored_state& found = opened.stored;
-  std::uint64_t reached = at.log.kind == log_kind::alone ? kept_from - 1 : copy.synced.index;
-  if (found.snapshot) reached = std::max(reached, found.snapshot->at.index);
-  if (reached + 1 >= found.first) reached = std::max(reached, found.last.index);
-  if (reached < index)
-    fail(at, "counts as a copy up to entry " + std::to_string(index) + ", but a power cut would leave " +
-                 std::to_string(reached));
 }
 
 void log_checks::finish() {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "replication/machines/window.hpp"
+#include "worlds/log/copy_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 
 namespace artillery::sim {
@@ -37,6 +38,8 @@ public:
   [[nodiscard]] const progress& newest() const noexcept { return newest_; }
 
   // --- what users see ---
+  /// The log calls its machine, other than to start it or to load a snapshot.
+  void on_use(const machine& at);
   void on_state(const machine& at, const hashed_state& state);
   void on_submitted(std::uint64_t submitter, std::uint64_t number, std::error_code error,
                     replication::submit_result result);
@@ -44,8 +47,7 @@ public:
   void on_barrier(const machine& at, const progress& before, const progress& seen);
   void on_read(const machine& at, const replication::committed_entry& found);
 
-  /// Checks that the node would reach this entry alone after a power cut. `kept_from`: of a log without machines.
-  void check_recovery(const machine& at, std::uint64_t index, std::uint64_t kept_from);
+  [[nodiscard]] copy_checks& copies() noexcept { return copies_; }
   void finish();
   void fail(const machine& at, const std::string& what) { of_nodes_.fail("the log of " + at.config.name + " " + what); }
 
@@ -73,6 +75,7 @@ private:
   void check_submissions();
 
   node_checks& of_nodes_;
+  copy_checks copies_{of_nodes_};
   progress newest_;
   std::multimap<place, known_batch> batches_;  // by the place before them
   std::multimap<place, hashed_state> ends_{

@@ -26,6 +26,9 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
     replica.on_log_committed = [this](const logs::window_bounds& bounds, const std::optional<logs::batch>& appended) {
       const std::uint64_t epoch = node_.modules().replica()->core().in_force().epoch;
       checks_.on_window(on_, bounds, epoch);
+      if (!has_stopped_ && epoch == chain_.epoch &&
+          std::ranges::count(chain_.replicas, chain_.self.id, &replication::member::id) > 0)
+        checks_.copies().check_window(on_, bounds.first, epoch, world_.now());
       if (appended) checks_.on_batch(*appended, epoch);
       node_.modules().post([this, bounds, appended] {
         input([&](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
@@ -37,7 +40,9 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
       });
     };
   });
-  tell_replica();
+  const bool has_entries = !intact_entries(on.directory.entries.files).empty();
+  node.modules().with_replica(
+      [has_entries](replication::core& replica, const auto&) { replica.set_log(true, {.has_entries = has_entries}); });
   watch_view();
 }
 
@@ -56,7 +61,7 @@ void log_process::flush() {
   core_.flush({world_.now(), *this});
   has_stopped_ = core_.ending().has_value();
   if (has_stopped_) core_.stop({world_.now(), *this});
-  if (has_stopped_ || stored_ != core_.stored_position() || has_entries_ != core_.has_entries()) tell_replica();
+  if (has_stopped_ || copy_ != core_.facts()) tell_replica();
   const auto deadline = core_.next_deadline();
   ARTILLERY_INVARIANT(!deadline || *deadline > world_.now());
   if (!deadline || (timer_ && *timer_ <= *deadline)) return;
@@ -83,16 +88,16 @@ bool log_process::follow_view() {
             .epoch = view.epoch,
             .replicas = view.replicas,
             .replicas_min = detail::replica_config_of(node_.modules().config(), 1).replicas_min,
-            .waits_for_disks = view.storage != replication::storage_mode::memory};
+            .waits_for_disks = view.storage != replication::storage_mode::memory,
+            .replicas_wanted = on_.config.expect};
   core_.set_chain(chain_);
   return true;
 }
 
 void log_process::tell_replica() {
-  stored_ = core_.stored_position();
-  has_entries_ = core_.has_entries();
+  copy_ = core_.facts();
   node_.modules().with_replica(
-      [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, stored_, has_entries_); });
+      [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, copy_); });
 }
 
 // --- the user's calls ---

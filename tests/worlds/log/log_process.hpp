@@ -82,8 +82,7 @@ private:
   logs::log_core core_;
   log_workers workers_;
   logs::chain_facts chain_;
-  std::optional<logs::position> stored_;  // as the replica knows it
-  bool has_entries_ = false;              // likewise
+  logs::copy_facts copy_;  // as the replica knows them
   std::uint64_t answered_in_ = 0;
   bool is_flush_posted_ = false;
   bool has_stopped_ = false;

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <compare>
 #include <cstdint>
+#include <string>
+#include <utility>
 
 #include "artillery/replication/log_types.hpp"
 #include "artillery/replication/state_machine.hpp"
@@ -17,11 +19,19 @@ namespace artillery::sim {
 struct hashed_state {
   std::uint64_t index = 0;
   std::uint64_t hash = 0;
+  // These two are not compared.
+  std::uint64_t flaw = 0;  ///< a divergence, which only the digest shows; snapshots pass it on
+  std::string history{};
 
-  [[nodiscard]] hashed_state after(const replication::committed_entry& next) const noexcept {
-    return {next.index, detail::mix64(hash ^ detail::hash_name(next.data.text()))};
+  [[nodiscard]] hashed_state after(const replication::committed_entry& next) const {
+    return {next.index, detail::mix64(hash ^ detail::hash_name(next.data.text())), flaw, history};
   }
-  friend auto operator<=>(const hashed_state&, const hashed_state&) noexcept = default;
+  friend auto operator<=>(const hashed_state& a, const hashed_state& b) noexcept {
+    return std::pair{a.index, a.hash} <=> std::pair{b.index, b.hash};
+  }
+  friend bool operator==(const hashed_state& a, const hashed_state& b) noexcept {
+    return a.index == b.index && a.hash == b.hash;
+  }
 };
 
 struct log_directory {
@@ -29,7 +39,11 @@ struct log_directory {
   hashed_state written{};    ///< of a state machine on disk
   hashed_state synced{};
   bool is_damaged = false;
+  bool is_outvoted = false;  ///< the log has stored a verdict, and no snapshot was loaded since
 };
+
+/// In the history id of a database that was put there from elsewhere.
+inline constexpr std::uint64_t foreign_epoch = 1;
 
 enum class log_kind : std::uint8_t { none, alone, in_memory, on_disk };
 
@@ -42,6 +56,9 @@ struct log_settings {
                                  .digest_interval = 10};
   bool resumes_applying = true;  ///< while it writes a snapshot
   bool has_own_disk = false;     ///< its data outlasts the loss of the node's directory
+  bool has_digest = true;
+  std::uint64_t digest_version = 0;
+  bool stores_history = false;
 };
 
 /// The present faults of a node's log. They may change at any time.
@@ -52,7 +69,7 @@ struct log_ailments {
   bool hangs = false;
   bool throws = false;          ///< in all functions that may block
   std::uint64_t throws_at = 0;  ///< at this entry
-  bool has_other_digest = false;
+  bool diverges = false;        ///< each entry leaves a flaw
 };
 
 }  // namespace artillery::sim

@@ -11,6 +11,11 @@ log_process* log_at(const machine& at) noexcept {
   return at.process == nullptr ? nullptr : at.process->log();
 }
 
+replication::log_status log_status_at(const machine* at) {
+  if (log_at(*at) == nullptr) return {.state = replication::machine_state::absent};
+  return log_at(*at)->core().status();
+}
+
 log_users::outcome log_users::submit(const machine& at, std::size_t padding) {
   auto into = std::make_shared<outcome::element_type>();
   const bytes data{std::to_string(++last_number_) + std::string(padding, ' ')};
@@ -54,7 +59,7 @@ log_users::outcome log_users::read(const machine& at, std::uint64_t from) {
   auto into = std::make_shared<outcome::element_type>();
   const auto done = [this, &at, into, from](const log_answer& answer) {
     *into = answer;
-    if (answer.error == errc::compacted && at.log.kind == log_kind::alone && from >= trimmed_before_)
+    if (answer.error == errc::compacted && at.log.kind == log_kind::alone && from >= checks_.copies().trimmed_before())
       checks_.fail(at, "lacks entry " + std::to_string(from) + ", which nobody has trimmed");
     if (!answer.error && answer.entries.empty()) checks_.fail(at, "answers a read with nothing");
     std::uint64_t next = from;
@@ -71,7 +76,7 @@ log_users::outcome log_users::read(const machine& at, std::uint64_t from) {
 
 log_users::outcome log_users::trim(const machine& at, std::uint64_t before) {
   auto into = std::make_shared<outcome::element_type>();
-  trimmed_before_ = std::max(trimmed_before_, before);
+  checks_.copies().on_trim(before);
   log_at(at)->begin(
       [before](auto& core, auto request, const auto& step) { core.trim(request, before, step.now + timeout, step); },
       [into](const log_answer& answer) { *into = answer; });

@@ -12,6 +12,7 @@ namespace artillery::sim {
 
 /// Returns null unless a node with a log runs there.
 [[nodiscard]] log_process* log_at(const machine& at) noexcept;
+[[nodiscard]] replication::log_status log_status_at(const machine* at);
 
 /// Calls the logs of simulated nodes, which must run, and passes all answers to the checks.
 class log_users {
@@ -39,7 +40,6 @@ private:
 
   log_checks& checks_;
   std::uint64_t last_number_ = 0;
-  std::uint64_t trimmed_before_ = 0;
   totals succeeded_;
 };
 

@@ -33,15 +33,28 @@ void log_workers::run(logs::ticket which, logs::disk_job job) {
 void log_workers::begin_disk_job() {
   modules_.schedule(after(on_.ailments.disk_takes, random_.chance(1, 20) ? 50ms : 3ms), [this] {
     const logs::ticket which = disk_jobs_.front().first;
-    const logs::disk_result result = disk_.run(disk_jobs_.front().second);
+    const logs::disk_result result = perform(disk_jobs_.front().second);
     disk_jobs_.pop_front();
     if (!disk_jobs_.empty()) begin_disk_job();
     deliver_([&](logs::log_core& core, const logs::log_context& at) { core.finished(which, result, at); });
   });
 }
 
+logs::disk_result log_workers::perform(const logs::disk_job& job) {
+  using namespace logs::disk;
+  const bool may_delete = std::holds_alternative<trim>(job) || std::holds_alternative<reset>(job) ||
+                          std::holds_alternative<patch>(job) || std::holds_alternative<accept_received>(job);
+  const auto before = may_delete ? intact_entries(on_.directory.entries.files) : std::set<std::uint64_t>{};
+  logs::disk_result result = disk_.run(job);
+  if (may_delete) checks_.copies().check_deletion(on_, before);
+  const auto* const verdict = std::get_if<set_verdict>(&job);
+  if (verdict != nullptr && verdict->outvoted_at != 0 && !result.error) on_.directory.entries.is_outvoted = true;
+  return result;
+}
+
 void log_workers::run(logs::machine_job job) {
   if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job.at.index;
+  if (!loading_ && job.what != logs::machine_job::kind::sync) checks_.on_use(on_);
   const duration for_entries = on_.ailments.entry_takes * static_cast<duration::rep>(job.entries.size());
   const time_point ends_at = after(for_entries, job.at.index != 0 ? 100ms : 2ms);
   modules_.schedule(ends_at, [this, kept = std::move(job)] { perform(kept); });
@@ -51,6 +64,7 @@ void log_workers::perform(const logs::machine_job& job) {
   if (on_.ailments.hangs) return modules_.schedule(world_.now() + 100ms, [this, job] { perform(job); });
   const logs::machine_result result = calls_.run(
       job, [this] { deliver_([](logs::log_core& core, const logs::log_context&) { core.snapshot_fixed(); }); });
+  if (job.what == logs::machine_job::kind::load_snapshot && !result.error) on_.directory.entries.is_outvoted = false;
   loading_.reset();
   if (!result.error && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());
   const log_input finish = [result](logs::log_core& core, const logs::log_context& at) { core.finished(result, at); };

@@ -35,6 +35,7 @@ public:
 private:
   [[nodiscard]] time_point after(duration least, duration more_max);
   void begin_disk_job();
+  [[nodiscard]] logs::disk_result perform(const logs::disk_job& job);
   void perform(const logs::machine_job& job);
 
   const world& world_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "worlds/log/log_operator.hpp"
 #include "worlds/nodes/node_operator.hpp"
 
 namespace artillery::sim {
@@ -16,10 +17,6 @@ using replication::log_status;
 using replication::machine_state;
 
 namespace {
-
-log_status log_status_at(const machine* at) {
-  return log_at(*at) == nullptr ? log_status{.state = machine_state::absent} : log_at(*at)->core().status();
-}
 
 void cure(machine& at) {
   at.ailments = {};
@@ -65,9 +62,10 @@ void log_year::next_burst() {
   for (std::uint64_t left = random_.below(16); left > 0; --left) within(20ms, [this] { call(any_machine()); });
   const machine& at = any_machine();
   const log_status status = log_status_at(&at);
-  if (status.diverged_at != 0 && !has_damage_) cluster_.checks_of_log().fail(at, "reports a divergence");
+  if (status.diverged_at != 0 && !has_flaws_) cluster_.checks_of_log().fail(at, "reports a divergence");
   if (status.state != machine_state::complete) return;
-  cluster_.checks_of_log().check_recovery(at, log_at(at)->core().stored_position().value().index, status.first);
+  cluster_.checks_of_log().copies().check_recovery(at, log_at(at)->core().stored_position().value().index,
+                                                   status.first);
 }
 
 void log_year::call(const machine& at) {
@@ -91,7 +89,7 @@ void log_year::next_fault() {
   within(8s, [this] { next_fault(); });
   machine& at = any_machine();
   simulated_files& files = at.directory.entries.files;
-  const std::uint64_t kind = random_.below(9);
+  const std::uint64_t kind = random_.below(14);
   if (!options_.has(kind < 5 ? fault_family::pause : fault_family::disk)) return;
   cluster_.note("log_faults", at);
   world_.note("kind of fault", kind);
@@ -104,6 +102,16 @@ void log_year::next_fault() {
   if (kind == 6) files.set_capacity(files.used() + random_.below(500));
   if (kind == 7) files.fail_after(random_.below(30), std::errc::io_error);
   if (kind == 8 && has_damage_) damage(at);
+  if (kind == 9 && has_damage_) std::ranges::for_each(machines_, [this](machine* each) { damage(*each); });
+  if (kind == 10 && has_damage_) has_flaws_ = at.ailments.diverges = true;
+  if (kind == 11 && has_damage_) swap_database(at);
+  if (kind == 12) upgrade(at);
+  if (kind == 13) {  // a long entry at all nodes but one
+    for (machine* each : machines_) {
+      each->ailments.hangs = each != &at;
+      within(12s, [each] { cure(*each); });
+    }
+  }
   within(12s, [&at] { cure(at); });
 }
 
@@ -116,6 +124,30 @@ void log_year::damage(machine& at) {
     if (size > 0 && random_.chance(1, name.starts_with("snapshot") ? 1 : 8))
       kept.files.damage(name, random_.below(size));
   }
+}
+
+/// The new version of the program has another digest, and stores the history id.
+void log_year::upgrade(machine& at) {
+  if (at.process == nullptr) return;
+  cluster_.kill(at, false);
+  at.log.digest_version = 1;
+  at.log.stores_history = true;
+  cluster_.start(at);
+}
+
+void log_year::swap_database(machine& at) {
+  log_directory& kept = at.directory.entries;
+  if (at.process == nullptr || kept.written.index == 0 || kept.written.history.empty()) return;
+  // A backup of this directory may be restored at any node.
+  if (!std::ranges::all_of(machines_, [](const machine* each) {
+        return each->log.stores_history || each->log.kind != log_kind::on_disk;
+      }))
+    return;
+  const logs::history_id other{logs::history_id::from_text(kept.written.history).log, foreign_epoch, 1};
+  cluster_.kill(at, false);
+  cluster_.note("databases_swapped", at);
+  kept.written = kept.synced = {kept.written.index, random_.next(), 0, other.text()};
+  cluster_.start(at);
 }
 
 void log_year::interrupt_loads() {
@@ -142,10 +174,16 @@ void log_year::settle(const std::function<void()>& await_chain) {
   if (machines_.empty()) return;
   has_load_ = false;
   for (int round = 0; round < rounds_max; ++round) {
-    if (converges()) return check_rest();
-    if (node_operator{world_, cluster_}.keep_one_chain() || follow_advice()) await_chain();
+    if (converges()) {
+      check_rest();
+      return has_damage_ && random_.chance(1, 4) ? lose_all_states() : check_first_comparison();
+    }
+    if (node_operator{world_, cluster_}.keep_one_chain() || follow_advice_of_logs(cluster_, machines_)) await_chain();
     if (!cluster_.checks().violations().empty()) return;
-    if (round > 2 && has_lost_all_copies()) return cluster_.note("logs_lost", *machines_.front());
+    if (round > 2 && has_lost_all_copies()) {
+      cluster_.note("logs_lost", *machines_.front());
+      return check_refusal();
+    }
   }
   std::string what = "the logs do not converge";
   for (const machine* each : machines_) {
@@ -171,25 +209,6 @@ bool log_year::converges() {
          std::ranges::all_of(machines_, is_current, log_status_at);
 }
 
-bool log_year::follow_advice() {
-  const bool has_copy = std::ranges::any_of(
-      machines_, [](const machine* each) { return log_status_at(each).state == machine_state::complete; });
-  bool has_acted = false;
-  for (machine* each : machines_) {
-    const std::string problem = log_status_at(each).problem;
-    const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
-    if (!has_ended && (has_copy || problem.find("restart the nodes") == std::string::npos)) continue;
-    cluster_.kill(*each, false);
-    if (problem.find("folder 'machine' away") != std::string::npos) {
-      cluster_.note("logs_moved_away", *each);
-      each->directory.entries = {};
-    }
-    cluster_.start(*each);
-    has_acted = true;
-  }
-  return has_acted;
-}
-
 /// That needs damage, or nodes without a disk. All nodes must say so.
 bool log_year::has_lost_all_copies() const {
   const auto is_durable = [](const machine* each) { return each->has_directory() && each->config.store_objects; };
@@ -197,6 +216,42 @@ bool log_year::has_lost_all_copies() const {
     return log_status_at(each).problem.find("restore a backup") != std::string::npos;
   };
   return (has_damage_ || !std::ranges::all_of(machines_, is_durable)) && std::ranges::all_of(machines_, says_so);
+}
+
+void log_year::lose_all_states() {
+  for (machine* each : machines_) {
+    cluster_.kill(*each, false);
+    log_directory& kept = each->directory.entries;
+    kept.is_damaged = true;
+    kept.written = kept.synced = {};
+    kept.files.remove("snapshot");
+  }
+  for (machine* each : machines_) cluster_.start(*each);
+  check_refusal();
+}
+
+void log_year::check_refusal() {
+  const machine& at = *machines_.front();
+  if (at.log.kind == log_kind::alone) return;
+  const log_users::outcome call = users_.submit(at);
+  world_.run_for(log_users::timeout + 1s);
+  if (*call && !(*call)->error && has_lost_all_copies())
+    cluster_.checks_of_log().fail(at, "acknowledges an entry that no machine can apply");
+}
+
+/// Somebody has changed the database of a stopped node, while the others serve.
+void log_year::check_first_comparison() {
+  machine& at = any_machine();
+  const auto is_alike = [&](const machine* each) { return each->log.digest_version == at.log.digest_version; };
+  if (at.log.kind != log_kind::on_disk || !at.log.has_digest || !at.has_directory() ||
+      log_status_at(&at).others.size() < 2 || !std::ranges::all_of(machines_, is_alike))
+    return;
+  cluster_.kill(at, false);
+  at.directory.entries.written.flaw = UINT32_MAX;
+  cluster_.start(at);
+  const log_users::outcome call = users_.barrier(at);
+  world_.run_for(log_users::timeout);
+  if (*call && !(*call)->error) cluster_.checks_of_log().fail(at, "serves a database that differs from all others");
 }
 
 void log_year::check_rest() {

@@ -29,11 +29,15 @@ private:
   void call(const machine& at);
   void next_fault();
   void damage(machine& at);
+  void upgrade(machine& at);
+  void swap_database(machine& at);
   void interrupt_loads();
   [[nodiscard]] bool converges();
-  bool follow_advice();
   [[nodiscard]] bool has_lost_all_copies() const;
   void check_rest();
+  void lose_all_states();
+  void check_refusal();
+  void check_first_comparison();
 
   world& world_;
   node_cluster& cluster_;
@@ -44,6 +48,7 @@ private:
   std::vector<machine*> machines_;  // with a log
   bool has_load_ = true;
   bool has_faults_ = true;
+  bool has_flaws_ = false;
 };
 
 }  // namespace artillery::sim

@@ -42,6 +42,8 @@ constexpr std::array counted_steps{"starts",
                                    "log_faults",
                                    "snapshots_loaded",
                                    "loads_interrupted",
+                                   "machines_emptied",
+                                   "databases_swapped",
                                    "logs_moved_away",
                                    "logs_lost"};
 
@@ -177,6 +179,7 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
   detail::random random = detail::random{seed}.fork("logs");
   const bool has_machines = random.chance(4, 5);
   const std::size_t memory_bytes = random.chance(2, 3) ? 1024 : 4096;
+  const bool has_digests = random.chance(3, 4);
   std::vector<log_settings> all(nodes.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
     const log_kind with_machine = random.chance(1, 2) ? log_kind::in_memory : log_kind::on_disk;
@@ -185,6 +188,8 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
     all[i].config.kept_bytes = random.between(1024, 4096);
     all[i].has_own_disk = random.chance(1, 2);
     all[i].resumes_applying = random.chance(1, 2);
+    all[i].has_digest = has_digests;
+    all[i].stores_history = random.chance(1, 2);
   }
   return all;
 }

@@ -78,7 +78,7 @@ chain_requests::chain_requests(std::weak_ptr<replica_driver> own, std::shared_pt
       client_ended_{std::move(client_ended)} {}
 
 chain_requests::~chain_requests() {
-  stored_.reset();
+  copy_ = {};
   if (std::exchange(is_attached_, false)) notify_replica();
 }
 
@@ -110,19 +110,14 @@ void chain_requests::follow_with_client(const std::shared_ptr<replica_driver>& o
   through_ = driver;
 }
 
-void chain_requests::set_stored(const std::optional<position>& reached, bool has_entries) {
-  if (stored_ == reached && has_entries_ == has_entries) return;
-  stored_ = reached;
-  has_entries_ = has_entries;
-  if (is_attached_) notify_replica();
+void chain_requests::set_copy(const copy_facts& facts) {
+  if (std::exchange(copy_, facts) != facts && is_attached_) notify_replica();
 }
 
 void chain_requests::notify_replica() {
   const auto own = own_.lock();
   if (own == nullptr) return;
-  own->post_step([runs = is_attached_, reached = stored_, has_entries = has_entries_](core& c, const step_context&) {
-    c.set_log(runs, reached, has_entries);
-  });
+  own->post_step([runs = is_attached_, copy = copy_](core& c, const step_context&) { c.set_log(runs, copy); });
 }
 
 void chain_requests::append(ticket which, log_append what, std::optional<time_point> deadline) {

@@ -28,7 +28,7 @@ public:
 
   /// Call this at each change, once the replica listens.
   void follow(const host_state& host);
-  void set_stored(const std::optional<position>& reached, bool has_entries);
+  void set_copy(const copy_facts& facts);
 
   // See `log_effects`. An append waits until the chain is known.
   void append(ticket which, log_append what, std::optional<time_point> deadline);
@@ -51,9 +51,8 @@ private:
   const std::function<void(std::error_code)> client_ended_;
   std::optional<client> client_;
   bool is_attached_ = false;
-  bool has_entries_ = false;
   bool knows_chain_ = false;
-  std::optional<position> stored_;
+  copy_facts copy_;
   std::multimap<time_point, std::pair<ticket, log_append>> early_;  // by deadline
 };
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/random.hpp"
+#include "replication/machines/history_id.hpp"
 
 namespace artillery::replication {
 
@@ -56,6 +57,10 @@ public:
 private:
   bytes_view unread_;
 };
+
+std::string history_id_sample(std::uint64_t number) {
+  return machines::history_id{number, number, number, number}.text();
+}
 
 std::string quoted_result(const bytes& result) {
   constexpr std::size_t shown_max = 60;
@@ -124,6 +129,9 @@ private:
         advance(loaded, end_, end_);
       });
     }
+    if (reopens)
+      passes("a history id", "Store it with the data, and leave it out of digests and snapshots",
+             [&] { check_history_id(); });
     passes("a snapshot that resumes applying",
            "Call resume_applying only when later entries cannot change the snapshot", [&] { check_resuming(); });
     passes("a machine whose snapshot found the disk full", "End transactions also if the writer throws",
@@ -147,6 +155,26 @@ private:
     each.index = static_cast<std::size_t>(std::min<std::uint64_t>(each.index, each.machine->last_applied()));
     compare(each);
     advance(each, end_, end_);
+  }
+
+  void check_history_id() {
+    subject each = open_at(1);
+    if (!each.machine->stored_history_id()) return;
+    const auto expect = [&](const std::string& id) {
+      if (const std::string found = each.machine->stored_history_id().value_or("nothing"); found != id)
+        throw machine_fault{"stored_history_id is '" + found + "': expected '" + id + "'"};
+    };
+    expect("");
+    const std::string longest = history_id_sample(UINT64_MAX);
+    each.machine->store_history_id(history_id_sample(1));
+    advance(each, end_, end_);
+    each.machine->store_history_id(longest);
+    const sample snapshot = snapshot_of(each);
+    reopen(each);
+    expect(each.index == 0 ? "" : longest);
+    each = open_at(0);
+    load(each, snapshot);
+    expect("");
   }
 
   void take_samples() {

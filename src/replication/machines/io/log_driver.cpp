@@ -133,7 +133,7 @@ void log_driver::take_step(time_point now) {
   core_.flush(at);
   ending_ = core_.ending();
   applied_.publish(core_.applied_position());
-  chain_->set_stored(core_.stored_position(), core_.has_entries());
+  chain_->set_copy(core_.facts());
   if (const auto answer = core_.backup().take_answer()) port_->answer_backup(*answer);
   chain_->expire(now);
   wakes_at_ = earlier_of(core_.next_deadline(), chain_->next_deadline());

@@ -35,6 +35,7 @@ class log_port {
 public:
   log_port(const read_front& front, const replica_config& config) noexcept : front_{&front} {
     state_.chain.replicas_min = config.replicas_min;
+    state_.chain.replicas_wanted = config.replicas_wanted;
   }
 
   // --- the replica, on its strand ---

@@ -74,6 +74,7 @@ machines::backup_group export_stored_files(const std::string& path, const machin
     if (!std::filesystem::exists(folder, ignored)) return machines::refuse_backup("there is no folder " + folder);
     opened = worker.run(machines::disk::open{});
     if (opened.error) return {opened.error, opened.problem};
+    if (opened.stored.outvoted_at != 0) return machines::refuse_backup("its state differs from that of most replicas");
     if (opened.stored.first == 1 && opened.stored.last.index + 1 >= window.bounds.first) opened.stored.snapshot.reset();
     if (window.bounds.has_machines && opened.stored.first > 1 && !opened.stored.snapshot)
       return machines::refuse_backup(folder + " has no snapshot, as is usual for a machine on disk");

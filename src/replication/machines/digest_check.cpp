@@ -1,0 +1,191 @@
+#include "replication/machines/digest_check.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+
+#include "replication/machines/mutant.hpp"
+
+namespace artillery::replication::machines {
+
+namespace {
+
+/// After a restart of all nodes, the first view has one replica. It waits so long for the logs of the others.
+constexpr duration comparison_wait = std::chrono::seconds{1};
+
+bool is_digest_majority(std::size_t count, const chain_facts& chain) noexcept {
+  return count >= 2 && count > chain.replicas.size() / 2;
+}
+
+bool has_comparable_digests(const machine_report& other, const applier& machine) noexcept {
+  // An outvoted machine of release 0.3 still sends digests.
+  if (other.digests.empty() || (other.is_of_0_3 && other.state == machine_state::failed)) return false;
+  return other.digest_version == machine.digest_version() || mutant(log_mutation::ignores_digest_version);
+}
+
+std::optional<state_digest> digest_at(std::uint64_t index, const std::vector<state_digest>& digests) {
+  const auto found = std::ranges::find(digests, index, &state_digest::index);
+  return found == digests.end() ? std::nullopt : std::optional{*found};
+}
+
+/// Before the first entry, no state is better than another one. So index 0 gives no verdict.
+std::uint64_t find_outvoted(const applier& machine, std::uint64_t checked_in, const peer_reports& peers,
+                            const chain_facts& chain) {
+  std::uint64_t outvoted_at = 0;
+  for (const state_digest& mine : machine.digests()) {
+    std::map<std::uint64_t, std::size_t> votes;
+    peers.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {
+      if (!is_replica || other.checked_in != checked_in || !has_comparable_digests(other, machine)) return;
+      const std::uint64_t theirs = digest_at(mine.index, other.digests).value_or(mine).value;
+      if (theirs != mine.value && is_digest_majority(++votes[theirs], chain)) outvoted_at = mine.index;
+    });
+  }
+  return outvoted_at;
+}
+
+}  // namespace
+
+std::uint64_t digest_check::flush(const applier& machine, const follower& window, const peer_reports& peers,
+                                  const log_step& step) {
+  const bool is_known = machine.works() && machine.has_tried_digest();
+  if (is_known && machine.digests().empty() && (!has_passed_ || !comparisons_.empty())) *this = {};
+  if (is_known && (machine.digests().empty() || mutant(log_mutation::skips_first_comparison))) has_passed_ = true;
+  if (!is_known || machine.digests().empty() || !window.has_checked(step.chain)) return 0;
+  const bool is_log_empty = window.newest() == 0;
+  // A doubt about this machine does not end because the other node stops.
+  std::erase_if(comparisons_, [&](const auto& each) {
+    return !peers.knows(each.first) && !each.second.is_contest &&
+           (has_passed_ || is_log_empty || each.second.result != outcome::different);
+  });
+  peers.visit_others([&](const node_id& node, const machine_report& other, bool) {
+    compare(other, machine, window.checked_in(), comparisons_[node]);
+  });
+  const tally sum = count(machine, window, peers);
+  judge_start(sum, is_log_empty, step);
+  judge_contests(sum, peers, step.chain);
+  plan_digests(sum, machine, peers);
+  explain();
+  // Under load, a first comparison meets each replica at another index.
+  if (!has_passed_ && is_digest_majority(sum.opposing_replicas, step.chain)) return diverged_at_;
+  return find_outvoted(machine, window.checked_in(), peers, step.chain);
+}
+
+void digest_check::compare(const machine_report& other, const applier& machine, std::uint64_t checked_in,
+                           comparison& with) const {
+  if (other.checked_in != checked_in) return with.awaited.reset();
+  if (other.outvoted_at != 0) {
+    with = {outcome::outvoted, other.outvoted_at, other.self.at};
+    return;
+  }
+  const bool is_comparable = has_comparable_digests(other, machine);
+  const bool was_emptied =
+      other.state != machine_state::failed && other.offer != digest_offer::soon && other.applied < with.index;
+  if (with.result == outcome::outvoted || was_emptied || (other.can_apply && !is_comparable)) with = {};
+  if (!is_comparable) return with.awaited.reset();
+  for (const state_digest& mine : machine.digests()) {
+    const auto theirs =
+        with.awaited && with.awaited->index == mine.index ? with.awaited : digest_at(mine.index, other.digests);
+    if (!theirs || mine.index < with.index) continue;
+    const bool differs = theirs->value != mine.value;
+    with = {differs ? outcome::different : outcome::equal, mine.index, other.self.at, {}, differs && with.is_contest};
+  }
+  if (has_passed_ || with.result != outcome::open) return with.awaited.reset();
+  if (with.awaited && with.awaited->index >= machine.applied()) return;
+  const auto next = std::ranges::lower_bound(other.digests, machine.applied(), {}, &state_digest::index);
+  with.awaited = next == other.digests.end() ? std::nullopt : std::optional{*next};
+}
+
+digest_check::tally digest_check::count(const applier& machine, const follower& window,
+                                        const peer_reports& peers) const {
+  tally sum{.equal_replicas = peers.is_at_replica() ? 1U : 0U, .expects_digest = !peers.knows_all()};
+  std::uint64_t differs_at = 0;  // an agreement before that says nothing
+  for (const auto& [node, with] : comparisons_) {
+    if (has_passed_ && with.result == outcome::different) differs_at = std::max(differs_at, with.index);
+  }
+  peers.visit_others([&](const node_id& node, const machine_report& other, bool is_replica) {
+    const comparison& with = comparisons_.at(node);
+    if (other.checked_in != 0) ++sum.running;
+    if (with.result == outcome::equal) {
+      if (is_replica && with.index >= differs_at) ++sum.equal_replicas;
+      if (other.can_apply) sum.has_witness = true;
+    } else if (with.result == outcome::different) {
+      if (is_replica && other.can_apply) ++sum.opposing_replicas;
+      const bool counts = window.newest() == 0 ? is_replica : !has_passed_ && other.can_apply;
+      if (with.index == 0 && counts) sum.began_differently = true;
+    } else if (with.result == outcome::open && (is_replica || other.checked_in == window.checked_in())) {
+      const bool is_ready = other.offer == digest_offer::ready && has_comparable_digests(other, machine);
+      if (with.awaited || is_ready || (is_replica && other.offer == digest_offer::soon)) sum.expects_digest = true;
+    }
+  });
+  return sum;
+}
+
+void digest_check::judge_start(const tally& sum, bool is_log_empty, const log_step& step) {
+  is_refused_ = sum.began_differently;
+  if (has_passed_ || is_refused_) return;
+  if (!began_at_) began_at_ = step.now;
+  if (is_log_empty) {
+    has_passed_ = !sum.expects_digest;
+  } else if (sum.has_witness || is_digest_majority(sum.equal_replicas, step.chain)) {
+    has_passed_ = true;
+  } else if (!sum.expects_digest) {
+    is_refused_ =
+        std::ranges::any_of(comparisons_, [](const auto& each) { return each.second.result == outcome::different; });
+    has_passed_ =
+        !is_refused_ && (sum.running >= step.chain.replicas_wanted || step.is_due(*began_at_ + comparison_wait));
+  }
+}
+
+void digest_check::judge_contests(const tally& sum, const peer_reports& peers, const chain_facts& chain) {
+  peers.visit_others([&](const node_id& node, const machine_report& other, bool is_replica) {
+    comparison& with = comparisons_.at(node);
+    if (with.result == outcome::different && with.index != 0 && is_replica && other.can_apply) with.is_contest = true;
+  });
+  is_contested_ = false;
+  for (auto& [node, with] : comparisons_) {
+    if (is_digest_majority(sum.equal_replicas, chain)) with.is_contest = false;
+    if (with.is_contest) is_contested_ = true;
+  }
+}
+
+/// Until its first comparison, a machine applies entries only to reach the index of another node's digest.
+void digest_check::plan_digests(const tally& sum, const applier& machine, const peer_reports& peers) {
+  demand_ = {};
+  compares_from_ = machine_report::no_limit;
+  peers.visit_others([&](const node_id&, const machine_report& other, bool) {
+    const entry_range uncovered{machine.digests().back().index + 1, machine.applied()};
+    if (uncovered.holds(other.compares_from) && has_comparable_digests(other, machine)) demand_.wants_digest = true;
+  });
+  if (is_confirmed()) return;
+  std::optional<std::uint64_t> next;
+  for (const auto& [node, with] : comparisons_) {
+    if (with.awaited && !is_refused_) next = std::min(next.value_or(UINT64_MAX), with.awaited->index);
+  }
+  demand_.applies_to = next.value_or(machine.applied());
+  if (next == machine.applied()) demand_.wants_digest = true;
+  if (sum.expects_digest && !is_refused_) compares_from_ = machine.applied();
+}
+
+void digest_check::explain() {
+  const comparison* worst = nullptr;
+  for (const auto& [node, with] : comparisons_) {
+    if (with.result == outcome::different || (with.result == outcome::outvoted && worst == nullptr)) worst = &with;
+  }
+  diverged_at_ = worst == nullptr ? 0 : worst->index;
+  if (worst == nullptr) return problem_.clear();
+  problem_ = (worst->index == 0 ? "before the first entry" : "after entry " + std::to_string(worst->index)) +
+             ", the state of this machine differs from that at " + to_string(worst->at);
+  if (is_refused_) problem_ += ", so this node serves nothing. Nothing was erased";
+  if (worst->result == outcome::outvoted) {
+    problem_ += ", which a majority has outvoted. See the status of the log there";
+  } else if (worst->index == 0) {
+    problem_ += ". Give all state machines the same initial data, or start them empty and submit that data as entries";
+  } else {
+    problem_ +=
+        ". Check that apply is deterministic, and that a changed digest has a new digest_version. Then start the "
+        "wrong node with an empty state machine, and without its file 'machine/snapshot'. If it is gone for good, "
+        "restart the right one";
+  }
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "replication/machines/batch.hpp"
+
+namespace artillery::replication::machines {
+
+/// What a state machine stores so that its index names a position (L7). It is stored before the entry `first`.
+struct history_id {
+  std::uint64_t log = 0;    ///< 0: the state machine has no id yet
+  std::uint64_t epoch = 0;  ///< of all entries from `first` on; 0: not known
+  std::uint64_t first = 0;
+  std::uint64_t previous_epoch = 0;  ///< of the entry before `first`; 0: not known
+
+  /// A malformed text gives the id of no existing log.
+  [[nodiscard]] static history_id from_text(std::string_view text);
+  [[nodiscard]] std::string text() const;
+
+  [[nodiscard]] position position_at(std::uint64_t index) const noexcept {
+    if (index >= first) return {log, epoch, index};
+    return {log, index + 1 == first ? previous_epoch : 0, index};
+  }
+};
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+
+#include "replication/machines/applier.hpp"
+#include "replication/machines/peer_reports.hpp"
+
+namespace artillery::replication::machines {
+
+/// L8: remembers the digest that the machines had before the first entry. A new node is compared with it, so that no
+/// entry or snapshot overwrites data that only this node has.
+class initial_digest {
+public:
+  /// Call this only while the machine is confirmed.
+  void flush(const applier& machine, const stored_state& stored, const peer_reports& peers, const log_step& step);
+  /// Adds it to the digests of the report.
+  void describe(machine_report& into) const;
+
+private:
+  std::optional<versioned_digest> known_;
+  bool is_written_ = false;
+};
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,62 @@
+#include "worlds/log/log_operator.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "worlds/log/log_users.hpp"
+
+namespace artillery::sim {
+
+namespace {
+
+bool log_advises(const machine* at, std::string_view text) {
+  return log_status_at(at).problem.find(text) != std::string::npos;
+}
+
+/// Where no majority decides, the operator looks at the data, and keeps the best state.
+std::uint64_t least_flaw(const std::vector<machine*>& machines, bool has_copy) {
+  std::uint64_t least = UINT64_MAX;
+  for (const machine* each : machines) {
+    const bool counts = !has_copy || log_status_at(each).state == replication::machine_state::complete;
+    if (counts && log_advises(each, "the wrong node")) least = std::min(least, log_at(*each)->workers().state().flaw);
+  }
+  return least;
+}
+
+}  // namespace
+
+bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& machines) {
+  const bool has_copy = std::ranges::any_of(
+      machines, [](const machine* each) { return log_status_at(each).state == replication::machine_state::complete; });
+  const std::uint64_t kept_flaw = least_flaw(machines, has_copy);
+  bool has_acted = false;
+  for (machine* each : machines) {
+    const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
+    const bool moves_away = log_advises(each, "folder 'machine' away");
+    const bool is_outvoted = log_advises(each, "machine/diverged");
+    const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
+    const bool is_wrong =
+        log_advises(each, "the wrong node") && (is_refused || log_at(*each)->workers().state().flaw != kept_flaw);
+    if (!has_ended && !is_outvoted && !is_wrong && (has_copy || !log_advises(each, "restart the nodes"))) continue;
+    cluster.kill(*each, false);
+    log_directory& kept = each->directory.entries;
+    if (moves_away) {
+      cluster.note("logs_moved_away", *each);
+      kept = {};
+    } else if (is_outvoted && !has_copy) {
+      kept.files.remove("diverged");
+      kept.is_outvoted = false;
+    } else if (is_outvoted || is_wrong) {
+      cluster.note("machines_emptied", *each);
+      kept.written = kept.synced = {};
+      if (is_wrong) kept.files.remove("snapshot");
+    }
+    cluster.start(*each);
+    has_acted = true;
+  }
+  return has_acted;
+}
+
+}  // namespace artillery::sim
