@@ -39,6 +39,9 @@ std::string problem_of(const config& chains, const node_config& node) {
   if (node.expect == 0) return {};
   if (node.expect == 1 && chains.table == nullptr)
     return "many chains need a root of several nodes: set `expect` to 3, or to 5 in a large cluster";
+  if (const std::size_t copies = settings_of(chains, node).copies; node.replicas_min > copies)
+    return "replicas_min is " + std::to_string(node.replicas_min) + ", but copies is " + std::to_string(copies) +
+           ", so no write could succeed; lower replicas_min";
   if (node.directory.empty()) return "a node that hosts chains of a table needs a `directory`";
   if (chains.open_store && !node.store_objects) return "`open_store` needs `store_objects`";
   if (chains.table == nullptr && node.replication_port != 0 &&
@@ -57,7 +60,8 @@ settings settings_of(const config& chains, const node_config& node) {
           .replace_after = chains.replace_after,
           .has_root = has_root,
           .hosts_replicas = node.expect != 0,
-          .stores_objects = node.store_objects};
+          .stores_objects = node.store_objects,
+          .replicas_min = node.expect == 0 ? 1 : node.replicas_min};
 }
 
 replication::replica_config replica_config_of(const node_config& node, const action::start_replica& what) {

@@ -228,7 +228,8 @@ void core::describe(node_status& into, time_point now) const {
   if (!is_formed()) into.chain = halt_.empty() ? chain_state::waiting : chain_state::conflict;
   if (into.chain_remark.empty() || !halt_.empty()) into.chain_remark = known.remark;
   if (into.write_remark.empty() || !halt_.empty()) into.write_remark = known.remark;
-  if (into.stop_remark.empty()) into.stop_remark = why_not_to_stop(known);
+  if (into.write_remark.empty()) into.write_remark = explain_refused_writes(known, settings_.replicas_min);
+  if (into.stop_remark.empty()) into.stop_remark = why_not_to_stop(known, settings_.replicas_min);
 }
 
 void core::add_own_problems(chains::status& into, time_point now) const {

@@ -91,7 +91,14 @@ void add_answers(const survey_answers& answers, const host_list& hosts, std::map
     into.chains[i].copies = serving[i].empty() ? 0 : serving[i].rbegin()->second;
 }
 
-std::string explain_founding(const settings& own, const status& known) {
+std::string explain_founding(const settings& own, const table_rows& table, const host_list& hosts,
+                             const status& known) {
+  if (table.cluster.id == 0 && !hosts.other_data().empty()) return hosts.other_data().explain();
+  const auto user = std::ranges::find_if(hosts.all(), [](const auto& each) { return each.second.tag.cluster != 0; });
+  if (table.cluster.id == 0 && user != hosts.all().end() && user->first != own.id) {
+    return "this node has found no chains in its table of views, and founds none, since " + hosts.name_of(user->first) +
+           " has some. If this lasts, give this node the same authority, and a new directory";
+  }
   const auto present = std::ranges::count_if(known.hosts, &host_status::is_present);
   const std::size_t needed = nodes_needed(own.count, known.copies);
   if (own.id.is_none() || std::cmp_greater_equal(present, needed)) return "the chains are not founded yet";
@@ -115,6 +122,16 @@ void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_poi
   if (names.empty() || now < hosts.changed_at() + joining_time) return;
   into.warnings.push_back("these nodes do not read this table of views, and get no replicas: " + names +
                           ". See their status, and give them the same authority");
+}
+
+void warn_of_few_copies(const settings& own, status& into) {
+  if (std::string refused = explain_refused_writes(into, own.replicas_min); !refused.empty())
+    return into.warnings.push_back(std::move(refused));
+  const std::string single = name_chains(into, [](const chain_status& each) { return each.copies == 1; });
+  if (single.empty() || into.copies == 1) return;
+  into.warnings.push_back("there is only one copy of " + single +
+                          ", so new writes are lost with one node: start the other nodes. To refuse such writes, set "
+                          "`replicas_min` to 2 (artillery agent --replicas-min)");
 }
 
 void warn_of_placement(const settings& own, const placement& loads, status& into) {
@@ -212,10 +229,10 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   if (!hosts.dissenters().empty()) {
     known.warnings.push_back("nodes disagree on the number of chains, and share no data: this node has " +
                              std::to_string(own.count) + ", but " + hosts.dissenters() +
-                             ". Restart them with one number");
+                             ". Give the nodes without data the number of the others, and new directories");
   }
   if (table.views.size() < own.count) {
-    known.remark = table.cluster.backup == 0 ? explain_founding(own, known) : explain_restoring(known);
+    known.remark = table.cluster.backup == 0 ? explain_founding(own, table, hosts, known) : explain_restoring(known);
     return known;
   }
   if (const std::string lost = name_chains(known, [](const chain_status& each) { return each.copies == 0; });
@@ -229,6 +246,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   if (own.hosts_replicas && own.copies != known.copies)
     known.warnings.push_back("the cluster was founded with " + std::to_string(known.copies) +
                              " copies, and stays so: this node's setting has no effect");
+  warn_of_few_copies(own, known);
   warn_of_outsiders(table, hosts, now, known);
   if (!own.id.is_none()) warn_of_placement(own, placement{table, hosts, now - own.replace_after}, known);
   return known;
@@ -253,9 +271,20 @@ std::vector<std::string> problems_of_replicas(const facts& here, const host_list
   return found;
 }
 
-std::string why_not_to_stop(const status& known) {
+std::string explain_refused_writes(const status& known, std::size_t replicas_min) {
+  const std::string names =
+      name_chains(known, [&](const chain_status& each) { return each.copies != 0 && each.copies < replicas_min; });
+  if (names.empty()) return {};
+  return "writes to " + names + " are refused, since `replicas_min` requires " + std::to_string(replicas_min) +
+         " replicas: start more nodes, or lower it (artillery agent --replicas-min)";
+}
+
+std::string why_not_to_stop(const status& known, std::size_t replicas_min) {
   if (!known.remark.empty()) return known.remark;
   if (known.copies == 1) return "each chain has only one copy";
+  if (known.copies <= replicas_min)
+    return "writes would stop: `replicas_min` is " + std::to_string(replicas_min) + ", and each chain has " +
+           std::to_string(known.copies) + " copies";
   const std::string lacking = name_chains(known, [&](const chain_status& each) { return each.copies < known.copies; });
   return lacking.empty() ? lacking : "fewer than " + std::to_string(known.copies) + " replicas serve " + lacking;
 }

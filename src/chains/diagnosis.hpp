@@ -40,6 +40,8 @@ using survey_answers = std::map<node_id, node_report>;
 /// Returns the warnings about this node's replicas.
 [[nodiscard]] std::vector<std::string> problems_of_replicas(const facts& here, const host_list& hosts);
 /// Returns why no node should be stopped now; empty if any one can.
-[[nodiscard]] std::string why_not_to_stop(const status& known);
+[[nodiscard]] std::string why_not_to_stop(const status& known, std::size_t replicas_min);
+/// Names the chains that serve with fewer than `replicas_min` replicas; empty if there are none.
+[[nodiscard]] std::string explain_refused_writes(const status& known, std::size_t replicas_min);
 
 }  // namespace artillery::chains

@@ -32,7 +32,8 @@ void operator_calls::update(table_copy& copy, const host_list& hosts, const std:
     } else if (!drains && (has_copy || is_late || !problem.empty())) {
       result = survey(call, open, copy, hosts, at);
       if (result && !has_copy) result->surveyed.remark = silence;
-      if (result && open.asked.what == kind::check_stop) result->text = why_not_to_stop(result->surveyed);
+      if (result && open.asked.what == kind::check_stop)
+        result->text = why_not_to_stop(result->surveyed, at.settings.replicas_min);
     }
     if (result) {
       at.out.results.push_back(*std::move(result));

@@ -36,6 +36,7 @@ struct settings {
   bool has_root = true;
   bool hosts_replicas = true;
   bool stores_objects = true;  ///< its replicas write to their directories
+  std::size_t replicas_min = 1;
 };
 
 struct hosted_facts {

@@ -56,7 +56,7 @@ std::string_view next_part(std::string_view& text, char separator) {
 
 std::string to_string(const replica_tag& tag) {
   return to_string(tag.at) + ' ' + hex(tag.incarnation) + (tag.uses_leases ? " " : " 0") + std::to_string(tag.expect) +
-         (tag.keeps_vote ? " " : " 0") + std::to_string(tag.voter_port) +
+         (tag.keeps_vote && !tag.is_empty ? " " : " 0") + std::to_string(tag.voter_port) +
          (tag.restored == 0 ? "" : ' ' + hex(tag.restored).substr(digits - mark_digits));
 }
 
@@ -82,7 +82,8 @@ std::optional<replica_tag> parse_replica_tag(std::string_view text) {
   const auto restored = port == text ? std::optional{std::uint32_t{0}} : parse_mark(text.substr(port.size() + 1));
   if (!at || at->is_none() || at->is_any() || !incarnation || !expect || !voter_port || !restored) return std::nullopt;
   if (*expect == 0 || *expect > node_config::expect_max || (*expect == 1) != (*voter_port == 0)) return std::nullopt;
-  return replica_tag{*at, *incarnation, *expect, *voter_port, uses_leases, keeps_vote, *restored};
+  const bool is_empty = port == "00";
+  return replica_tag{*at, *incarnation, *expect, *voter_port, uses_leases, keeps_vote || is_empty, *restored, is_empty};
 }
 
 std::optional<chain_tag> parse_chain_tag(std::string_view text) {

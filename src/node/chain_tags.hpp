@@ -26,6 +26,8 @@ struct replica_tag {
   bool uses_leases = true;        ///< in a chain that it founds
   bool keeps_vote = true;         ///< false: its vote is lost when it stops, since it has no directory
   std::uint32_t restored = 0;     ///< `backup_mark` of its data; 0: not from a backup
+  /// It expects no others, and has no writes: "00" in place of the port "0". Older releases never publish this.
+  bool is_empty = false;
 
   friend bool operator==(const replica_tag&, const replica_tag&) = default;
 };
@@ -45,6 +47,9 @@ struct chain_tag {
 
   friend bool operator==(const chain_tag&, const chain_tag&) = default;
 };
+
+/// The value of `node_config::chain_tag` at a node without a replica whose directory has data.
+inline constexpr std::string_view unused_data_text = "stored";
 
 [[nodiscard]] std::string to_string(const replica_tag& tag);
 [[nodiscard]] std::string to_string(const chain_tag& tag);

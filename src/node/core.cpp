@@ -193,6 +193,9 @@ void node_core::publish_tags(node_step& step) {
   tags.merge(formation_.tags(step));
   if (settings_.chains != 0) publish_as_root(tags, settings_.chains, chains_tag_);
   if (step.facts.keys) tags.insert_or_assign(std::string{node_config::keys_tag}, to_string(*step.facts.keys));
+  // A node without a replica has no space reserved for this tag.
+  if (!settings_.has_replica() && membership::size_of(tags) > membership::tags_size_max)
+    tags.erase(std::string{node_config::chain_tag});
   if (std::exchange(published_tags_, tags) != tags) step.act(action::set_tags{std::move(tags)});
 }
 

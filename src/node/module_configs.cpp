@@ -34,6 +34,7 @@ node_config own_chain_config_of(node_config node) {
   if (!node.chains.has_root) node.expect = 0;
   node.store_objects = true;
   node.store_bytes_max = 0;
+  node.replicas_min = 1;  // no chain could replace a replica while the root refused writes
   node.value_size_max = node_config{}.value_size_max;
   node.commands = {};
   return node;
@@ -52,7 +53,8 @@ node_settings settings_of(const node_config& node) {
           .store_bytes_max = node.store_bytes_max,
           .chain = own_chain_of(node),
           .chains = node.chains.count,
-          .has_own_chain = node.chains.count == 0 || node.chains.has_root};
+          .has_own_chain = node.chains.count == 0 || node.chains.has_root,
+          .replicas_min = node.expect == 0 ? 1 : node.replicas_min};
 }
 
 replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas) {
@@ -125,6 +127,7 @@ replication::replica_config replica_config_of(const node_config& node, std::uint
   config.self = {node.id, incarnation};
   config.value_size_max = node.value_size_max;
   config.replicas_wanted = node.expect;
+  config.replicas_min = node.replicas_min;
   if (node.timings == timing_preset::wan) config.beat_min = std::chrono::milliseconds{300};
   if (node.beat_min != duration{0}) config.beat_min = node.beat_min;
   config.store_bytes_max = node.store_bytes_max;

@@ -30,6 +30,7 @@ struct node_settings {
   std::uint64_t chain = 1;    ///< number of the chain that the nodes form
   std::size_t chains = 0;     ///< `chain_layout::count`
   bool has_own_chain = true;  ///< false if the views of all chains are in an outside table
+  std::size_t replicas_min = 1;
 
   [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }
   /// Whether the node runs a `quorum_authority`. It need not be a voter of its chain.
@@ -43,6 +44,7 @@ struct node_facts {
 
   // --- the directory ---
   std::vector<std::string> unused_logs;  ///< folders with objects that this configuration does not use
+  bool has_unused_data = false;          ///< one of these folders has writes
   bool had_damaged_log = false;          ///< at this start, or at any if the node has no record of its chain
   bool lacked_log = false;               ///< the node is a chain of its own, and found its id but no log
 

@@ -12,7 +12,7 @@ namespace {
 
 /// The name with one chain, and that with many.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 2> root_tag_names{
-    {{node_config::replica_tag, "root"}, {node_config::chain_tag, "root-list"}}};
+    {{node_config::replica_tag, root_replica_tag}, {node_config::chain_tag, root_chain_tag}}};
 
 void rename_tag(membership::tag_map& tags, std::string_view from, std::string_view to) {
   if (auto found = tags.extract(std::string{from})) tags.insert_or_assign(std::string{to}, std::move(found.mapped()));
@@ -36,7 +36,7 @@ void read_root_tags(std::vector<membership::member>& members, std::size_t chains
     const bool is_alike = tag != each.tags.end() && tag->second.starts_with(start);
     for (const auto& [usual, of_root] : root_tag_names) {
       if (is_alike) rename_tag(each.tags, of_root, usual);
-      if (!is_alike) each.tags.erase(std::string{usual});
+      if (!is_alike) rename_tag(each.tags, usual, of_root);
     }
   }
 }

@@ -14,10 +14,14 @@ namespace artillery::detail {
 /// Space that these tags need beyond those of one chain.
 inline constexpr std::size_t root_tags_size_max = 48;
 
+inline constexpr std::string_view root_replica_tag = "root";
+inline constexpr std::string_view root_chain_tag = "root-list";
+
 [[nodiscard]] bool is_root_tag(std::string_view name) noexcept;
 /// Renames the tags of the node's own chain, and adds `node_config::chains_tag`: the number of chains, then `rest`.
 void publish_as_root(membership::tag_map& own, std::size_t chains, std::string_view rest);
-/// The reverse, at all members with this number of chains. The others lose the tags of their chain.
+/// The reverse, at all members with this number of chains. At the others, the tags of their chain get
+/// the names of a root, under which only `data_holders` reads them.
 void read_root_tags(std::vector<membership::member>& members, std::size_t chains);
 
 }  // namespace artillery::detail

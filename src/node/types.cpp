@@ -154,6 +154,10 @@ std::string node_config::validate() const {
   if (name.size() > membership::name_size_max)
     return out_of_range("length of name", name.size(), 0, membership::name_size_max);
   if (expect > expect_max) return out_of_range("expect", expect, 0, expect_max);
+  if (replicas_min == 0 || replicas_min > expect_max) return out_of_range("replicas_min", replicas_min, 1, expect_max);
+  if (chains.count == 0 && expect != 0 && replicas_min > expect)
+    return "replicas_min is " + std::to_string(replicas_min) + ", but expect is " + std::to_string(expect) +
+           ", so no write could succeed; lower replicas_min, or form a chain of more nodes";
   if (value_size_max == 0 || value_size_max > value_size_most)
     return out_of_range("value_size_max", value_size_max, 1, value_size_most);
   if (events_max < 16 || events_max > 1'000'000) return out_of_range("events_max", events_max, 16, 1'000'000);

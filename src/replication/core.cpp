@@ -504,7 +504,8 @@ void core::flush(const step_context& given, bool keeps_writes) {
   if (learner_feed* const slowest = feeds_.trim_log(ledger_, config_))
     expel(*slowest, learner_feeds::cause_of_lag(*slowest, step.now), step);
   // A tail slows the writers for a learner by holding back its watermark.
-  const bool are_answered = answers_.flush(feeds_.throttled(ledger_.commit()) == ledger_.commit(), step);
+  const bool is_throttled = feeds_.throttled(ledger_.commit()) != ledger_.commit();
+  const bool are_answered = answers_.flush(!is_throttled && !write_path::lacks_copies(step), step);
   if (!place_.is_replica()) return;
 
   settings_.spread(links_, feeds_, step);
@@ -659,6 +660,7 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   joiner_.begin_epoch();
   catch_up_.begin_epoch();
   restart_.begin_epoch();
+  write_path::begin_epoch(for_writes(step));
   if (!from.was_replica) reads_.joined(log().last_seq());
   if (tail_.begin_epoch(from, authority_, step)) open(step);
 

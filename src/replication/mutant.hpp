@@ -100,6 +100,7 @@ enum class mutation : std::uint8_t {
   accuses_without_witness,      ///< S3: a replica that answers late is dropped, even if all others are as slow
   believes_own_links,           ///< a replica drops the others at once when none answers it
   serves_before_checkpoint,     ///< a new tail answers before it has committed what its checkpoint brought
+  acks_with_few_copies,         ///< a write in flight is acknowledged after the view has shrunk below `replicas_min`
   restarts_any_view,            ///< a restart that was requested for the replicas of one view replaces a later view
   shorter_log_restarts,         ///< R14: the first replica of the view restarts the chain without comparing logs
   disk_continues_any_log,       ///< R4: the tail sends records from its disk without comparing the learner's last one
@@ -159,6 +160,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::records_before_sessions:
     case mutation::restarted_takes_part:
     case mutation::restarts_any_view:
+    case mutation::acks_with_few_copies:
     case mutation::right_kept_while_frozen:
     case mutation::serves_before_checkpoint:
     case mutation::shorter_log_restarts:

@@ -150,12 +150,15 @@ TEST_CASE("a node with expect 0 becomes a client of the chain", "[node][bootstra
   CHECK_FALSE(all[reader].belongs());
 }
 
-TEST_CASE("nodes with a different expect value are reported and not included in the chain", "[node][bootstrap]") {
+TEST_CASE("nodes with a different expect value are reported, and use the chain that the others found",
+          "[node][bootstrap]") {
   bootstrapping_nodes all{2};
   const auto a = all.start(1);
   const auto alone = all.start(2, 1);
   const auto many = all.start(3, 3);
-  all.meet({a, alone, many});
+  all.meet({a, many});
+  const replica_tag empty{.at = endpoint::v4(127, 0, 0, 1, 1), .incarnation = 7, .expect = 1, .is_empty = true};
+  all.show_tags(a, 2, {{"replica", to_string(empty)}});
   CHECK_FALSE(all[a].chain());
   CHECK(all[a].remark() == "waiting for 1 more: 1 of the expected 2 nodes are known; " +
                                to_short_string(all.id(alone)) + " expects 1, " + to_short_string(all.id(many)) +
@@ -163,9 +166,9 @@ TEST_CASE("nodes with a different expect value are reported and not included in 
   CHECK(all[many].remark().find(to_short_string(all.id(a)) + " expects 2") != std::string::npos);
   CHECK_FALSE(all[alone].chain());
   const auto b = all.start(4);
-  all.meet({a, alone, many, b});
+  all.meet({a, many, b});
   CHECK(all.chain_of(a) == ids({1, 4}));
-  CHECK_FALSE(all[many].chain());
+  CHECK(all[many].chain() == all[a].chain());
 }
 
 TEST_CASE("a restarted node finds its former chain but no longer belongs to it", "[node][bootstrap]") {

@@ -125,3 +125,13 @@ TEST_CASE("an invalid configuration of a client names its first wrong field", "[
   config.replicas.push_back(endpoint::v4(127, 0, 0, 1, 0));
   CHECK(config.validate() == "an endpoint in replicas is 127.0.0.1:0; expected an address with a port");
 }
+
+TEST_CASE("replicas_min must be a number of copies that the chain can have", "[node][config]") {
+  artillery::node_config config;
+  config.replicas_min = 2;
+  CHECK_THAT(config.validate(), Catch::StartsWith("replicas_min is 2, but expect is 1"));
+  config.expect = GENERATE(0U, 2U, 3U);
+  CHECK(config.validate().empty());
+  config.replicas_min = 0;
+  CHECK(config.validate() == "replicas_min is 0; 1 to 7 are allowed");
+}

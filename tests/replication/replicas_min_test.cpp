@@ -24,3 +24,21 @@ TEST_CASE("a chain with fewer than replicas_min replicas rejects writes until an
   CHECK(chain.written(pending));  // the client has retried since
   CHECK_FALSE(chain.replica(0).core().status().short_of_replicas);
 }
+
+TEST_CASE("a write in flight is not acknowledged while the chain has fewer than replicas_min replicas",
+          "[replication][views]") {
+  const std::size_t length = GENERATE(2U, 3U);
+  simulated_healing_chain chain{healing_chain_setup{.length = length, .spares = 1, .replicas_min = length}};
+  chain.put("k", "1");
+  chain.world.partition({chain.host(length)});
+  chain.world.crash(chain.host(length - 1));
+  const auto pending = chain.begin_put("k", "2");
+  REQUIRE(chain.becomes(length == 2 ? std::vector<std::size_t>{0} : std::vector<std::size_t>{0, 1}));
+  CHECK(chain.read("k", 0) == "2");
+  chain.world.run_for(500ms);
+  CHECK_FALSE(chain.has_ended(pending));
+
+  chain.world.heal();
+  CHECK(chain.written(pending));
+  CHECK(chain.newest().replicas.size() == length);
+}

@@ -27,6 +27,22 @@ TEST_CASE("entries in flight are applied once and in order when any replica fail
   CHECK(scene.status((victim + 2) % 3).applied == 100);
 }
 
+TEST_CASE("an entry in flight succeeds only when replicas_min replicas have it", "[log][sim]") {
+  const std::size_t victim = GENERATE(0U, 1U, 2U);
+  const bool is_replaced = GENERATE(false, true);
+  const std::size_t writer = (victim + 1) % 3;
+  log_scene scene{log_kind::in_memory, [](sim::machine& each) { each.config.replicas_min = 3; }};
+  scene.converge();
+  scene.write(writer, 100);
+  scene.cluster.kill(scene.at(victim), false);
+  const auto call = scene.users.submit(scene.at(writer));
+  scene.await([&] { return scene.cluster.checks().newest_view().replicas.size() == 2; });
+  if (is_replaced) scene.cluster.start(scene.at(3));
+  const sim::log_answer got = scene.answer(call);
+  CHECK(!got.error == is_replaced);
+  CHECK(got.result.value.has_value() == is_replaced);
+}
+
 TEST_CASE("a barrier needs no message under a lease, and does not pass without one", "[log][sim]") {
   const std::size_t node = GENERATE(0U, 1U, 2U);
   log_scene scene{log_kind::in_memory};

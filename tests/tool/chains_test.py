@@ -320,6 +320,9 @@ def etcd():
     try:
         a, b = (start(name, "--authority", f"etcd:{url}", expect="2") for name in "ab")
         keys = fill(a)
+        other = start("other", "--authority", f"etcd:{url}", "--authority-prefix", "/other/", "--chains", "2",
+                      expect="1")
+        shows(other, "would lack the data of")
         text_of(b, "txn", "--put", "x", "1", "--put", "y", "2", *WAIT)
         check(text_of(b, "lock", "l", *WAIT, "--", "echo", "held") == "held\n", "a lock needs no root")
         check(keys_at(b) == keys, "a scan has all objects")

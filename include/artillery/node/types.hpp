@@ -161,6 +161,8 @@ struct node_config {
   /// has confirmed the same list of nodes. The founding nodes then vote on the views of the chain. All other nodes are
   /// clients of the chain, and replace replicas that fail. With 0, this node never hosts a replica. It is a client of
   /// the chain that other nodes form, or of the only node with 1 if no node expects others.
+  /// No chain is founded beside a member that holds data under other settings. A `directory` with data cannot change
+  /// between 1 and a higher number: restore a backup instead.
   std::size_t expect = 1;
   /// Selects the replica that answers reads of this node.
   read_routing reads = read_routing::own_replica;
@@ -245,6 +247,11 @@ struct node_config {
 
   /// Many chains, for more data than one machine holds: see docs/reference/many-chains.md. By default, there is one.
   chain_layout chains = {};
+
+  /// Number of replicas that must have a write before it is acknowledged, from 1 (default) to `expect`. With many
+  /// chains, it applies to each data chain, and is at most their `copies`. While a chain has fewer replicas, writes
+  /// wait until their deadline, and reads continue. Set it alike at all nodes. It has no effect if `expect` is 0.
+  std::size_t replicas_min = 1;
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.

@@ -72,6 +72,9 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     if (known.is_present != is_present(id)) changed_at_ = now;
   }
   hosts_ = std::move(next);
+  const auto differs = [count](const membership::member& one) { return detail::chain_count_of(one) != count; };
+  const auto is_restored = [](const auto& each) { return each.second.is_present && each.second.tag.backup != 0; };
+  other_data_.observe(members, differs, std::ranges::any_of(hosts_, is_restored), now);
 }
 
 const host_list::host* host_list::find(const node_id& id) const noexcept {

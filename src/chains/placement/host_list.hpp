@@ -8,6 +8,7 @@
 
 #include "artillery/clock.hpp"
 #include "artillery/membership/types.hpp"
+#include "node/data_holders.hpp"
 
 namespace artillery::chains {
 
@@ -48,12 +49,15 @@ public:
   [[nodiscard]] std::string name_of(const node_id& id) const;
   /// Names the running members with another number of chains, each with that number.
   [[nodiscard]] const std::string& dissenters() const noexcept { return dissenters_; }
+  /// The members that hold data with another number of chains.
+  [[nodiscard]] const detail::data_holders& other_data() const noexcept { return other_data_; }
 
 private:
   std::map<node_id, host> hosts_;
   time_point began_at_ = time_point::max();
   time_point changed_at_{};
   std::string dissenters_;
+  detail::data_holders other_data_;
 };
 
 }  // namespace artillery::chains

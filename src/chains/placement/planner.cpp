@@ -114,6 +114,7 @@ table_update planner::found(const table_copy& copy, const host_list& hosts, step
   const auto present = std::ranges::count_if(hosts.all(), [](const auto& each) { return each.second.is_present; });
   const bool is_new = std::ranges::all_of(hosts.all(), [](const auto& each) { return each.second.tag.cluster == 0; });
   table_update update;
+  if (!hosts.other_data().empty()) return update;
   if (!is_new || std::cmp_less(present, nodes_needed(at.settings.count, at.settings.copies))) return update;
   if (!at.is_due(hosts.changed_at() + founding_calm)) {
     plans_at_ = hosts.changed_at() + founding_calm;

@@ -77,6 +77,29 @@ std::string explain_waiting_nodes(const std::string& names, bool is_one) {
          (is_one ? "that node" : "these nodes");
 }
 
+std::string explain_data_holders(const std::string& holders) {
+  return "no new chain is founded, since it would lack the data of " + holders +
+         ". To use that data, give this node a new directory and the same settings; beside a node with `expect` 1, set "
+         "`expect` 0. To move the data to the settings of this node, " +
+         std::string{move_data_advice} +
+         ". If nobody needs the data, stop its nodes, and then restart the waiting ones";
+}
+
+std::string explain_other_size(const std::string& directory, std::size_t expect) {
+  return "the directory " + directory +
+         (expect == 1 ? " belongs to a chain of several nodes" : " holds the data of a node with `expect` 1") +
+         ", but `expect` is " + std::to_string(expect) +
+         ", so this node would serve without that data; no data was changed. Start it with the former `expect` "
+         "(artillery agent --expect). To change the number of nodes after that, " +
+         std::string{move_data_advice} + ". If nobody needs the data, use a new directory";
+}
+
+std::string explain_ignored_disk(const std::string& directory) {
+  return "the directory " + directory +
+         " holds objects, but `store_objects` is false, so this node would serve without them; no data was changed. "
+         "Set it to true (artillery agent: leave out --in-memory). If nobody needs the objects, use a new directory";
+}
+
 std::string explain_equal_incarnations(const std::vector<std::string>& names) {
   if (names.empty()) return {};
   return listed(names) +

@@ -50,6 +50,18 @@ inline constexpr std::string_view damaged_log_notice =
     "the stored objects of this node were damaged, and moved to a folder `damaged-…` of its directory. The log names "
     "the damage. Keep that folder until the chain serves with all its data";
 [[nodiscard]] std::string explain_unused_log(const std::string& folder);
+
+/// How data gets into a chain with another `expect`, or another number of chains.
+inline constexpr std::string_view move_data_advice =
+    "stop the writers, run `artillery backup FILE` at a node that serves the data, and stop all nodes. Then run "
+    "`artillery restore FILE --dir NEW` for one node (with --chains, if any), and start that node first. Give all "
+    "nodes "
+    "the new settings, and the others new directories (and all empty state machines, if any)";
+/// `holders` names the members with data.
+[[nodiscard]] std::string explain_data_holders(const std::string& holders);
+/// The directory was used by a lone node and `expect` is above 1, or the reverse.
+[[nodiscard]] std::string explain_other_size(const std::string& directory, std::size_t expect);
+[[nodiscard]] std::string explain_ignored_disk(const std::string& directory);
 inline constexpr std::string_view empty_return_notice =
     "all nodes of the chain have restarted, and its objects were only in memory. The chain begins again, empty";
 /// Names the nodes that have an older copy, and those that have not said whether they do. For `explain_lost_data`.

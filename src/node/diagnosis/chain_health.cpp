@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_keys.hpp"
 
 namespace artillery::detail {
@@ -137,9 +138,28 @@ std::string explain_separate_data(const chain_lives& lives) {
   const std::size_t more = hosts.size() - std::min(hosts.size(), named_max);
   hosts.resize(hosts.size() - more);
   const std::string names = lives.names_of(hosts) + (more == 0 ? "" : ", and " + std::to_string(more) + " more,");
-  return "this node keeps its data to itself, and so " + verb(hosts, "does ", "do ") + names +
-         " in the same cluster: what is written at one cannot be read at the other. To share the data, start all nodes "
-         "with the same `expect` of 2 or more (artillery agent --expect); a node with `expect` 0 keeps no data";
+  return "this node keeps its data to itself, apart from " + names +
+         " in the same cluster: what is written at one cannot be read at the other. To share the data of one node, "
+         "start "
+         "the others with `expect` 0 (artillery agent --expect). To replicate it, all need the same `expect` of 2 or "
+         "more. If there is data already, " +
+         std::string{move_data_advice};
+}
+
+std::string explain_few_copies(const replication::view& chain, const node_settings& settings,
+                               const chain_lives& lives) {
+  const std::size_t copies = chain.replicas.size();
+  if (copies != 0 && copies < settings.replicas_min) {
+    return "writes are refused, since the chain has " + std::to_string(copies) + " of the " +
+           std::to_string(settings.replicas_min) +
+           " replicas that `replicas_min` requires: start another node, or lower it (artillery agent --replicas-min)";
+  }
+  if (copies != 1 || std::max(settings.expect, chain.voters.size()) < 2) return {};
+  const bool is_root = settings.chains != 0;
+  return std::string{is_root ? "the root" : "the chain"} + " has only one copy, at " +
+         lives.name_of(chain.replicas.front().id.node) +
+         ", so new writes are lost with that node: start the other nodes" +
+         (is_root ? "" : ". To refuse such writes, set `replicas_min` to 2 (artillery agent --replicas-min)");
 }
 
 std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, const chain_lives& lives) {

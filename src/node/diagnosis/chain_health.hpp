@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "node/chain_lives.hpp"
+#include "node/node_facts.hpp"
 
 // Texts for operators about missing voters and replicas.
 
@@ -28,6 +29,10 @@ inline constexpr std::string_view but_not_keys =
 /// Returns the message for a node that is a chain of its own while other nodes of its cluster hold data, too. Empty if
 /// there are none.
 [[nodiscard]] std::string explain_separate_data(const chain_lives& lives);
+
+/// Returns the warning for a chain with one copy of several, or with fewer than `replicas_min`. Otherwise empty.
+[[nodiscard]] std::string explain_few_copies(const replication::view& chain, const node_settings& settings,
+                                             const chain_lives& lives);
 
 /// Returns why no node of the chain should be stopped now. Empty if any one of them can be stopped without losing data
 /// or service. `wanted` is the number of replicas that the chain should have.

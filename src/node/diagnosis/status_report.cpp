@@ -186,6 +186,7 @@ void add_warnings(node_status& status, const node_settings& settings, const node
     show_newest_view(chain, status, !slow.empty() || !status.replica.disk_remark.empty(), facts.now);
   add_lost_voters(chain, lives, status);
   add_lost_votes(chain, lives, status);
+  warn(explain_few_copies(chain, settings, lives));
 }
 
 }  // namespace
@@ -218,6 +219,9 @@ node_status status_of(const node_settings& settings, const node_report& report, 
     status.stop_remark = "no chain is in force" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);
   else
     status.stop_remark = why_not_to_stop(chain, settings.expect, lives);
+  if (status.stop_remark.empty() && chain.replicas.size() <= settings.replicas_min)
+    status.stop_remark = "writes would stop: `replicas_min` is " + std::to_string(settings.replicas_min) +
+                         ", and the chain has " + std::to_string(chain.replicas.size()) + " replicas";
   add_nodes_without_storage(status, lives);
   for (std::string& each : explain_incomplete_machines(status, lives)) {
     if (status.stop_remark.empty()) status.stop_remark = each;
@@ -226,6 +230,8 @@ node_status status_of(const node_settings& settings, const node_report& report, 
   status.vote_remark = explain_votes_without_directory(chain, lives);
   const auto client = report.is_serving ? std::optional{facts.client} : std::nullopt;
   status.write_remark = why_no_writes({status, chain, client, facts.now}, lives);
+  if (status.write_remark.empty() && chain.replicas.size() < settings.replicas_min)
+    status.write_remark = explain_few_copies(chain, settings, lives);
   const auto is_present = [](const membership::member& one) {
     return one.state == membership::member_state::alive || one.state == membership::member_state::suspect;
   };

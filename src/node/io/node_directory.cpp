@@ -201,6 +201,15 @@ joined_chain node_directory::joined() const {
   return {tag->genesis, std::string{name.substr(0, name.find_last_not_of("\r\n") + 1)}};
 }
 
+directory_contents node_directory::contents() const {
+  std::vector<std::byte> vote;
+  const bool has_vote = !net::read_file(register_path() + "/voter", replication::voter_file_size_max, vote) &&
+                        replication::decode_voter(vote).state.is_founded();
+  return {.has_lone_data = replication::may_have_writes(path_ + "/alone"),
+          .has_shared_data = replication::may_have_writes(path_ + "/chain"),
+          .was_in_chain = has_vote || joined().genesis != 0};
+}
+
 bool node_directory::has_damaged_log() const {
   return replication::chain_disk::has_set_aside(path_ + "/chain");
 }

@@ -8,6 +8,7 @@
 
 #include "artillery/node_id.hpp"
 #include "net/file/locked_directory.hpp"
+#include "node/directory_check.hpp"
 #include "node/joined_chain.hpp"
 
 namespace artillery::detail {
@@ -33,6 +34,8 @@ public:
   void release() noexcept { lock_ = {}; }
 
   [[nodiscard]] joined_chain joined() const;
+  /// Reads the start of each log. Call this after `keep_id`, and before the replica starts.
+  [[nodiscard]] directory_contents contents() const;
   /// Returns true if a damaged log of a chain has been moved aside here.
   [[nodiscard]] bool has_damaged_log() const;
   /// Returns true if a node has run here before, and there is no log. Call this before `keep_id`.

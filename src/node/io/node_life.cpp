@@ -43,7 +43,6 @@ void node_life::start(node_modules& modules) {
   if (modules.directory && !modules.directory->warning().empty())
     modules.log(log_level::warning, modules.directory->warning());
   if (!modules.role_warning.empty()) modules.log(log_level::warning, modules.role_warning);
-  for (const std::string& each : modules.unused_logs) modules.log(log_level::warning, explain_unused_log(each));
   if (!config.keys && !config.bind.is_loopback())
     modules.log(log_level::warning, "this node has no keys, and is bound to " + to_string(config.bind) +
                                         ": anyone who can reach its ports can join, read and write. Make a key with "
@@ -68,6 +67,10 @@ void node_life::start_when_possible() {
       return notify_.ended(errc::directory_in_use);
     return notify_.ended(can_pass(unkept) ? unkept : errc::invalid_configuration);
   }
+  if (const std::string objection = unkept ? std::string{} : modules_->check_directory(); !objection.empty()) {
+    modules_->log(log_level::error, objection);
+    return notify_.ended(errc::invalid_configuration);
+  }
   const bool votes = directory != nullptr && modules_->authority != nullptr;
   const start_obstacle found =
       unkept ? start_obstacle{unkept, "the directory " + directory->path()}
@@ -88,6 +91,7 @@ void node_life::start_when_possible() {
 /// If a module fails to come up, its `async_run` reports the reason.
 void node_life::start_modules() {
   notify_.waits({});
+  for (const std::string& each : modules_->unused_logs) modules_->log(log_level::warning, explain_unused_log(each));
   // Other modules may choose any free port. They must not take the one that is configured for membership.
   membership_port_ = hold_port(on_strand_.strand(), modules_->config.bind);
   is_register_up_ = modules_->authority == nullptr;

@@ -52,7 +52,7 @@ replication::quorum_config quorum_config_of(const node_config& node, std::string
 std::string objects_path_of(const node_config& node) {
   const bool has_any = !node.directory.empty() && node.store_objects && node.expect != 0;
   if (has_any && node.chains.has_root) return node.directory + "/root";
-  // The data of a node that was a chain of its own stays where it is when the node joins others, and the reverse.
+  // A directory of an earlier release may have data in both folders.
   return has_any ? node.directory + (node.expect == 1 ? "/alone" : "/chain") : std::string{};
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/diagnosis/advice.hpp"
+#include "node/mutant.hpp"
 #include "node/node_names.hpp"
 #include "node/procedures/chain_conflicts.hpp"
 
@@ -31,7 +32,22 @@ chain_bootstrap::chain_bootstrap(bootstrap_config config)
 
 void chain_bootstrap::observe(const std::vector<membership::member>& others, time_point now) {
   table_.learn(others);
+  if (config_.expect > 1 && own_ == 0) {
+    const auto is_restored = [this](const membership::member& one) {
+      return brings_restored_chains(one, config_.chains);
+    };
+    holders_.observe(
+        others, [this](const membership::member& other) { return has_other_settings(other); },
+        !table_.restored_nodes().empty() || std::ranges::any_of(others, is_restored), now);
+  }
   decide(now);
+}
+
+bool chain_bootstrap::has_other_settings(const membership::member& other) const {
+  const auto run =
+      std::ranges::find_if(table_.runs(), [&](const node_run& one) { return one.who.id.node == other.id; });
+  if (run != table_.runs().end()) return !table_.wants_same_chain(*run);
+  return config_.chains == 0 || chain_count_of(other) != config_.chains;
 }
 
 void chain_bootstrap::voted(std::uint64_t genesis, time_point now) {
@@ -107,7 +123,7 @@ std::vector<const node_run*> chain_bootstrap::single_nodes() const {
   const bool has_others =
       std::any_of(table_.runs().begin(), table_.runs().end(), [](const node_run& one) { return one.expect > 1; });
   std::vector<const node_run*> all;
-  if (config_.expect != 0 || has_others || (found_ != 0 && !found_is_single_)) return all;
+  if (config_.expect != 0 || has_others || (found_ != 0 && lone_node_.is_none())) return all;
   for (const node_run& one : table_.runs()) {
     if (one.present && one.expect == 1) all.push_back(&one);
   }
@@ -122,7 +138,7 @@ void chain_bootstrap::decide(time_point now) {
   if (config_.expect == 1) return;
   find_chain();
   if (!chain() && confirmed_.empty() && config_.expect > 1 && !config_.earlier) {
-    consider_proposals();
+    if (holders_.empty()) consider_proposals();
     if (confirmed_.empty()) consider_proposing(now);
   }
   find_founders();
@@ -147,27 +163,48 @@ void chain_bootstrap::decide(time_point now) {
 void chain_bootstrap::find_chain() {
   if (own_ != 0 || is_unused_backup()) {
     found_ = 0;
-  } else {
-    std::vector<std::uint64_t> all = table_.chains();
-    const std::vector<const node_run*> singles = single_nodes();
-    for (const node_run* one : singles) all.push_back(one->genesis);
-    if (config_.earlier && (is_bound() || on(all, config_.earlier->genesis)))
-      std::erase_if(all, [this](std::uint64_t each) { return each != config_.earlier->genesis; });
-    const bool is_there = std::find(all.begin(), all.end(), found_) != all.end();
-    if (!is_there && all.size() == 1 && !on(left_, all.front())) {
-      if (reached_ && config_.expect != 0) left_.push_back(found_);
-      found_ = all.front();
-      found_is_single_ = !singles.empty();
-      reached_ = false;
-    } else if (!is_there && !reached_) {
-      if (found_ != 0 && knows_voters_ && voted_ == 0 && confirmed_.empty() && !config_.earlier)
-        config_.earlier = earlier_chain{found_, false};
-      found_ = 0;
-    }
+  } else if (!stay_with_lone_node()) {
+    choose_chain();
   }
   reachable_.clear();
   for (const node_run& one : table_.runs()) {
     if (one.present && one.genesis != 0 && one.genesis == chain()) reachable_.push_back(one.who);
+  }
+}
+
+/// Returns whether this client uses a lone node that is present. Each run of that node has another genesis.
+bool chain_bootstrap::stay_with_lone_node() {
+  if (lone_node_.is_none() || mutant(node_mutation::client_leaves_lone_node)) return false;
+  const auto lone = std::ranges::find_if(table_.runs(), [this](const node_run& one) {
+    return one.present && one.who.id.node == lone_node_ && !one.is_shared();
+  });
+  if (lone == table_.runs().end()) return false;
+  if (std::exchange(found_, lone->genesis) != lone->genesis) reached_ = false;
+  beside_lone_node_ = table_.chains();
+  // A restored chain replaces the lone node, whose end this client may not have noticed yet.
+  for (const node_run& one : table_.runs()) {
+    if (one.restored != 0) std::erase(beside_lone_node_, one.genesis);
+  }
+  return true;
+}
+
+void chain_bootstrap::choose_chain() {
+  std::vector<std::uint64_t> all = table_.chains();
+  std::erase_if(all, [this](std::uint64_t each) { return on(beside_lone_node_, each); });
+  const std::vector<const node_run*> singles = single_nodes();
+  for (const node_run* one : singles) all.push_back(one->genesis);
+  if (config_.earlier && (is_bound() || on(all, config_.earlier->genesis)))
+    std::erase_if(all, [this](std::uint64_t each) { return each != config_.earlier->genesis; });
+  const bool is_there = std::find(all.begin(), all.end(), found_) != all.end();
+  if (!is_there && all.size() == 1 && !on(left_, all.front())) {
+    if (reached_ && config_.expect != 0) left_.push_back(found_);
+    found_ = all.front();
+    lone_node_ = singles.empty() ? node_id{} : singles.front()->who.id.node;
+    reached_ = false;
+  } else if (!is_there && !reached_) {
+    if (found_ != 0 && knows_voters_ && voted_ == 0 && confirmed_.empty() && !config_.earlier)
+      config_.earlier = earlier_chain{found_, false};
+    found_ = 0;
   }
 }
 
@@ -216,10 +253,12 @@ void chain_bootstrap::consider_proposals() {
 std::string chain_bootstrap::missing_chain() const {
   std::vector<std::string> names;
   for (const node_run* one : single_nodes()) names.push_back(name_with_id(one->name, one->who.id.node));
+  if (!beside_lone_node_.empty())
+    return "waiting for the node with `expect` 1 whose data this node has used: start it again. To use the other chain "
+           "of this cluster, restart this node";
   if (names.size() < 2) return "waiting for others to form a chain";
   return "a node with `expect` 0 uses the data of others, but " + listed(names) +
-         " each keep their data to themselves: start them with the same `expect` of 2 or more, or keep only one of "
-         "them";
+         " each keep their data to themselves: keep only one of them, or see their status for how to share the data";
 }
 
 void chain_bootstrap::consider_proposing(time_point now) {
@@ -235,6 +274,11 @@ void chain_bootstrap::consider_proposing(time_point now) {
   const std::vector<node_id> waiting = table_.present_nodes([](const node_run& one) { return one.waits; });
   if (!waiting.empty()) {
     remark_ = explain_waiting_nodes(table_.names_of(waiting), waiting.size() == 1);
+    return;
+  }
+  if (!holders_.empty()) {
+    remark_ = holders_.explain();
+    last_candidates_.clear();  // the others need `settle` to learn of a change, too
     return;
   }
   const auto is_taken = [](const node_run* one) { return !one->confirmed.empty() || one->genesis != 0; };

@@ -11,6 +11,7 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication/types.hpp"
 #include "node/chain_tags.hpp"
+#include "node/data_holders.hpp"
 #include "node/procedures/replica_table.hpp"
 
 namespace artillery::detail {
@@ -37,6 +38,7 @@ struct bootstrap_config {
   std::uint32_t restored = 0;
   /// The data of that chain may be on disks. So this node founds no other one, even if its voters are missing.
   std::optional<earlier_chain> earlier = {};
+  std::size_t chains = 0;  ///< as in `node_settings`
 };
 
 /// A founding node of a chain.
@@ -67,6 +69,8 @@ struct founder {
 ///    uses no other chain.
 /// 8. A node whose directory was part of a chain waits for that chain. No chain is founded while such a node is
 /// present.
+/// 9. A node uses a shared chain that exists, whatever number it expects. It confirms no list beside `data_holders`.
+/// 10. A client stays with a lone node, also through its restarts, if a shared chain appears beside it.
 ///
 /// So two lists that share a run of a node cannot both lead to a chain: that run would have to confirm both, and vote
 /// for both. Two lists that share none can, if more nodes than expected start in two halves of a network that cannot
@@ -122,8 +126,10 @@ public:
   /// the only one.
   [[nodiscard]] const std::string& remark() const noexcept { return remark_; }
   /// Names the nodes that have another `expect` or `leases`, so that they form no chain with this one. Empty if there
-  /// are none.
-  [[nodiscard]] std::string other_expectations() const { return table_.other_expectations(); }
+  /// are none, or if any holds data: other settings would then hide it.
+  [[nodiscard]] std::string other_expectations() const {
+    return holders_.empty() ? table_.other_expectations() : std::string{};
+  }
   /// Returns the number of members whose tags could not be read.
   [[nodiscard]] std::size_t malformed() const noexcept { return table_.malformed(); }
 
@@ -132,6 +138,8 @@ private:
   void settle_address();
   void decide(time_point now);
   void find_chain();
+  [[nodiscard]] bool stay_with_lone_node();
+  void choose_chain();
   void find_founders();
   void confirm(const chain_list& list);
   void consider_proposals();
@@ -140,6 +148,7 @@ private:
   void wake_at(time_point when);
 
   [[nodiscard]] std::vector<const node_run*> single_nodes() const;
+  [[nodiscard]] bool has_other_settings(const membership::member& other) const;
   [[nodiscard]] std::string missing_chain() const;
   [[nodiscard]] bool can_confirm(const chain_list& list) const;
   [[nodiscard]] chain_list list_to_propose(std::vector<const node_run*> known) const;
@@ -152,13 +161,15 @@ private:
   bootstrap_config config_;
   endpoint moved_to_;  ///< an address that is not published yet
   replica_table table_;
+  data_holders holders_;
   chain_list confirmed_;                                ///< the list that this node confirmed; never changes
   std::vector<replication::replica_id> confirmed_who_;  ///< the nodes on that list
   std::vector<founder> founders_;
-  std::uint64_t voted_ = 0;       ///< genesis of the chain whose founding its voter took part in; 0: none
-  std::uint64_t own_ = 0;         ///< genesis of the chain that this node belongs to; 0: none
-  std::uint64_t found_ = 0;       ///< genesis of a chain that other nodes belong to; 0: none
-  bool found_is_single_ = false;  ///< that chain is a node which expects no others
+  std::uint64_t voted_ = 0;  ///< genesis of the chain whose founding its voter took part in; 0: none
+  std::uint64_t own_ = 0;    ///< genesis of the chain that this node belongs to; 0: none
+  std::uint64_t found_ = 0;  ///< genesis of a chain that other nodes belong to; 0: none
+  node_id lone_node_;        ///< set if that chain is a node which expects no others
+  std::vector<std::uint64_t> beside_lone_node_;  ///< geneses of the shared chains when that node was last present
   bool reached_ = false;
   bool knows_voters_ = false;
   std::vector<std::uint64_t> left_;  ///< geneses of the chains that this node has used before `found_`

@@ -37,6 +37,7 @@ bootstrap_config bootstrap_config_of(const node_step& step, std::uint64_t stored
   config.settle = step.settings.settle;
   config.uses_leases = step.settings.leases != replication::lease_mode::none;
   config.name = facts.self.name;
+  config.chains = step.settings.chains;
   config.restored = backup_mark(facts.replica.restored, facts.replica.last);
   if (step.settings.has_register()) config.earlier = find_earlier_chain(facts, stored_genesis);
   return config;
@@ -50,7 +51,7 @@ formation::formation(const node_step& step, const joined_chain& joined)
       stored_genesis_{former_cluster_.empty() ? joined.genesis : 0} {}
 
 void formation::update(node_step& step) {
-  if (step.settings.expect == 1) return;
+  if (step.settings.expect == 1) return watch_founders(step);
   bootstrap_.observe(step.facts.members, step.now);
   if (step.settings.has_register()) {
     follow_register(step);
@@ -59,6 +60,15 @@ void formation::update(node_step& step) {
     store_genesis(step);
   }
   if (const auto deadline = bootstrap_.next_deadline()) step.wake_at(*deadline);
+}
+
+/// Other nodes found a chain only if this lone node publishes that it is empty. No event reports its first write. So it
+/// publishes that only while they wait, and keeps looking meanwhile.
+void formation::watch_founders(node_step& step) {
+  const node_facts& facts = step.facts;
+  publishes_empty_ =
+      facts.replica.last == 0 && !facts.has_unused_data && std::ranges::any_of(facts.members, wants_to_found);
+  if (publishes_empty_) step.wake_at(step.now + step.settings.settle / 2);
 }
 
 void formation::reached(node_step& step) {
@@ -128,10 +138,13 @@ void formation::store_genesis(node_step& step) {
 
 membership::tag_map formation::tags(const node_step& step) const {
   membership::tag_map tags = bootstrap_.tags();
+  if (!step.settings.has_replica() && step.facts.has_unused_data)
+    tags.emplace(node_config::chain_tag, unused_data_text);
   const auto text = tags.find(std::string{node_config::replica_tag});
   auto tag = text == tags.end() ? std::nullopt : parse_replica_tag(text->second);
-  if (!tag || !step.settings.has_register()) return tags;
-  tag->keeps_vote = step.settings.has_directory;
+  if (!tag) return tags;
+  tag->is_empty = publishes_empty_;
+  tag->keeps_vote = step.settings.has_directory || !step.settings.has_register();
   // A replica starts with the incarnation on its disk, and gives it up if its copy does not count. Only the new one
   // shows the other nodes that the replica which the view lists is gone.
   if (step.settings.has_directory && bootstrap_.belongs()) tag->incarnation = step.facts.replica.self.incarnation;

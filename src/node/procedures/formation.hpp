@@ -38,6 +38,7 @@ public:
   [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
 
 private:
+  void watch_founders(node_step& step);
   void follow_register(const node_step& step);
   void found(node_step& step);
   void end_founding(std::error_code error, node_step& step);
@@ -47,6 +48,7 @@ private:
   std::string former_cluster_;
   std::uint64_t stored_genesis_;  ///< under the name of this cluster
   bool has_begun_founding_ = false;
+  bool publishes_empty_ = false;
   bool has_reached_ = false;  ///< any chain, in this run
   std::optional<std::error_code> founding_result_;
   std::optional<chain_conflict> conflict_;

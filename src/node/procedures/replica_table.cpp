@@ -100,10 +100,6 @@ const node_run* replica_table::find(std::uint64_t incarnation) const noexcept {
   return found == runs_.end() ? nullptr : &*found;
 }
 
-bool replica_table::relevant(const node_run& one) const noexcept {
-  return one.expect > 1 && (self_.expect == 0 || self_.expect == one.expect);
-}
-
 bool replica_table::wants_same_chain(const node_run& one) const noexcept {
   return one.expect == self_.expect && one.uses_leases == self_.uses_leases;
 }
@@ -135,7 +131,7 @@ bool replica_table::have_other_backups() const {
 std::vector<std::uint64_t> replica_table::chains() const {
   std::vector<std::uint64_t> all;
   for (const node_run& one : runs_) {
-    if (relevant(one) && one.present && one.genesis != 0) all.push_back(one.genesis);
+    if (one.is_shared() && one.present && one.genesis != 0) all.push_back(one.genesis);
   }
   std::sort(all.begin(), all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());
@@ -145,7 +141,8 @@ std::vector<std::uint64_t> replica_table::chains() const {
 std::vector<chain_list> replica_table::lists() const {
   std::vector<chain_list> all;
   for (const node_run& one : runs_) {
-    if (relevant(one) && one.confirmed.size() == one.expect) all.push_back(one.confirmed);
+    const bool is_relevant = one.is_shared() && (self_.expect == 0 || self_.expect == one.expect);
+    if (is_relevant && one.confirmed.size() == one.expect) all.push_back(one.confirmed);
   }
   std::sort(all.begin(), all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());

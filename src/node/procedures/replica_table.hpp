@@ -28,6 +28,8 @@ struct node_run {
   bool waits = false;  ///< for the chain of its directory
 
   [[nodiscard]] std::uint64_t incarnation() const noexcept { return who.id.incarnation; }
+  /// Whether its chain is open to other nodes, whatever number they expect.
+  [[nodiscard]] bool is_shared() const noexcept { return expect > 1; }
 };
 
 /// The nodes that may be replicas, as their tags describe them.
@@ -43,8 +45,8 @@ public:
   /// Ascending by id. Includes this node if it may be a replica.
   [[nodiscard]] const std::vector<node_run>& runs() const noexcept { return runs_; }
   [[nodiscard]] const node_run* find(std::uint64_t incarnation) const noexcept;
-  /// Returns whether this node could form a chain with `one`, or be a client of its chain.
-  [[nodiscard]] bool relevant(const node_run& one) const noexcept;
+  /// Returns whether `one` and this node want to found a chain together.
+  [[nodiscard]] bool wants_same_chain(const node_run& one) const noexcept;
   /// Returns whether `one` and this node can found a chain together now.
   [[nodiscard]] bool can_take_part(const node_run& one) const noexcept;
   [[nodiscard]] std::vector<const node_run*> candidates() const;
@@ -59,12 +61,12 @@ public:
   /// a node fails and returns by turns, so failed ones are named, too.
   [[nodiscard]] std::string out_of_reach() const;
   [[nodiscard]] std::string other_expectations() const;
-  /// Returns the ids of the present, relevant nodes for which `of` holds.
+  /// Returns the ids of the present nodes that expect others, and for which `of` holds.
   template <class Predicate>
   [[nodiscard]] std::vector<node_id> present_nodes(Predicate of) const {
     std::vector<node_id> ids;
     for (const node_run& one : runs_) {
-      if (one.present && relevant(one) && of(one)) ids.push_back(one.who.id.node);
+      if (one.present && one.is_shared() && of(one)) ids.push_back(one.who.id.node);
     }
     return ids;
   }
@@ -77,8 +79,6 @@ public:
 private:
   void learn_one(const membership::member& other);
   void drop_ambiguous_runs();
-  /// Returns whether `one` and this node want to found a chain together.
-  [[nodiscard]] bool wants_same_chain(const node_run& one) const noexcept;
 
   node_run self_;
   std::vector<node_run> runs_;

@@ -296,6 +296,7 @@ void write_path::answer_from_session(const asker& who, const sessions::lookup& e
   if (earlier.what == sessions::finding::unknown_session) return refuse_write(who, reply_status::unknown_session, step);
   if (earlier.what == sessions::finding::no_room) return refuse_write(who, reply_status::busy, step);
   if (earlier.what == sessions::finding::settled) return release(who);
+  if (lacks_copies(step)) return refuse(who, reply_status::busy, step);
   if (earlier.found.seq <= step.data.commit() || is_acked_by_head)
     return answer(who, {.result = earlier.found.result, .effects = {}, .outcome = earlier.found.outcome}, step);
   if (const auto& waiting = step.data.log().at(earlier.found.seq).waiting; waiting.size() == log::waiting_max)
@@ -329,6 +330,20 @@ void write_path::give_up_waiting(const write_step& step) {
     for (const asker& who : std::exchange(step.data.waiting_for(seq), {})) {
       const bool knows = knows_forwarding(who.stream, step);
       refuse_write(who, knows ? reply_status::unsettled : reply_status::not_serving, step);
+    }
+  }
+}
+
+bool write_path::lacks_copies(const replica_step& step) noexcept {
+  return step.place.is_short_of(step.config.replicas_min) && !mutant(mutation::acks_with_few_copies);
+}
+
+void write_path::begin_epoch(const write_step& step) {
+  if (!lacks_copies(step)) return;
+  for (std::uint64_t seq = step.data.commit() + 1; seq <= step.data.log().last_seq(); ++seq) {
+    // An older client gets no answer, since it would take each refusal for "not done".
+    for (const asker& who : std::exchange(step.data.waiting_for(seq), {})) {
+      if (knows_forwarding(who.stream, step)) refuse_write(who, reply_status::unsettled, step);
     }
   }
 }

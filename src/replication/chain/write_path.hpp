@@ -79,6 +79,11 @@ public:
   [[nodiscard]] static reply_status store_failed(const bytes& key, const store_failure& why, const write_step& step);
   /// This node is no replica any more. Clients that wait for a record here ask elsewhere. It may still be committed.
   static void give_up_waiting(const write_step& step);
+  /// Whether the view has fewer than `replicas_min` replicas. It commits the records in flight, so that reads continue
+  /// (R8), but acknowledges none.
+  [[nodiscard]] static bool lacks_copies(const replica_step& step) noexcept;
+  /// Lets the clients that wait for a record retry, if the new view lacks copies. Call it before the tail opens.
+  static void begin_epoch(const write_step& step);
   /// Passes the predecessor's reply to a forwarded write on.
   void pass_back(write_reply& reply, const write_step& step);
   /// Answers all forwarded writes after the link to the predecessor has ended. The head may have accepted them, but its

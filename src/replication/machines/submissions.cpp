@@ -9,6 +9,12 @@
 
 namespace artillery::replication::machines {
 
+namespace {
+
+constexpr const char* few_copies_problem = "the entry is appended, but may have fewer copies than replicas_min";
+
+}  // namespace
+
 void submissions::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step) {
   constexpr std::size_t waiting_bytes_max = 16 * entry_size_max;
   item next{request, std::move(entry), deadline.value_or(time_point::max())};
@@ -36,7 +42,7 @@ void submissions::trim(ticket request, log_append what, std::optional<time_point
 
 void submissions::cancel(ticket request) {
   std::erase_if(trims_, [request](const auto& each) { return each.second.request == request; });
-  for (std::deque<item>* list : {&waiting_, &sent_, &placed_}) {
+  for (std::deque<item>* list : {&waiting_, &sent_, &placed_, &held_}) {
     const auto found = std::ranges::find(*list, request, &item::request);
     if (found != list->end()) found->request = 0;
   }
@@ -81,6 +87,7 @@ void submissions::send(std::uint64_t count_max, log_append what, const log_step&
 
 void submissions::appended(ticket which, const append_outcome& outcome, const log_step& step) {
   if (auto trimmed = trims_.extract(which)) return step.out.trimmed(trimmed.mapped().request, outcome.error);
+  if (which == unconfirmed_) return confirm(outcome, step);
   if (which != in_flight_) return;
   if (!outcome.error) return place(outcome.first, step);
   in_flight_ = 0;
@@ -97,10 +104,25 @@ void submissions::appended(ticket which, const append_outcome& outcome, const lo
 }
 
 void submissions::recognise(const batch& committed, const log_step& step) {
-  if (committed.origin == batch_origin{step.setup.submitter, in_flight_}) return place(committed.first(), step);
+  if (committed.origin == batch_origin{step.setup.submitter, in_flight_}) {
+    if (step.chain.replicas_min > 1) {
+      unconfirmed_ = in_flight_;
+      unconfirmed_from_ = committed.first();
+    }
+    return place(committed.first(), step);
+  }
   if (committed.origin.submitter == step.setup.submitter) return;
   const auto own = std::ranges::lower_bound(placed_, committed.first(), {}, &item::index);
   if (own != placed_.end() && committed.holds(own->index)) lose_from(own->index, step);
+}
+
+void submissions::confirm(const append_outcome& outcome, const log_step& step) {
+  unconfirmed_ = 0;
+  for (item& each : std::exchange(held_, {}))
+    outcome.error ? answer(each, errc::outcome_unknown, few_copies_problem, step)
+                  : answer(each, {}, each.problem, step, std::move(each.result));
+  for (; outcome.error && !placed_.empty() && placed_.back().index >= unconfirmed_from_; placed_.pop_back())
+    answer(placed_.back(), errc::outcome_unknown, few_copies_problem, step);
 }
 
 /// After a force, other entries may get the same indexes. Their results must not answer these.
@@ -131,8 +153,7 @@ void submissions::note_results(std::uint64_t first, std::vector<bytes> results) 
 void submissions::complete(std::uint64_t index, const std::string& problem, const log_step& step) {
   for (; !placed_.empty() && placed_.front().index <= index; placed_.pop_front()) {
     item& next = placed_.front();
-    next.result ? step.out.submitted(next.request, {}, {next.index, std::move(next.result)})
-                : answer(next, {}, problem, step);
+    next.result ? answer(next, {}, {}, step, std::move(next.result)) : answer(next, {}, problem, step);
   }
 }
 
@@ -157,21 +178,27 @@ void submissions::expire(const std::string& problem, const log_step& step) {
   };
   expire_in(placed_, {},
             problem.empty() ? "the entry is appended, but this node's machine has not reached it yet" : problem);
+  expire_in(held_, errc::outcome_unknown, few_copies_problem);
   expire_in(sent_, errc::outcome_unknown, delay_);
   expire_in(waiting_, errc::timed_out, delay_.empty() ? problem : delay_);
   drop_answered();
 }
 
 void submissions::stop(const log_step& step) {
+  if (unconfirmed_ != 0) confirm({.error = errc::not_running}, step);
   skip_to(UINT64_MAX, "the log has ended", step);
   for (item& each : sent_) answer(each, errc::outcome_unknown, {}, step);
   refuse(errc::not_running, {}, step);
   for (const auto& [which, each] : std::exchange(trims_, {})) step.out.trimmed(each.request, errc::outcome_unknown);
 }
 
-void submissions::answer(item& one, std::error_code error, const std::string& problem, const log_step& step) {
-  if (one.request != 0)
-    step.out.submitted(std::exchange(one.request, 0), error, {.index = one.index, .problem = problem});
+void submissions::answer(item& one, std::error_code error, const std::string& problem, const log_step& step,
+                         std::optional<bytes> result) {
+  const ticket request = std::exchange(one.request, 0);
+  if (request == 0) return;
+  if (!error && unconfirmed_ != 0 && one.index >= unconfirmed_from_)
+    return held_.push_back({request, {}, one.deadline, one.index, std::move(result), problem});
+  step.out.submitted(request, error, {one.index, std::move(result), problem});
 }
 
 }  // namespace artillery::replication::machines

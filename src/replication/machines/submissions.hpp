@@ -39,7 +39,9 @@ public:
   void stop(const log_step& step);
 
   /// Returns the number of entries that could be sent now.
-  [[nodiscard]] std::size_t sendable() const noexcept { return in_flight_ == 0 ? waiting_.size() : 0; }
+  [[nodiscard]] std::size_t sendable() const noexcept {
+    return in_flight_ == 0 && unconfirmed_ == 0 ? waiting_.size() : 0;
+  }
   /// Returns the index of the newest entry that is known to be appended, and not complete; otherwise 0.
   [[nodiscard]] std::uint64_t newest() const noexcept { return placed_.empty() ? 0 : placed_.back().index; }
   /// Returns the index before which this append trims the log; otherwise 0.
@@ -54,6 +56,7 @@ private:
     time_point deadline;
     std::uint64_t index = 0;
     std::optional<bytes> result{};
+    std::string problem{};
   };
   struct open_trim {
     ticket request = 0;
@@ -61,15 +64,22 @@ private:
   };
 
   void place(std::uint64_t first, const log_step& step);
+  void confirm(const append_outcome& outcome, const log_step& step);
   void lose_from(std::uint64_t index, const log_step& step);
   void drop_answered();
-  static void answer(item& one, std::error_code error, const std::string& problem, const log_step& step);
+  void answer(item& one, std::error_code error, const std::string& problem, const log_step& step,
+              std::optional<bytes> result = {});
 
   std::deque<item> waiting_;
   std::size_t waiting_bytes_ = 0;
   std::deque<item> sent_;
   std::deque<item> placed_;
   ticket in_flight_ = 0;  // also the number of its origin
+  // A chain below `replicas_min` commits what is in flight. So only the outcome of an append shows that it has its
+  // copies.
+  ticket unconfirmed_ = 0;              // an append that is committed, and has no outcome yet
+  std::uint64_t unconfirmed_from_ = 0;  // its first index
+  std::deque<item> held_;               // its entries that wait only for that outcome
   time_point sends_at_ = time_point::min();
   time_point sent_at_{};
   std::size_t expected_ = 0;  // entries that were sent or waited when the last append ended

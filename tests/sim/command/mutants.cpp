@@ -40,7 +40,7 @@ void add_mutants(room& to, const std::array<std::string_view, N>& names, Concern
 bool is_of_recovery(artillery::replication::mutation which) {
   using enum artillery::replication::mutation;
   return which == shorter_log_restarts || which == erases_unshared_data || which == takes_foreign_position ||
-         which == grace_outlasts_lock || which == holder_misses_loss;
+         which == grace_outlasts_lock || which == holder_misses_loss || which == acks_with_few_copies;
 }
 
 }  // namespace

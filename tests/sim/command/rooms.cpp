@@ -248,6 +248,8 @@ drawn nodes_drawn(std::uint64_t seed, const sim::run_options& options) {
     lines.emplace_back(each.name, "expects " + std::to_string(each.expect) + ", " +
                                       (each.directory.empty() ? "without a directory" : objects));
   }
+  if (const std::size_t copies = swarm.nodes.front().replicas_min; copies > 1)
+    lines.emplace_back("replicas_min", std::to_string(copies));
   constexpr std::array kinds{"none", "without a machine", "machine in memory", "machine on disk"};
   for (std::size_t i = 0; i < swarm.log.size(); ++i)
     lines.emplace_back("log of " + swarm.nodes[i].name, kinds.at(static_cast<std::size_t>(swarm.log[i].kind)));
@@ -278,6 +280,7 @@ room nodes() {
                      {"directories_put_back", 40},
                      {"forces", 85},
                      {"restores", 30},
+                     {"growths", 25},
                      {"entries", 45'000},
                      {"barriers", 10'000},
                      {"snapshots_loaded", 350}},

@@ -22,6 +22,7 @@ REFUSALS = {
     "etcd.endpoints={https://etcd:2379}": "set etcd.tlsSecret",
     "etcd.endpoints={http://etcd:2379},etcd.tlsSecret=etcd": "write https://",
     "etcd.tlsSecret=etcd": "etcd.endpoints is empty",
+    "replicasMin=3": "lower replicasMin",
     "extraArgs={--expect=5}": "which the chart sets",
 }
 

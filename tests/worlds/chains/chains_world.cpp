@@ -272,6 +272,7 @@ chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options) {
     node.expect = has_client && i == 3 ? 0 : has_root ? 3 : swarm.chains.copies;
     node.store_objects = stores_objects;
     node.chains = {swarm.chains.count, has_root, nullptr};
+    if (seed % 10 == 7) node.replicas_min = std::min<std::size_t>(2, swarm.chains.copies);
     if (zones != 0) node.tags[std::string{chains::zone_tag}] = "z" + std::to_string(i % zones);
   }
   return swarm;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <utility>
 #include <variant>
 
 #include "node/chain_lives.hpp"
@@ -183,6 +184,10 @@ void node_checks::on_answer(const answered_call& call) {
   const bool is_in_memory = view != views_.end() && view->second.storage == replication::storage_mode::memory;
   if (call.is_write && is_in_memory && std::ranges::all_of(machines_, stores))
     fail("all nodes have disks, but the chain did not wait for them at the " + text_of_call(call));
+  const bool counts_disks = call.is_write && is_durable && is_undisturbed_ && std::ranges::all_of(machines_, stores);
+  const std::size_t required = machines_.front().config.replicas_min;
+  if (counts_disks && required > 1 && std::cmp_less(std::ranges::count_if(machines_, has_it), required))
+    fail("fewer disks than replicas_min have the acknowledged " + text_of_call(call));
   if (call.is_write && is_written_once(call.key) && is_durable &&
       std::any_of(machines_.begin(), machines_.end(), has_it))
     on_disk_.insert(call.key);

@@ -26,6 +26,7 @@ public:
 
   /// When the last write began that this machine's node has acknowledged, and the same for a strong read.
   [[nodiscard]] time_point served_since(std::size_t machine) const;
+  [[nodiscard]] time_point read_since(std::size_t machine) const { return read_at_[machine]; }
   [[nodiscard]] std::uint64_t answered() const noexcept { return answered_; }
   [[nodiscard]] std::uint64_t changes_watched() const noexcept { return changes_; }
   [[nodiscard]] std::uint64_t watches_compacted() const noexcept { return compacted_; }

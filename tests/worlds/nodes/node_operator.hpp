@@ -18,11 +18,12 @@ public:
   bool follow_advice(bool are_all_up);
   /// The same, only for the advice on two chains that both serve.
   bool keep_one_chain();
+  /// The same, only for the advice on a voter that is lost or missing.
+  bool replace_voter();
 
 private:
   /// Returns the running nodes whose status has this text, the one with the most complete copy first.
   [[nodiscard]] std::vector<machine*> saying(std::string_view text) const;
-  bool replace_voter();
   void empty_directories(const std::vector<machine*>& of);
   template <class Command>
   void run_command(const std::string& step, machine& at, bool must_succeed, Command command);

@@ -33,6 +33,7 @@ constexpr std::array counted_steps{"starts",
                                    "logs_cut_short",
                                    "directories_put_back",
                                    "restores",
+                                   "growths",
                                    "forces",
                                    "chain_restarts",
                                    "voters_replaced",
@@ -64,9 +65,12 @@ public:
   }
 
   run_result run() {
+    if (swarm_.growth)
+      growth_.emplace(world_, cluster_, *swarm_.growth, detail::random{world_.seed_for("growth")}).stage();
     start_all();
     log_.begin();
     world_.run_for(3s);
+    lose_required_copy();
     fill_disks();
     const std::uint64_t choices = stage_events();
     for (machine& each : cluster_.machines()) {
@@ -87,6 +91,22 @@ public:
 private:
   void start_all() {
     for (machine& each : cluster_.machines()) cluster_.start(each);
+  }
+
+  /// Lets a busy chain shrink below `replicas_min`, so that writes are in flight then.
+  void lose_required_copy() {
+    const std::size_t required = swarm_.nodes.front().replicas_min;
+    if (required == 1 || !options_.has(fault_family::crash)) return;
+    const std::vector<replication::member> replicas = cluster_.checks().newest_view().replicas;
+    for (std::size_t left = replicas.size(); left >= required; --left) {
+      load_.keep_busy(world_.now() + 2s);
+      world_.run_for(1s);
+      for (machine& each : cluster_.machines()) {
+        if (each.directory.id == replicas[left - 1].id.node) cluster_.kill(each, false);
+      }
+      world_.run_for(3s);
+    }
+    start_all();
   }
 
   /// In a quarter of the runs, about half of the disks are full or nearly full until the faults end.
@@ -113,6 +133,7 @@ private:
 
   /// Comes last, since its checks need a chain that serves.
   void stage_slowness() {
+    if (swarm_.nodes.front().replicas_min > 1) return;  // such a chain may have to wait for a slow replica
     slow_machines faults{world_, cluster_, load_, detail::random{world_.seed_for("slowness")}};
     faults.stage(options_, swarm_.links.loss != 0);
     start_all();
@@ -128,8 +149,17 @@ private:
         [&] { return of_all ? std::ranges::all_of(all, serves) : std::ranges::any_of(all, serves); }, patience);
   }
 
+  /// A forced chain may lack `replicas_min` nodes until the operator has emptied those of the old one. It only reads.
+  bool await_return() {
+    const time_point since = world_.now();
+    if (await_service(false, return_patience)) return true;
+    return cluster_.checks().newest_view().replicas.size() < swarm_.nodes.front().replicas_min &&
+           std::ranges::any_of(
+               cluster_.machines(), [&](const machine& at) { return load_.read_since(at.index) >= since; });
+  }
+
   void check_service() {
-    if (cluster_.checks().must_return_by_itself() && !await_service(false, return_patience))
+    if (cluster_.checks().must_return_by_itself() && !await_return())
       return fail("the chain does not return, though a majority of its voters and a current copy are there");
     node_operator follower{world_, cluster_};
     for (int round = 0; round < advice_rounds_max; ++round) {
@@ -170,6 +200,7 @@ private:
   node_cluster cluster_;
   node_load load_;
   log_year log_;
+  std::optional<changed_settings> growth_;
   std::deque<node_lock_user> lock_users_;
 };
 
@@ -192,6 +223,14 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
     all[i].stores_history = random.chance(1, 2);
   }
   return all;
+}
+
+/// One seed of six with a shared chain requires several copies.
+void draw_replicas_min(std::uint64_t seed, std::vector<node_config>& nodes) {
+  detail::random random = detail::random{seed}.fork("copies");
+  if (nodes.front().expect < 2 || !random.chance(1, 6)) return;
+  const auto copies = static_cast<std::size_t>(random.between(2, nodes.front().expect));
+  for (node_config& each : nodes) each.replicas_min = copies;
 }
 
 }  // namespace
@@ -217,6 +256,9 @@ nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options) {
     if (!is_mixed || !random.chance(1, 4)) node.directory = node.name;
     node.store_objects = !is_mixed || !random.chance(1, 3);
   }
+  draw_replicas_min(seed, swarm.nodes);
+  if (!options.nodes && options.has(fault_family::restart)) swarm.growth = growth_plan::of_seed(seed);
+  if (swarm.growth) swarm.nodes = swarm.growth->nodes();
   swarm.log = draw_logs(seed, swarm.nodes);
   return swarm;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "artillery/node/types.hpp"
@@ -8,6 +9,7 @@
 #include "sim/run_options.hpp"
 #include "sim/run_result.hpp"
 #include "worlds/log/log_site.hpp"
+#include "worlds/nodes/changed_settings.hpp"
 
 namespace artillery::sim {
 
@@ -16,8 +18,9 @@ struct nodes_swarm {
   std::vector<node_config> nodes;  ///< the first one hosts a replica
   std::vector<log_settings> log;   ///< for each node; empty in a run without a replicated log
   link_faults links;
-  bool has_damage = false;  ///< directories are damaged, and the operator makes mistakes
-  duration time{};          ///< in which events begin
+  bool has_damage = false;            ///< directories are damaged, and the operator makes mistakes
+  duration time{};                    ///< in which events begin
+  std::optional<growth_plan> growth;  ///< comes before the events
 };
 
 [[nodiscard]] nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options);

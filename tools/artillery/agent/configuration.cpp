@@ -107,6 +107,7 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.timings = options.preset;
   config.beat_min = options.beat_min;
   config.expect = options.expect;
+  config.replicas_min = options.replicas_min;
   config.value_size_max = options.value_size_max;
   config.large_value_size_max = options.large_value_size_max;
   config.history_bytes_max = options.history_bytes_max;

@@ -230,6 +230,12 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       "Number of agents that form the chain, the same at each; 1: a chain of this agent alone; 0: never a replica")
       ->type_name("N")
       ->default_str("1");
+  add_parsed_option(
+      app, "--replicas-min", options.replicas_min, number_between<std::size_t>(1, artillery::node_config::expect_max),
+      "1 to " + std::to_string(artillery::node_config::expect_max),
+      "Number of copies that a write needs, the same at all agents. A chain with fewer replicas refuses writes")
+      ->type_name("N")
+      ->default_str("1");
   const auto parse_preset = [&preset_given](const std::string& text) {
     preset_given = true;
     return artillery::parse_timing_preset(text);

@@ -67,6 +67,7 @@ struct agent_options {
   std::size_t watches_max = 65'536;
   artillery::log_level log_level = artillery::log_level::warning;
   artillery::duration start_timeout = std::chrono::seconds{10};
+  std::size_t replicas_min = 1;
   bool uses_leases = true;
   std::size_t memory_max = 0;  ///< 0: no limit
   std::size_t state_memory_max = std::size_t{256} << 20U;

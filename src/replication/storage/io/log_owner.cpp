@@ -1,10 +1,15 @@
 #include "replication/storage/io/log_owner.hpp"
 
 #include <array>
+#include <atomic>
+#include <filesystem>
 #include <memory>
 #include <vector>
 
+#include "artillery/replication/memory_store.hpp"
 #include "net/file/log_files.hpp"
+#include "replication/storage/io/chain_disk.hpp"
+#include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/segment.hpp"
 
 namespace artillery::replication {
@@ -21,6 +26,21 @@ node_id owner_of_log(const std::string& path) {
     if (decode_segment_header(start, header) == segment_fault::none) return header.node;
   }
   return {};
+}
+
+bool may_have_writes(const std::string& path) {
+  if (std::error_code error; !std::filesystem::exists(path, error) && !error) return false;
+  std::unique_ptr<net::log_files> files;
+  if (chain_disk::has_set_aside(path) || net::open_log_files_to_read(path, files)) return true;
+  memory_store objects;
+  replay reads{objects};
+  std::atomic<bool> has_write{false};
+  log_reader reader{*files, path};
+  reader.cancel_on(has_write);
+  const auto look = [&](std::uint64_t, std::uint64_t) {
+    if (reads.last().seq != 0 || objects.size() != 0) has_write = true;
+  };
+  return reader.read(reads, look) || has_write;
 }
 
 }  // namespace artillery::replication

@@ -15,6 +15,8 @@ pods: 3
 chains: 1
 # Number of replicas of each chain. Fixed.
 copies: 3
+# Number of copies that a write needs. It must be below `copies`, so that a pod can restart.
+replicasMin: 1
 # The first pods vote on the chain, or on the root of many chains: 3, 5 or 7. Not used with etcd. Fixed.
 voters: 3
 

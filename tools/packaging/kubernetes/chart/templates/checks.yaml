@@ -28,8 +28,11 @@
   {{- end }}
 {{- end }}
 
+{{- if ge (int $v.replicasMin) (int $v.copies) }}
+  {{- fail (printf "replicasMin is %v and copies is %v, so each restart of a pod would stop the writes: lower replicasMin" $v.replicasMin $v.copies) }}
+{{- end }}
 {{- range $v.extraArgs }}
-  {{- if regexMatch "^--(cluster|name|socket|dir|key|bind|http|replication-port|expect|chains|copies|engine|memory-max|authority[-a-z]*)(=|$)" . }}
+  {{- if regexMatch "^--(cluster|name|socket|dir|key|bind|http|replication-port|expect|chains|copies|replicas-min|engine|memory-max|authority[-a-z]*)(=|$)" . }}
     {{- fail (printf "extraArgs has %s, which the chart sets: remove it, and see values.yaml" .) }}
   {{- else if eq . "--in-memory" }}
     {{- fail "extraArgs has --in-memory, but the chart relies on the data on the volumes: remove it" }}

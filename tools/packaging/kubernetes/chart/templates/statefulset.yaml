@@ -74,6 +74,9 @@ spec:
             - --dir=/var/lib/artillery
             - --key=/etc/artillery/key/key
             - --expect={{ $voters | default $v.copies }}
+            {{- if gt (int $v.replicasMin) 1 }}
+            - --replicas-min={{ $v.replicasMin }}
+            {{- end }}
             {{- if include "artillery.hasTable" . }}
             - --chains={{ $v.chains }}
             - --copies={{ $v.copies }}
