@@ -78,6 +78,7 @@ nav:
       - internals/many-chains.md
       - internals/wire-format.md
       - internals/storage-format.md
+      - internals/deleting-data.md
       - internals/verification.md
       - Simulating: internals/simulating.md
       - The explorer: internals/explorer.md

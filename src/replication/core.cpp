@@ -18,13 +18,6 @@ namespace artillery::replication {
 
 namespace {
 
-std::string engine_alarm(const version& committed) {
-  return "the engine of this replica holds committed data up to version " + std::to_string(committed.epoch) + "." +
-         std::to_string(committed.seq) +
-         " that the chain does not have. Nothing was erased, and the replica does not join. Stop the node, back up or "
-         "move the engine's directory and the node's directory, then start it with empty ones";
-}
-
 replica_config with_allowed_silence(replica_config config) {
   config.silence_max = silence_allowed(config.silence_max, config.value_size_max);
   return config;
@@ -641,6 +634,7 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   const own_past past{log().last(), persistence_.stored_epoch(), restart_.alone_epoch()};
   const view_transition from = place_.adopt(chosen, past, step.now);
   ++counters_.views;
+  if (place_.is_replica() && ledger_.is_only_in_engine()) catch_up_.give_up_copy(ledger_, persistence_, step);
   if (persistence_.note_branch(from, past, step)) catch_up_.follow_tail(persistence_, step);
 
   // The order counts: the disk gets the epoch before a link opens, and the tail opens when all other parts are ready.
@@ -867,7 +861,7 @@ void core::poll_restart(const replica_step& step) {
   if (!due || step.now < *due || restart_.objection(ledger_, step)) return;
   // An incomplete copy is useless. So is one that lacks records, if there is a disk: the disk cannot record that.
   if (!ledger_.is_whole() || (persistence_.disk().on_disk() && ledger_.lacks_records()))
-    catch_up_.forget_all(ledger_, persistence_, step);
+    catch_up_.give_up_copy(ledger_, persistence_, step);
   if (auto next = restart_.begin_again(place_, persistence_.disk().on_disk())) return propose(std::move(*next), step);
   authority_.postpone_proposals(step.now + config_.failed_after);
 }
@@ -955,15 +949,7 @@ void core::act_on(checkpoint_verdict verdict, const connection& from, const repl
     case checkpoint_verdict::taken: return;
     case checkpoint_verdict::malformed: return malformed(from, step);
     case checkpoint_verdict::damaged: return damaged(from, step);
-    case checkpoint_verdict::withheld: return withhold(step);
   }
-}
-
-/// R15: this node stays out of the chain, since it would have to erase what the chain lacks.
-void core::withhold(const replica_step& step) {
-  drop_opened(links_.to_tail(), step);
-  place_.withhold();
-  step.announce(event::kind::not_serving);
 }
 
 // --- the hello of a peer (R3) ---
@@ -1129,9 +1115,8 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     if (restart_.asks_to_be_dropped(place_)) return compare_logs(*peer, step);
   }
   const bool is_expected = peer->chain == config_.chain && !other_epoch && same_replica(peer->from, expected);
-  if (is_expected && place_.wants_feed() && !catch_up_.compare_with_chain(*peer, ledger_, persistence_, step))
-    return withhold(step);
   if (is_expected && place_.wants_feed()) {
+    catch_up_.compare_with_chain(*peer, ledger_, persistence_, step);
     space_.note_demand(*peer);
     if (!may_join()) return drop_opened(link, step);
   }
@@ -1361,7 +1346,8 @@ void core::synced(std::uint64_t items, const step_context& given) {
 }
 
 std::optional<std::uint64_t> core::engine_may_have() const noexcept {
-  return persistence_.disk().knows_nothing() ? std::optional{persistence_.disk().synced()} : std::nullopt;
+  const bool is_released = persistence_.disk().knows_nothing() || mutant(mutation::engine_cleared_early);
+  return is_released ? std::optional{persistence_.disk().synced()} : std::nullopt;
 }
 
 bool core::copy_to_disk(const step_context& given) {
@@ -1429,7 +1415,6 @@ replica_status core::status() const {
   feeds_.describe(now, ledger_);
   for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);
   if (!ledger_.is_whole()) catch_up_.describe(now);
-  if (place_.withholds()) now.alarms.push_back(engine_alarm(ledger_.known_committed()));
   return now;
 }
 

@@ -79,7 +79,7 @@ public:
   void restore(restored found, const step_context& given);
   void restore_records(std::vector<record> next, const step_context& given);
   void end_restore(const step_context& given);
-  /// The log is empty, but the engine has objects up to this record. They stay until the chain shows that it has them.
+  /// The log is empty, but the engine has objects up to this record. R15 applies to them, too.
   void found_in_engine(const version& newest) noexcept { ledger_.found_in_engine(newest); }
   /// The first `items` of the items passed to `core_effects::keep` are on disk.
   void synced(std::uint64_t items, const step_context& given);
@@ -291,7 +291,6 @@ private:
   void reach_learners(const replica_step& step);
   void handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step);
   void act_on(checkpoint_verdict verdict, const connection& from, const replica_step& step);
-  void withhold(const replica_step& step);
 
   // the hello of a peer (R3)
   void greet(const connection& from, const bytes& frame, const replica_step& step);

@@ -105,6 +105,8 @@ enum class mutation : std::uint8_t {
   shorter_log_restarts,         ///< R14: the first replica of the view restarts the chain without comparing logs
   disk_continues_any_log,       ///< R4: the tail sends records from its disk without comparing the learner's last one
   erases_unshared_data,         ///< R15: a learner erases committed records that the chain lacks
+  restart_erases_engine,        ///< R15: a node that begins an empty chain clears an engine whose log was lost
+  engine_cleared_early,         ///< R15: an engine is cleared before the log on disk has released it
   takes_foreign_position,       ///< a watch accepts a position of another history
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
   one_condition_suffices,       ///< a transaction succeeds if its first condition holds
@@ -146,6 +148,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::counts_any_disk:
     case mutation::disk_continues_any_log:
     case mutation::early_before_adoption:
+    case mutation::engine_cleared_early:
     case mutation::erases_unshared_data:
     case mutation::forced_knows_all_readers:
     case mutation::gate_of_own_lease:
@@ -158,6 +161,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::part_overwrites_record:
     case mutation::part_revives_erased:
     case mutation::records_before_sessions:
+    case mutation::restart_erases_engine:
     case mutation::restarted_takes_part:
     case mutation::restarts_any_view:
     case mutation::acks_with_few_copies:

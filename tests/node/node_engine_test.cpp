@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "artillery/node.hpp"
+#include "artillery/node/backup.hpp"
 #include "artillery/replication/engine.hpp"
 #include "catch.hpp"
 #include "node/storing_nodes.hpp"
@@ -100,23 +101,48 @@ TEST_CASE("a node with an engine that ended while it set its damaged log aside g
   CHECK(with.of.read(again, "k49") == "v");
 }
 
-TEST_CASE("an engine whose log is damaged keeps the objects that a new chain lacks", "[node][engine]") {
+TEST_CASE("an engine whose log is damaged is saved before a new chain empties it", "[node][engine]") {
   engines with{2};
   std::vector<watched*> two{&with.start(0), &with.start(1)};
   with.of.put(*two[0], "k", "v");
-  REQUIRE(with.of.all.until([&] { return with.each[1]->last_applied().seq > 0; }));
+  REQUIRE(with.of.all.until([&] { return with.each[1]->fetch("k").value.has_value(); }));
   for (watched* one : two) with.of.kill(*one);
   for (const char* name : {"a", "b"}) with.of.damage(name);
   with.each[0] = std::make_shared<map_engine>();
   two = {&with.start(0), &with.start(1)};
-  REQUIRE(with.of.all.until([&] { return two[0]->node->status().chain == chain_state::conflict; }));
+  watched& asked = *two[GENERATE(0U, 1U)];
+  REQUIRE(with.of.all.until([&] { return asked.node->status().chain == chain_state::conflict; }));
   std::optional<std::error_code> restarted;
-  two[0]->node->async_change_chain(replication::view_change::restart(),
-                                   [&](std::error_code error) { restarted = error; });
+  asked.node->async_change_chain(replication::view_change::restart(),
+                                 [&](std::error_code error) { restarted = error; });
   REQUIRE(with.of.all.until([&] { return restarted.has_value(); }));
   REQUIRE_FALSE(*restarted);
   REQUIRE(with.of.all.until([&] { return !two[1]->node->status().replica.alarms.empty(); }));
-  CHECK(with.each[1]->fetch("k").value == bytes{"v"});
+  REQUIRE(with.of.all.until([&] { return two[1]->node->status().replica.view.replicas.size() == 2; }));
+  REQUIRE(with.of.all.until([&] { return !with.each[1]->fetch("k").value; }));
+  for (watched* one : two) with.of.kill(*one);
+
+  const std::string file = with.of.folder("saved.backup");
+  for (const auto& each : std::filesystem::directory_iterator{with.of.folder("b/chain")}) {
+    if (each.path().filename().string().starts_with("aside-"))
+      REQUIRE_FALSE(back_up_directory(each.path(), file).error);
+  }
+  REQUIRE_FALSE(restore_backup(file, with.of.folder("reader")).error);
+  CHECK(with.of.read(with.of.start("reader", 1), "k") == "v");
+}
+
+TEST_CASE("a node refuses an engine with objects that no chain wrote", "[node][engine]") {
+  engines with{1};
+  if (GENERATE(false, true)) {  // it has run without an engine before
+    watched& plain = with.of.start("a", 1);
+    for (const char* value : {"1", "2"}) with.of.put(plain, "other", value);
+    with.of.kill(plain);
+  }
+  with.each[0]->write(std::vector<replication::object>{{"k", {.version = {}, .value = "v"}}}, {});
+  watched& only = with.start(0);
+  REQUIRE(with.of.all.until([&] { return only.ended.has_value(); }));
+  CHECK(*only.ended == errc::foreign_data);
+  CHECK(with.each[0]->size() == 1);
 }
 
 TEST_CASE("a node refuses a log that is shorter than what its engine has", "[node][engine]") {

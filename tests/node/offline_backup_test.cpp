@@ -157,7 +157,7 @@ TEST_CASE("a directory that cannot become a backup stays as it is, and the error
     write_log(log, three_writes());
     change_byte(log + "/" + segment_name(1), segment_header_size + group_header_size + 2, 'x');
     refuses(node, errc::damaged_data, "Use the directory of another replica");
-    change_byte(log + "/" + segment_name(1), 16, segment_format + 1);
+    change_byte(log + "/" + segment_name(1), 16, segment_format_with_engine + 1);
     refuses(node, errc::newer_format, "Make the backup with that version");
   }
   SECTION("a file that cannot be written, or would replace the log") {

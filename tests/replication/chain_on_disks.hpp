@@ -73,8 +73,12 @@ public:
     std::vector<std::string> values;
     for (const auto& each : disk(i).asides()) {
       artillery::sim::chain_store objects;
-      static_cast<void>(each.read_back(objects));
-      values.emplace_back(objects.fetch("k").value.value().text());
+      const auto log = each.read_back(objects);
+      auto value = objects.fetch("k").value;
+      for (const auto& next : log.records) {
+        if (next.seq <= each.committed.seq && !next.effects.empty()) value = next.effects.front().value;
+      }
+      values.emplace_back(value.value().text());
     }
     return values;
   }

@@ -194,11 +194,12 @@ TEST_CASE("a record that may have been acknowledged just before a power cut is s
   CHECK(saved.base.seq + 1 == saved.records.front().seq);
 }
 
-TEST_CASE("a replica whose engine has data that the chain lacks keeps it, and stays out", "[replication][recovery]") {
+TEST_CASE("a replica whose engine has data that the chain lacks sets it aside, and joins", "[replication][recovery]") {
   chain_on_disks chain{2, chain_on_disks::engines::always};
   chain.write_and_rest({"1"});
   const artillery::sim::replica_disk older = chain.disk(0);
   chain.write_and_rest({"2"});
+  chain.world.run_for(3s);
   chain.disk(1).engine()->sync();
   chain.cut_power();
   const bool loses_log = GENERATE(false, true);
@@ -207,15 +208,24 @@ TEST_CASE("a replica whose engine has data that the chain lacks keeps it, and st
   chain.disk(0).crash();
   chain.restart(0);
   REQUIRE(chain.becomes({0}));
-  for (int start = 0; start < 2; ++start) {
-    chain.restart(1);
-    chain.world.run_for(5s);
-    CHECK(chain.order() == std::vector<std::size_t>{0});
-    CHECK(chain.newest().learners.empty());
-    CHECK(chain.replica(1).core().status().alarms.size() == 1);
-    CHECK(chain.disk(1).engine()->fetch("k").value.value().text() == "2");
-    chain.crash(1);
-  }
+  chain.restart(1);
+  REQUIRE(chain.becomes({0, 1}));
+  CHECK(chain.set_aside(1) == values{"2"});
+  CHECK(chain.read("k", 1) == "1");
+}
+
+TEST_CASE("a restarted replica knows which records are committed, though its engine has lost them",
+          "[replication][recovery]") {
+  chain_on_disks chain{2, chain_on_disks::engines::always};
+  chain.disk(1).stop_copying();
+  chain.write_and_rest({"1", "2"});
+  const std::uint64_t commit = chain.replica(1).core().status().commit;
+  chain.cut_power();
+  chain.disk(1).engine()->clear();
+  chain.restart(1);
+  chain.world.run_for(1ms);
+  REQUIRE(chain.replica(1).core().status().is_passive);
+  CHECK(chain.replica(1).core().status().commit == commit);
 }
 
 TEST_CASE("a copy that is merely old is replaced without an alarm", "[replication][recovery]") {

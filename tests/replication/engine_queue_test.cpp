@@ -63,6 +63,32 @@ TEST_CASE("an engine keeps what it has until the log on disk no longer needs it"
   CHECK(one.engine->last_applied().seq == 7);
 }
 
+TEST_CASE("a batch that is in flight when the store is cleared does not clear the engine", "[replication][engine]") {
+  queue_with_engine one;
+  one.put(5);
+  REQUIRE(one.step(5, 5));
+  one.put(6);
+  const auto batch = one.queue.end_step({1, 6}, 6, one.now);
+  one.objects.clear();
+  one.buffer.write(*batch);
+  CHECK(one.engine->last_applied().seq == 5);
+}
+
+TEST_CASE("a log begins anew only when the engine has dropped its earlier objects", "[replication][engine]") {
+  queue_with_engine one;
+  one.put(5);
+  REQUIRE(one.step(5, 5));
+  one.objects.clear();
+  one.queue.keep(kept_nothing{});
+  kept_record first;
+  first.record.seq = 1;
+  one.queue.keep(first);
+  CHECK(one.log.size() == 1);
+  CHECK(one.step(0, 0));
+  CHECK(one.engine->size() == 0);
+  CHECK(one.log.size() == 2);
+}
+
 TEST_CASE("a checkpoint is complete in the log only when the engine has it", "[replication][engine]") {
   queue_with_engine one;
   one.queue.keep(kept_checkpoint{{1, 9}});

@@ -55,7 +55,7 @@ artillery_world(nodes
     nodes/changed_settings.cpp
     nodes/node_operator.cpp nodes/node_process.cpp nodes/node_world.cpp nodes/node_year.cpp nodes/quorum_program.cpp
     nodes/slow_machines.cpp
-    nodes/simulated_modules.cpp
+    nodes/simulated_modules.cpp nodes/machine.cpp nodes/stored_keys.cpp
     log/copy_checks.cpp log/log_operator.cpp
     log/log_checks.cpp log/log_process.cpp log/log_users.cpp log/log_workers.cpp log/log_year.cpp
   LINKS artillery_node artillery_sim_chain artillery_sim_discovery artillery_sim_membership)

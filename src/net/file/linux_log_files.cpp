@@ -55,7 +55,8 @@ public:
   std::error_code remove(const std::string& name) override;
   std::error_code set_aside(std::span<const std::string> names, const std::string& prefix,
                             std::string& folder) override;
-  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder) override;
+  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder,
+                                 const folder_filler& add_more) override;
   std::error_code create_beside(const std::string& name, std::span<const bytes> contents) override {
     return directory_.replace(name, contents);
   }
@@ -88,7 +89,8 @@ private:
   }
   void prepare();
   [[nodiscard]] std::error_code copy(const std::string& name, int folder);
-  [[nodiscard]] std::error_code fill_folder(std::span<const std::string> names, const std::string& folder);
+  [[nodiscard]] std::error_code fill_folder(std::span<const std::string> names, const std::string& folder,
+                                            const folder_filler& add_more);
 
   locked_directory directory_;
   int file_ = -1;
@@ -301,7 +303,8 @@ std::error_code linux_log_files::copy(const std::string& name, int folder) {
 }
 
 /// The last file is copied, since later writes would also change a link to it. That syncs the folder, too.
-std::error_code linux_log_files::fill_folder(std::span<const std::string> names, const std::string& folder) {
+std::error_code linux_log_files::fill_folder(std::span<const std::string> names, const std::string& folder,
+                                             const folder_filler& add_more) {
   ARTILLERY_FAIL_POINT("aside.create", return last_file_error());
   if (::mkdirat(directory_.handle(), folder.c_str(), folder_mode) != 0) return last_file_error();
   const open_file into{::openat(directory_.handle(), folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
@@ -312,17 +315,21 @@ std::error_code linux_log_files::fill_folder(std::span<const std::string> names,
         &name != &names.back() && ::linkat(directory_.handle(), name.c_str(), into.handle(), name.c_str(), 0) == 0;
     if (const auto error = is_linked ? std::error_code{} : copy(name, into.handle())) return error;
   }
-  return {};
+  if (!add_more) return {};
+  return add_more([&into](const std::string& name, std::span<const bytes> contents) {
+    return replace_file(into.handle(), name, contents);
+  });
 }
 
-std::error_code linux_log_files::save_in_folder(std::span<const std::string> names, const std::string& folder) {
+std::error_code linux_log_files::save_in_folder(std::span<const std::string> names, const std::string& folder,
+                                                const folder_filler& add_more) {
   const std::string path = directory_.path() + "/" + folder;
   if (::faccessat(directory_.handle(), folder.c_str(), F_OK, 0) == 0) return sync_file(path);
   const std::string fresh = folder + ".new";
   std::error_code ignored;
   ARTILLERY_FAIL_POINT("aside.clear");
   std::filesystem::remove_all(path + ".new", ignored);  // of an attempt that was interrupted
-  std::error_code error = fill_folder(names, fresh);
+  std::error_code error = fill_folder(names, fresh, add_more);
   ARTILLERY_FAIL_POINT("aside.rename");
   if (!error && ::renameat(directory_.handle(), fresh.c_str(), directory_.handle(), folder.c_str()) != 0)
     error = last_file_error();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -23,6 +24,10 @@ public:
     std::string name;
     std::uint64_t size = 0;
   };
+
+  /// Creates a file in a new folder, durably.
+  using file_creator = std::function<std::error_code(const std::string& name, std::span<const bytes> contents)>;
+  using folder_filler = std::function<std::error_code(const file_creator& create)>;
 
   virtual ~log_files() = default;
 
@@ -51,9 +56,9 @@ public:
                                                   std::string& folder) = 0;
   /// Makes a folder of the directory with these files, durably: after a power failure, it exists as a whole or not at
   /// all. The files stay where they are. Only the last of them may be written afterwards. A folder that already exists
-  /// is only synced. After an error, the call can be repeated.
-  [[nodiscard]] virtual std::error_code save_in_folder(std::span<const std::string> names,
-                                                       const std::string& folder) = 0;
+  /// is only synced. After an error, the call can be repeated. `add_more` may be empty; it adds further files.
+  [[nodiscard]] virtual std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder,
+                                                       const folder_filler& add_more) = 0;
   /// Creates a file as `create` does, but `write`, `cut` and `sync` refer to the same file as before.
   [[nodiscard]] virtual std::error_code create_beside(const std::string& name, std::span<const bytes> contents) = 0;
 

@@ -46,6 +46,7 @@ struct kept_record {
 /// The records up to this one are committed, so a restart need not commit them again.
 struct kept_committed {
   std::uint64_t seq = 0;
+  bool is_for_engine = false;  ///< the engine may lack these records, so a restart applies them again
 };
 /// The replica holds nothing from here on.
 struct kept_nothing {};
@@ -77,7 +78,8 @@ struct kept_elsewhere {};
 struct kept_branches {
   std::vector<branch_point> points;
 };
-/// The log so far has committed records that the chain lacks. Its files must be saved before the next item is written.
+/// The log so far has committed records that the chain lacks. Its files, and the objects of an engine, must be saved
+/// before the next item is written.
 struct kept_aside {
   version committed;  ///< newest record that is known to be committed
 };
@@ -113,6 +115,7 @@ struct restored {
   std::vector<session_row> sessions;
   std::vector<record> records;  // in order, from the one after `base` on; perhaps committed, perhaps not
   std::vector<branch_point> branches;
+  version committed;  // newest of `records` that is known to be committed; only in the log of an engine
 };
 
 /// Tracks how far the records are on this replica's disk, if it has one, and on the disks of all replicas above.
@@ -142,10 +145,10 @@ public:
   /// Returns whether it is news for the disk that the records up to `seq` are committed.
   [[nodiscard]] bool notes_commit(std::uint64_t seq) noexcept { return std::exchange(noted_commit_, seq) < seq; }
   void took_record(time_point now) noexcept { record_at_ = now; }
-  /// Returns when to note `commit` on disk, if no record brings the note along before. An engine needs no such notes.
+  /// Returns when to note `commit` on disk, if no record brings the note along before.
   [[nodiscard]] std::optional<time_point> commit_note_at(std::uint64_t commit) const noexcept {
     constexpr duration idle_after = std::chrono::milliseconds{100};
-    if (!on_disk_ || has_engine_ || commit <= noted_commit_) return std::nullopt;
+    if (!on_disk_ || commit <= noted_commit_) return std::nullopt;
     return record_at_ + idle_after;
   }
   void epoch_begins() noexcept {

@@ -93,12 +93,12 @@ log_entry ledger::commit_next(std::uint64_t watermark, const replica_step& step)
 
 void ledger::begin_epoch(const replica_step& step) {
   lifetimes_.clock.follow(step.place.is_head(), step.place.view().epoch, step.place.view().drift_ppm, step.now);
-  if (step.place.is_replica() && log_.last_seq() == 0) found_committed_ = {};
 }
 
 void ledger::restore(restored& found, const replica_step& step) {
   log_.continue_after(std::move(found.recent));
   commit_ = found.base.seq;
+  found_committed_ = found.committed;
   for (session_row& row : found.sessions) sessions_.restore(std::move(row));
   lifetimes_.load(step.objects, step.now);
   note_reserved(window_bounds_key, step.objects.fetch(window_bounds_key), step.now);
@@ -169,7 +169,7 @@ void ledger::skip_lost_records(std::uint64_t epoch) {
 void ledger::describe(replica_status& into) const {
   into.last = log_.last_seq();
   into.last_epoch = log_.last().epoch;
-  into.commit = commit_;
+  into.commit = std::min(std::max(commit_, found_committed_.seq), log_.last_seq());
   into.dirty_objects = dirty_.size();
   into.window_bytes = log_.weight();
   into.sessions = sessions_.size();
@@ -237,7 +237,7 @@ void ledger::write_effects(record& next, bool commits, const replica_step& step)
   for (object_effect& effect : next.effects) {
     // A checkpoint may have brought the object with the effect of a later record.
     if (is_copy && step.objects.fetch(effect.key.text()).version.seq >= next.seq) {
-      if (step.place.is_passive())
+      if (step.place.is_passive() && next.seq > found_committed_.seq)
         found_committed_ = next.version();  // copies and engines hold only committed versions
       continue;
     }

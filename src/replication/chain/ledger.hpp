@@ -37,6 +37,8 @@ public:
   [[nodiscard]] store_trouble& trouble() noexcept { return trouble_; }
   /// Newest record that is known to be committed. After a restart, an engine shows more than the log does.
   [[nodiscard]] version known_committed() const noexcept;
+  /// Whether the log is empty, while the engine has committed objects from before.
+  [[nodiscard]] bool is_only_in_engine() const noexcept { return log_.last_seq() == 0 && found_committed_.seq != 0; }
   /// Whether no checkpoint is partly received.
   [[nodiscard]] bool is_whole() const noexcept { return is_whole_; }
   /// Whether a checkpoint brought effects of records that the log does not have.

@@ -34,8 +34,7 @@ void persistence::persist(const kept_item& what, const replica_step& step) {
 }
 
 void persistence::persist(record& next, std::uint64_t commit, const replica_step& step) {
-  // With an engine, only the engine knows what it has.
-  if (!disk_.has_engine() && disk_.notes_commit(commit)) persist(kept_committed{commit}, step);
+  note_commit(commit, step);
   // At a restart, an engine or a copy may already have a later version of the object.
   const bool has_former = !disk_.has_engine() && (!disk_copy_.is_under_way() || mutant(mutation::suffix_beside_copy));
   if (has_former && has_appends(next)) {
@@ -215,24 +214,30 @@ void persistence::follow(branch_history of_tail, const replica_step& step) {
   if (differs) persist(kept_branches{branches_.points()}, step);
 }
 
-bool persistence::save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
+bool persistence::is_in_chain(const branch_history& of_chain, const version& at_tail,
+                              const ledger& data) const noexcept {
+  // The branch points were lost with the log. A version alone does not identify a history.
+  if (data.is_only_in_engine() && branches_.points().empty() && !of_chain.points().empty()) return false;
+  return of_chain.has_committed(data.known_committed(), at_tail) &&
+         !of_chain.has_parted_from(branches_, data.known_committed());
+}
+
+void persistence::save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
                                 const replica_step& step) {
-  if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return true;
-  if (of_chain.has_committed(data.known_committed(), at_tail) &&
-      !of_chain.has_parted_from(branches_, data.known_committed())) {
-    if (auto end = of_chain.left_out(data.log(), branches_, at_tail, step.place.view().epoch))
-      persist(*std::move(end), step);
-    return true;
-  }
-  if (disk_.has_engine()) return false;
+  if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return;
+  if (!is_in_chain(of_chain, at_tail, data)) return set_aside(data, step);
+  if (auto end = of_chain.left_out(data.log(), branches_, at_tail, step.place.view().epoch))
+    persist(*std::move(end), step);
+}
+
+void persistence::set_aside(const ledger& data, const replica_step& step) {
   persist(kept_aside{data.known_committed()}, step);
-  return true;
+  aside_item_ = disk_.items();
 }
 
 void persistence::expire(std::uint64_t commit, const replica_step& step) {
   // R15: after a restart, the replica must be able to tell that its last record was committed.
-  if (const auto due = disk_.commit_note_at(commit); due && *due <= step.now && disk_.notes_commit(commit))
-    persist(kept_committed{commit}, step);
+  if (const auto due = disk_.commit_note_at(commit); due && *due <= step.now) note_commit(commit, step);
   static_cast<void>(disk_copy_.is_early(step.now));  // the deadline has passed; `flush` continues the copy
 }
 
@@ -243,7 +248,12 @@ void persistence::hash(detail::state_hash& into, time_point now, hash_scope scop
   if (space_.is_measured()) into.add(copied_item_);
   if (!scope.disks) return;
   into.add(last_at_adoption_);
+  if (is_saving_engine()) into.add(aside_item_);
   branches_.hash(into);
+}
+
+void persistence::note_commit(std::uint64_t commit, const replica_step& step) {
+  if (disk_.notes_commit(commit)) persist(kept_committed{commit, disk_.has_engine()}, step);
 }
 
 /// Call this after each item that lets the disk delete the earlier ones.

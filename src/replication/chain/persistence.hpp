@@ -91,10 +91,16 @@ public:
   /// Returns true if this node was promoted instead, so that the former tail's branch points apply.
   [[nodiscard]] bool note_branch(const view_transition& from, const own_past& past, const replica_step& step);
   void follow(branch_history of_tail, const replica_step& step);
-  /// R15: saves what the chain lacks, before the log is erased. Returns false if that is impossible. This node then
-  /// stays out of the chain.
-  [[nodiscard]] bool save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
-                                   const replica_step& step);
+  /// R15: whether a chain with these branch points and this record at its tail has all committed data of this node.
+  [[nodiscard]] bool is_in_chain(const branch_history& of_chain, const version& at_tail,
+                                 const ledger& data) const noexcept;
+  /// R15: saves what the chain lacks, before the log is erased.
+  void save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
+                     const replica_step& step);
+  /// Saves all data of this node, and so raises an alarm.
+  void set_aside(const ledger& data, const replica_step& step);
+  /// Whether the disk still copies the engine's objects. That can take long, and it writes nothing else meanwhile.
+  [[nodiscard]] bool is_saving_engine() const noexcept { return disk_.has_engine() && !disk_.has(aside_item_); }
 
   void expire(std::uint64_t commit, const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(std::uint64_t commit) const noexcept {
@@ -103,12 +109,14 @@ public:
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
 private:
+  void note_commit(std::uint64_t commit, const replica_step& step);
   void persist_branches(const replica_step& step);
 
   durability disk_;
   disk_copy disk_copy_;
   disk_space space_;
   std::uint64_t copied_item_ = 0;  // ends a copy, and is not measured yet; 0: none
+  std::uint64_t aside_item_ = 0;   // the last `kept_aside`; 0: none
   branch_history branches_;
   std::uint64_t last_at_adoption_ = 0;  // newest record held when this epoch was adopted
   std::uint64_t kept_epoch_ = 0;

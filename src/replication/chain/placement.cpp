@@ -38,7 +38,6 @@ void placement::forget_view() {
   view_ = {};
   begins_empty_ = false;
   chosen_in_ = {};
-  withholds_ = false;
 }
 
 replication::role placement::role() const noexcept {
@@ -111,7 +110,7 @@ std::optional<replication::view> placement::step_after_move() {
 void placement::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
   into.add(view_.epoch).add(position_).add(managed_).add(removed_).add(has_moved_).add(tail_opened_);
   if (scope.views) into.add(adopted_at_, now).add(has_served_).add(former_);
-  if (scope.disks) into.add(passive_).add(withholds_);
+  if (scope.disks) into.add(passive_);
 }
 
 /// Whether its first view lists this process under the name of an earlier one, and it does not hold all that the

@@ -109,15 +109,12 @@ public:
   void end_passivity() noexcept { passive_ = false; }
   /// It was removed or displaced, and takes no part under this name.
   void remove() noexcept { removed_ = true; }
-  /// R15: its engine has committed data that the chain lacks, so it does not join.
-  void withhold() noexcept { withholds_ = true; }
 
   [[nodiscard]] bool is_passive() const noexcept { return passive_; }
   [[nodiscard]] bool is_removed() const noexcept { return removed_; }
-  [[nodiscard]] bool withholds() const noexcept { return withholds_; }
   /// Whether this node is not a replica, but is a learner or asks to become one.
   [[nodiscard]] bool wants_feed() const noexcept {
-    return !is_replica() && follows_views() && !removed_ && !passive_ && !withholds_ && view_.epoch != 0;
+    return !is_replica() && follows_views() && !removed_ && !passive_ && view_.epoch != 0;
   }
   [[nodiscard]] bool is_learner() const noexcept { return wants_feed() && is_listed_as_learner(); }
   [[nodiscard]] bool is_listed_as_learner() const noexcept;
@@ -162,7 +159,6 @@ private:
 
   bool passive_ = false;
   bool removed_ = false;
-  bool withholds_ = false;
 
   replica_id self_;
   bool has_served_ = false;  // as a replica, under this incarnation

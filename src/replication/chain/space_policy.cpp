@@ -93,6 +93,7 @@ std::optional<space_demand> space_policy::demand(const persistence& own, const l
 /// A node that is short of space joins only if the chain would keep it. Otherwise it would be dropped again and again.
 bool space_policy::may_join(const persistence& own, const placement& place,
                             const replica_config& config) const noexcept {
+  if (own.is_saving_engine()) return false;
   if (own.space().suits(data_to_hold(own))) return true;
   const bool is_needed = demand_.is_tight || place.view().replicas.size() < config.replicas_min;
   return is_needed && own.space().bears(data_to_hold(own));

@@ -42,26 +42,36 @@ disk_problem engine_writer::join(chain_disk& disk, const memory_store& objects, 
   try {
     const version has = buffer_->behind().last_applied();
     // A process that ended right after it had set a damaged log aside has written no new one.
-    if (has.seq != 0 && !found.was_used && !was_set_aside && !chain_disk::has_set_aside(where)) {
+    const bool is_new = !found.was_used && !was_set_aside && !chain_disk::has_set_aside(where);
+    // Otherwise, objects without a position are those of an interrupted checkpoint.
+    const bool must_be_empty = is_new || (found.data.base.seq != 0 && !found.data.in_engine);
+    if (must_be_empty && has.seq == 0 && !buffer_->behind().read_range({}, 1).empty()) {
+      return {errc::foreign_data,
+              "the storage engine has objects that do not belong to a log in " + where +
+                  "; nothing was changed. Start with an empty engine, and write existing data through the chain"};
+    }
+    if (is_new && has.seq != 0) {
       return {errc::foreign_data, "the storage engine has the data of a chain, but there is no log in " + where +
                                       ". Start with the directory that was used with this engine, or with an empty " +
                                       "engine to get a copy from the chain"};
     }
     const std::uint64_t last = found.data.records.empty() ? found.data.base.seq : found.data.records.back().seq;
-    only_in_engine_ = last == 0 ? has : version{};
-    if (buffer_->resume(found.data)) return {};
-    if (found.data.in_engine || found.data.base.seq == 0) {
+    const engine_fit fit = buffer_->resume(found.data);
+    only_in_engine_ = fit == engine_fit::without_log ? has : version{};
+    if (fit == engine_fit::foreign) {
+      return {errc::foreign_data, "the storage engine has data of another history than the log in " + where +
+                                      "; nothing was changed. Start with the directory that was used with this engine, "
+                                      "or move the engine's files away: the log then fills an empty engine"};
+    }
+    if (fit == engine_fit::damaged) {
       return {errc::damaged_data, "the storage engine and the log in " + where +
                                       " do not belong together: the engine ends with record " +
                                       std::to_string(has.seq) + ", and the log begins after record " +
                                       std::to_string(found.data.base.seq) + " and ends with " + std::to_string(last)};
     }
-    for (std::size_t part = 0; part < objects.parts() && !disk.is_closing(); ++part) {
-      for (const object& each : objects.copy_part(part, static_cast<std::uint64_t>(-1))) {
-        buffer_->apply(each.key.text(), each.newest);
-        buffer_->commit(each.key.text(), each.newest.version.seq);
-      }
-    }
+    if (fit != engine_fit::rebuilt) return {};
+    for (std::size_t part = 0; part < objects.parts() && !disk.is_closing(); ++part)
+      buffer_->load(objects.copy_part(part, static_cast<std::uint64_t>(-1)));
   } catch (...) {
     return {errc::store_failed, "the storage engine failed at the start: " + text_of(std::current_exception())};
   }

@@ -32,6 +32,8 @@ public:
       : buffer_{buffer}, worker_{std::move(writes_on)} {}
 
   [[nodiscard]] bool has_engine() const noexcept { return buffer_ != nullptr; }
+  /// Returns the engine, for the log to save its objects.
+  [[nodiscard]] std::weak_ptr<const engine> share() const noexcept { return buffer_->share(); }
   /// Checks at the start whether the engine and the log in the directory `where` belong together. `objects`: what the
   /// log itself had, if it was written without the engine. They go into the engine. Runs on the thread that reads.
   [[nodiscard]] disk_problem join(chain_disk& disk, const memory_store& objects, const std::string& where,

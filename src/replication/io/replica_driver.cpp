@@ -595,6 +595,7 @@ disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
     post_while_in_use(weak_from_this(),
                       [](replica_driver& self) { self.log(log_level::info, self.status().disk_remark); });
   });
+  if (engine_.has_engine()) disk.use_engine(engine_.share());
   memory_store of_engine;
   store& into = engine_.has_engine() ? of_engine : objects;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, into, report, [&] {

@@ -25,7 +25,8 @@ enum class item_kind : std::uint8_t {
   mark = 10,
   committed = 11,
   elsewhere = 12,
-  branches = 13
+  branches = 13,
+  committed_for_engine = 14
 };
 
 constexpr std::uint8_t record_applied = 1;
@@ -132,7 +133,7 @@ kept_branches take_kept_branches(reader& in) {
 }
 
 void put_item(encoded_items& out, const kept_committed& item) {
-  begin_item(out, item_kind::committed).put_varint(item.seq);
+  begin_item(out, item.is_for_engine ? item_kind::committed_for_engine : item_kind::committed).put_varint(item.seq);
 }
 
 void put_item(encoded_items& out, const kept_record& item) {
@@ -263,6 +264,7 @@ kept_item kept_reader::take_item() {
     case item_kind::copied: return kept_copied{};
     case item_kind::mark: return kept_mark{};
     case item_kind::committed: return kept_committed{in_.take_varint()};
+    case item_kind::committed_for_engine: return kept_committed{in_.take_varint(), true};
     case item_kind::elsewhere: return kept_elsewhere{};
     case item_kind::branches: return take_kept_branches(in_);
   }

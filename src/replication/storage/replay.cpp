@@ -72,6 +72,7 @@ std::optional<restored> replay::finish() {
 void replay::begin(const version& base, stage next) {
   found_.base = base;
   found_.in_engine = false;
+  found_.committed = {};
   sessions_.clear();
   records_.clear();
   found_.recent.restart(base);
@@ -97,6 +98,11 @@ void replay::take(kept_record&& next) {
 }
 
 void replay::take(const kept_committed& upto) {
+  if (upto.is_for_engine) {
+    const bool is_news = upto.seq > std::max(found_.base.seq, found_.committed.seq) && upto.seq <= last().seq;
+    if (is_news) found_.committed = records_[static_cast<std::size_t>(upto.seq - found_.base.seq - 1)].version();
+    return;
+  }
   committed_ = std::max(committed_, upto.seq);
   apply_committed();
 }

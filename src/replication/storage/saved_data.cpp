@@ -7,8 +7,8 @@ constexpr std::string_view saved_log_prefix = "aside-";
 constexpr std::string_view unconfirmed_prefix = "unconfirmed-";
 constexpr std::string_view unconfirmed_suffix = ".backup";
 
-std::string numbers_of(const version& of) {
-  return std::to_string(of.epoch) + "-" + std::to_string(of.seq);
+std::string numbers_of(const version& of, unsigned attempt) {
+  return std::to_string(of.epoch) + "-" + std::to_string(of.seq) + (attempt == 1 ? "" : "-" + std::to_string(attempt));
 }
 
 /// Returns the path as one word of a shell's command.
@@ -23,7 +23,7 @@ std::string shell_word(const std::string& path) {
 }  // namespace
 
 std::string aside_name(const version& committed, unsigned attempt) {
-  return std::string{saved_log_prefix} + numbers_of(committed) + (attempt == 1 ? "" : "-" + std::to_string(attempt));
+  return std::string{saved_log_prefix} + numbers_of(committed, attempt);
 }
 
 bool is_aside_name(std::string_view name) noexcept {
@@ -31,8 +31,8 @@ bool is_aside_name(std::string_view name) noexcept {
          name.find_first_not_of("0123456789-", saved_log_prefix.size()) == std::string_view::npos;
 }
 
-std::string unconfirmed_name(const version& last) {
-  return std::string{unconfirmed_prefix} + numbers_of(last) + std::string{unconfirmed_suffix};
+std::string unconfirmed_name(const version& last, unsigned attempt) {
+  return std::string{unconfirmed_prefix} + numbers_of(last, attempt) + std::string{unconfirmed_suffix};
 }
 
 bool is_unconfirmed_name(std::string_view name) noexcept {
@@ -40,8 +40,9 @@ bool is_unconfirmed_name(std::string_view name) noexcept {
 }
 
 std::string aside_alarm(const std::string& path) {
-  return "this replica held committed writes that the chain does not have. It saved its log in " + path +
-         " before it took the chain's data. `artillery backup FILE --dir " + shell_word(path) +
+  return "this replica held committed writes that the chain does not have, or an engine whose log was damaged. It "
+         "saved its data in " +
+         path + " before it took the chain's data. `artillery backup FILE --dir " + shell_word(path) +
          "` makes a backup of these files. Remove the folder, or move it elsewhere, to end this alarm";
 }
 

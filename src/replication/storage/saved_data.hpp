@@ -18,7 +18,7 @@ namespace artillery::replication {
 [[nodiscard]] std::string aside_name(const version& committed, unsigned attempt);
 [[nodiscard]] bool is_aside_name(std::string_view name) noexcept;
 /// Returns the name of the backup file for unconfirmed records.
-[[nodiscard]] std::string unconfirmed_name(const version& last);
+[[nodiscard]] std::string unconfirmed_name(const version& last, unsigned attempt = 1);
 [[nodiscard]] bool is_unconfirmed_name(std::string_view name) noexcept;
 
 /// Return the texts for operators about the folder or file at `path`.

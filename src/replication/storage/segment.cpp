@@ -58,7 +58,7 @@ segment_fault decode_segment_header(bytes_view segment, segment_header& into) no
   const bytes_view magic = in.take_raw(segment_magic.size());
   if (as_text(magic) != segment_magic) return segment_fault::not_a_segment;
   const auto format = in.take<std::uint16_t>();
-  if (format > segment_format) return segment_fault::newer_format;
+  if (format > segment_format_with_engine) return segment_fault::newer_format;
   into.format = format;
   into.chain = in.take<std::uint64_t>();
   into.node = in.take_node_id();

@@ -17,6 +17,8 @@
 namespace artillery::replication {
 
 /// Newest format that this release reads and writes.
+inline constexpr std::uint16_t segment_format_with_engine = 6;
+/// Format of a log without an engine, which release 0.3 reads, too.
 inline constexpr std::uint16_t segment_format = 5;
 inline constexpr std::size_t segment_header_size = 95;
 inline constexpr std::size_t group_header_size = 28;

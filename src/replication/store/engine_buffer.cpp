@@ -155,20 +155,28 @@ void engine_buffer::clear() {
   opened_at_ = {};
   ready_.reset();
   resumed_at_ = 0;
+  is_without_log_ = false;
 }
 
 // --- after a restart ---
 
-bool engine_buffer::resume(const restored& found) {
+engine_fit engine_buffer::resume(const restored& found) {
   clear();
   const version has = engine_->last_applied();
-  const auto is_has = [&has](const record& each) { return each.version() == has; };
-  const bool belongs = has == found.base || std::any_of(found.records.begin(), found.records.end(), is_has);
-  const bool log_is_short = !found.records.empty() && found.records.back().seq < has.seq;
-  if (has.seq == 0 || !belongs) return found.base.seq == 0 && !log_is_short;
+  const engine_fit fit = fit_of_engine(has, found);
+  was_used_ = has.seq != 0;
+  is_without_log_ = fit == engine_fit::without_log;
+  if (fit != engine_fit::continues) return fit;
   resumed_at_ = has.seq;
   cleared_in_ = life_.load();
-  return true;
+  return fit;
+}
+
+void engine_buffer::load(const std::vector<object>& of_log) {
+  for (const object& each : of_log) {
+    apply(each.key.text(), each.newest);
+    commit(each.key.text(), each.newest.version.seq);
+  }
 }
 
 // --- batches ---
@@ -213,16 +221,16 @@ std::optional<time_point> engine_buffer::batch_ends_at() const noexcept {
 engine_buffer::batch engine_buffer::take_batch() {
   batch taken = std::move(*ready_);
   ready_.reset();
+  was_used_ = was_used_ || taken.newest.seq != 0;
   return taken;
 }
 
 void engine_buffer::write(const batch& what) {
   const std::uint64_t life = life_;
-  if (cleared_in_ != life) {
-    engine_->clear();
-    cleared_in_ = life;
-  }
+  // A batch from before `clear` must not clear the engine: the log on disk may still need its objects.
   if (what.life == life) {
+    if (cleared_in_ != life) engine_->clear();
+    cleared_in_ = life;
     std::vector<object> changes;
     changes.reserve(what.changes.size());
     for (const auto& [key, written] : what.changes) changes.push_back({bytes{key}, written});

@@ -19,6 +19,7 @@
 #include "artillery/replication/engine.hpp"
 #include "artillery/replication/store.hpp"
 #include "replication/chain/durability.hpp"
+#include "replication/store/engine_fit.hpp"
 
 namespace artillery::replication {
 
@@ -38,6 +39,7 @@ public:
   [[nodiscard]] static engine_buffer* of(store& objects) noexcept { return objects.buffer(); }
 
   [[nodiscard]] engine& behind() const noexcept { return *engine_; }
+  [[nodiscard]] std::weak_ptr<const engine> share() const noexcept { return engine_; }
 
   // --- as of the store ---
   [[nodiscard]] stored fetch(std::string_view key) const;
@@ -51,10 +53,15 @@ public:
   void clear();
 
   // --- after a restart ---
-  /// Continues from what the engine has, if that is the state after one of the records in the log, or before the first.
-  /// Otherwise this store is empty, and the engine is cleared before something is written to it. Returns false if the
-  /// log needs what the engine should have, or if the engine is ahead of the log.
-  [[nodiscard]] bool resume(const restored& found);
+  /// Continues from what the engine has, if the result is `continues`. Otherwise this store is empty, and the engine is
+  /// cleared before something is written to it. Write nothing after `damaged` or `foreign`.
+  [[nodiscard]] engine_fit resume(const restored& found);
+  /// After `rebuilt`: takes objects that the log has.
+  void load(const std::vector<object>& of_log);
+  /// Whether `resume` returned `without_log`, and `clear` was not called since.
+  [[nodiscard]] bool is_without_log() const noexcept { return is_without_log_; }
+  /// Whether the engine has had the effects of any record since the start.
+  [[nodiscard]] bool was_used() const noexcept { return was_used_; }
 
   // --- writing ---
   struct batch {
@@ -124,6 +131,8 @@ private:
   time_point opened_at_{};        // when its first object was committed
   std::optional<batch> ready_;    // complete
   std::uint64_t resumed_at_ = 0;  // the engine has had the effects of the records up to this one since the start
+  bool is_without_log_ = false;
+  bool was_used_ = false;
 };
 
 }  // namespace artillery::replication

@@ -22,16 +22,25 @@ bool is_lasting(const kept_item& what) noexcept {
 
 void engine_queue::keep(const kept_item& what) {
   if (std::holds_alternative<kept_nothing>(what)) {
+    has_checkpoint_ = false;
     // The items are counted, so others take the place of those that have lost their meaning.
     for (const kept_item& each : std::exchange(held_, {})) disk_(is_lasting(each) ? each : kept_mark{});
+    // A spare gets no other batch, and would find the same objects at each start.
+    if (buffer_.was_used() && !buffer_.is_without_log()) buffer_.end_batch_to_sync({}, true);
   }
-  if (const auto* checkpoint = std::get_if<kept_checkpoint>(&what)) base_ = checkpoint->base;
-  if (const auto* next = std::get_if<kept_record>(&what)) base_ = next->record.version();  // perhaps between its parts
-  const bool holds = std::holds_alternative<kept_whole>(what) && !mutant(mutation::whole_before_engine);
+  if (const auto* checkpoint = std::get_if<kept_checkpoint>(&what)) {
+    base_ = checkpoint->base;
+    has_checkpoint_ = true;
+  }
+  const auto* next = std::get_if<kept_record>(&what);
+  if (next != nullptr) base_ = next->record.version();  // perhaps between its parts
+  const bool begins_anew = next != nullptr && next->record.seq == 1 && !has_checkpoint_ && buffer_.was_used();
+  const bool holds =
+      begins_anew || (std::holds_alternative<kept_whole>(what) && !mutant(mutation::whole_before_engine));
   if (held_.empty() && !holds) return disk_(what);
   held_.push_back(what);
   if (held_.size() > 1) return;
-  buffer_.end_batch_to_sync(base_, true);
+  buffer_.end_batch_to_sync(begins_anew ? version{} : base_, true);
   waiting_.push_back([this, hold = ++holds_] {
     if (held_.empty() || hold != holds_) return;
     const std::vector<kept_item> items = std::exchange(held_, {});

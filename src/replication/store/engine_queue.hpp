@@ -23,6 +23,7 @@ public:
 
   /// Passes on what the core keeps. The engine must have a checkpoint on disk before the log says that it is complete.
   /// So the end of a checkpoint waits, and everything after it, unless the replica drops all of that.
+  /// Likewise, the first record of a log waits until the engine has durably dropped its earlier objects.
   void keep(const kept_item& what);
   /// Calls `done` once the engine has everything on disk up to `newest`, the newest committed record. The engine waits
   /// until that record is in the log on disk. `done` is not called if the store is cleared before.
@@ -53,6 +54,7 @@ public:
 private:
   engine_buffer& buffer_;
   std::function<void(const kept_item&)> disk_;
+  bool has_checkpoint_ = false;                          // the log begins with a checkpoint
   version base_;                                         // of the last checkpoint
   std::vector<kept_item> held_;                          // the end of a checkpoint, and what follows
   std::uint64_t holds_ = 0;                              // how often something was held

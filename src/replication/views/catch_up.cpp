@@ -5,23 +5,28 @@
 #include <utility>
 #include <vector>
 
+#include "replication/mutant.hpp"
+
 namespace artillery::replication {
 
-bool catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
+void catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
                                   const replica_step& step) {
-  if (!of_tail.branches || !durable.disk().on_disk()) return true;
+  if (!of_tail.branches || !durable.disk().on_disk()) return;
   const branch_history of_chain{*of_tail.branches};
-  if (of_chain.has_committed(data.known_committed(), of_tail.last) &&
+  if (durable.is_in_chain(of_chain, of_tail.last, data) &&
       !of_chain.has_parted_from(durable.branches(), data.log().last()))
-    return true;
-  if (!durable.save_unshared(of_chain, of_tail.last, data, step)) return false;
+    return;
+  durable.save_unshared(of_chain, of_tail.last, data, step);
   forget_all(data, durable, step);
-  return true;
 }
 
 void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step) {
   if (!data.is_whole()) forget_all(data, durable, step);
   offered_.emplace(of_tail.branches.value_or(std::vector<branch_point>{}));  // a tail of an older release sends none
+  if (data.is_only_in_engine()) {  // the tail may send all records instead of a checkpoint
+    durable.save_unshared(*offered_, of_tail.last, data, step);
+    forget_all(data, durable, step);
+  }
   if (data.log().last_seq() == 0 && of_tail.branches) follow_tail(durable, step);
   parts_taken_ = 0;
   tail_speaks_ = of_tail.speaks;
@@ -34,10 +39,9 @@ checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, ledger& data, 
                                            const replica_step& step) {
   const bool begins = part.what == checkpoint_part::stage::begin;
   if (begins != data.is_whole()) return checkpoint_verdict::malformed;
-  if (begins && !durable.save_unshared(offered_ ? *offered_ : durable.branches(), part.base, data, step))
-    return checkpoint_verdict::withheld;
   ++parts_taken_;
   if (begins) {
+    durable.save_unshared(offered_ ? *offered_ : durable.branches(), part.base, data, step);
     data.clear(step);
     durable.clear(step);
     follow_tail(durable, step);
@@ -110,6 +114,11 @@ void catch_up::forget_all(ledger& data, persistence& durable, const replica_step
   data.clear(step);
   parts_taken_ = 0;
   durable.clear(step);
+}
+
+void catch_up::give_up_copy(ledger& data, persistence& durable, const replica_step& step) {
+  if (data.is_whole() && !mutant(mutation::restart_erases_engine)) durable.set_aside(data, step);
+  forget_all(data, durable, step);
 }
 
 void catch_up::hash(detail::state_hash& into) const {

@@ -19,8 +19,7 @@ namespace artillery::replication {
 enum class checkpoint_verdict : std::uint8_t {
   taken,
   malformed,
-  damaged,  ///< a checksum is wrong
-  withheld  ///< R15: it would erase committed data that cannot be saved
+  damaged  ///< a checksum is wrong
 };
 
 /// The learner's side of joining: it replaces its copy by the tail's checkpoint if necessary, and reports how far it
@@ -29,9 +28,7 @@ class catch_up {
 public:
   void begin_epoch() noexcept { offered_.reset(); }
   /// R15: handles the tail's welcome, whether it admits this node or not. So a spare raises its alarm at once, too.
-  /// Returns false if this node must stay out of the chain.
-  [[nodiscard]] bool compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
-                                        const replica_step& step);
+  void compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step);
   /// The tail has admitted this node on a new stream.
   void begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step);
   /// Throws `store_failure`. Call `repeat_part` before the part is passed again.
@@ -48,6 +45,8 @@ public:
                        const replica_step& step);
   /// Erases this node's copy.
   void forget_all(ledger& data, persistence& durable, const replica_step& step);
+  /// R15: erases a copy that no chain can continue with. No chain is known to have it either, so it is saved first.
+  void give_up_copy(ledger& data, persistence& durable, const replica_step& step);
 
   /// Describes the checkpoint that is partly received.
   void describe(replica_status& into) const noexcept;

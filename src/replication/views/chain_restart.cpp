@@ -57,8 +57,8 @@ std::optional<time_point> chain_restart::stands_alone_at(const authority_client&
 
 std::optional<errc> chain_restart::objection(const ledger& data, const replica_step& step) const {
   if (step.place.is_replica()) return errc::chain_in_use;
-  if (!step.place.follows_views() || step.place.is_removed() || step.place.withholds() ||
-      step.place.view().epoch == 0 || step.place.listens_at().is_none())
+  if (!step.place.follows_views() || step.place.is_removed() || step.place.view().epoch == 0 ||
+      step.place.listens_at().is_none())
     return errc::not_serving;
   if (data.log().last().epoch > step.place.view().epoch)
     return errc::stale_epoch;  // the log is of another chain, with later versions

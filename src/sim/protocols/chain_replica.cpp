@@ -155,7 +155,7 @@ void replica_program::start(time_point now, network_effects& out) {
       return;
     }
     reading_.reset();
-    if (restarts) restore(now, out);
+    if (callers_.disk) restore(now, out);
     step(now, out, [&](const step_context& at) { core_.start(callers_.seat->listens_at, at); });
     return after_input(now, out);
   }
@@ -166,11 +166,13 @@ void replica_program::start(time_point now, network_effects& out) {
 void replica_program::restore(time_point now, network_effects& out) {
   chain_store of_engine;
   restored found = callers_.disk->read_back(engine_ ? of_engine : *objects_);
-  if (engine_) engine_->resume(found);
+  if (engine_) engine_->resume(found, of_engine);
   const bool has_no_log = found.base.seq == 0 && found.records.empty();
   step(now, out, [&](const step_context& at) {
-    core_.restore(std::move(found), at);
-    core_.end_restore(at);
+    if (callers_.disk->was_used()) {
+      core_.restore(std::move(found), at);
+      core_.end_restore(at);
+    }
     if (engine_ && has_no_log) core_.found_in_engine(callers_.disk->engine()->last_applied());
   });
 }
@@ -340,7 +342,9 @@ void replica_program::step_engine(time_point now, network_effects& out) {
   const auto due = engine_ ? engine_->next_deadline() : std::nullopt;
   if (!due || *due > now) return;
   kept_at_ = now;
+  const bool was_released = has_released_engine();
   engine_->end_write(now);
+  if (was_released && !has_released_engine() && callers_.disk->on_deletion) callers_.disk->on_deletion();
   for (const copy_id each : std::exchange(engine_syncs_, {})) {
     step(now, out, [&](const step_context& /*at*/) { core_.copied(each, {}); });
   }

@@ -111,6 +111,8 @@ public:
   std::function<void(replication::request_id, std::error_code, const bytes& answer)> on_call_ended;
   std::function<void(const std::string&)> on_warning;
 
+  /// Continues with what the disk has. `start` does that if views change.
+  void restore(time_point now, network_effects& out);
   /// Passes any other input to the core.
   void run(const std::function<void(replication::core&, const replication::step_context&)>& input, time_point now,
            network_effects& out);
@@ -129,6 +131,10 @@ public:
   [[nodiscard]] replication::serving_state published() const noexcept { return published_->load(); }
 
   // --- for checkers ---
+  /// Whether the replica has dropped its data, and the engine is still to be cleared.
+  [[nodiscard]] bool has_released_engine() const noexcept {
+    return engine_ && engine_->buffered().hides_engine() && !engine_->buffered().is_without_log();
+  }
   /// Number of strong reads of clean objects that asked the tail needlessly.
   [[nodiscard]] std::uint64_t needless_questions() const noexcept { return needless_questions_; }
   /// Number of strong answers, and of watermarks sent to others, without a valid lease.
@@ -151,7 +157,6 @@ private:
   /// Whether a strong read that is about to be passed to the core needs no message.
   [[nodiscard]] bool needs_no_message(std::string_view key, time_point now);
   [[nodiscard]] duration step_takes();
-  void restore(time_point now, network_effects& out);
   void adopt(time_point now, network_effects& out);
   void step_disk(time_point now, network_effects& out);
   void step_copies(time_point now, network_effects& out);

@@ -74,8 +74,10 @@ void engine_replica::clear() {
 
 // --- the driver ---
 
-void engine_replica::resume(const restored& found) {
-  ARTILLERY_INVARIANT(buffer_.resume(found));
+void engine_replica::resume(const restored& found, const store& of_log) {
+  const engine_fit fit = buffer_.resume(found);
+  ARTILLERY_INVARIANT(fit != engine_fit::damaged && fit != engine_fit::foreign);
+  if (fit == engine_fit::rebuilt) buffer_.load(of_log.scan({}, key_order{}, of_log.size()));
   resumed_at_ = engine_->last_applied().seq;
   for (const object& each : objects_.copy_part(0, resumed_at_)) model_->apply_committed(each.key.text(), each.newest);
 }

@@ -46,7 +46,8 @@ public:
   /// Replaces the model by a copy of it.
   void compare_with(std::shared_ptr<chain_store> model) noexcept { model_ = std::move(model); }
   /// Continues after a restart with what the log had.
-  void resume(const replication::restored& found);
+  void resume(const replication::restored& found, const store& of_log);
+  [[nodiscard]] const replication::engine_buffer& buffered() const noexcept { return buffer_; }
   [[nodiscard]] replication::engine_queue& queue() noexcept { return queue_; }
   /// Begins to write a batch if there is one. Call this after each step.
   void after_step(const replication::core& of, time_point now);

@@ -9,6 +9,7 @@
 #include "base/assert.hpp"
 #include "replication/storage/record_scan.hpp"
 #include "replication/storage/replay.hpp"
+#include "replication/store/engine_fit.hpp"
 #include "sim/protocols/chain_store.hpp"
 
 namespace artillery::sim {
@@ -31,6 +32,11 @@ std::optional<restored> replayed(std::vector<kept_item> items, store& into) {
 restored replica_disk::aside::read_back(store& into) const {
   auto found = replayed(items, into);
   ARTILLERY_INVARIANT(found.has_value());
+  const bool is_log_lost = found->base.seq == 0 && found->records.empty() && engine.newest.seq != 0;
+  if (is_log_lost) found->base = engine.newest;
+  if (is_log_lost || found->in_engine) {
+    for (const auto& [key, each] : engine.objects) into.apply_committed(key, each);
+  }
   return *std::move(found);
 }
 
@@ -64,23 +70,52 @@ std::uint64_t replica_disk::synced(time_point now) {
   std::size_t ended = std::max(certain_, of_process_);
   while (ended < items_.size() && items_[ended].ends <= now) ++ended;
   if (ended == of_process_) return 0;  // items found at the start are durable once a later one is
+  bool deletes = false;
   for (; certain_ < ended; ++certain_) {
+    const kept_item& what = items_[certain_].what;
+    deletes = deletes || std::holds_alternative<kept_nothing>(what) || std::holds_alternative<kept_copied>(what);
     save(certain_);
     capacity_.add(items_[certain_].what);
     settle(items_[certain_].what);
   }
+  if (deletes && on_deletion) on_deletion();
   return ended - of_process_;
 }
 
-log_batch replica_disk::read_log(const log_request& what) const {
-  constexpr std::size_t items_at_once = 16;
+/// Returns the first of the first `count` items that a real log would not have deleted.
+std::size_t replica_disk::oldest_needed(std::size_t count) const {
   std::size_t oldest = 0;
-  for (std::size_t index = 0, copy_begins = 0; index < certain_; ++index) {
+  for (std::size_t index = 0, copy_begins = 0; index < count; ++index) {
     const kept_item& item = items_[index].what;
     if (std::holds_alternative<kept_nothing>(item) || std::holds_alternative<kept_checkpoint>(item)) oldest = index;
     if (std::holds_alternative<kept_copy>(item)) copy_begins = index;
     if (std::holds_alternative<kept_copied>(item)) oldest = copy_begins;
   }
+  return oldest;
+}
+
+replica_disk::aside replica_disk::content(std::size_t count, bool is_synced) const {
+  aside found;
+  const std::size_t oldest = oldest_needed(count);
+  for (std::size_t index = 0; index < count; ++index) {
+    const kept_item& item = items_[index].what;
+    if (index >= oldest || std::holds_alternative<kept_epoch>(item)) found.items.push_back(item);
+  }
+  if (engine() != nullptr) found.engine = is_synced ? engine()->synced() : engine()->current();
+  return found;
+}
+
+replica_disk::aside replica_disk::durable_content() const {
+  return content(std::max(certain_, of_process_), true);
+}
+
+replica_disk::aside replica_disk::written_content() const {
+  return content(items_.size(), false);
+}
+
+log_batch replica_disk::read_log(const log_request& what) const {
+  constexpr std::size_t items_at_once = 16;
+  const std::size_t oldest = oldest_needed(certain_);
   std::size_t next = what.from.segment == 0 ? oldest : static_cast<std::size_t>(what.from.offset);
   if (next < oldest) return {.gap = log_gap::compacted};
   record_scan scan{what};
@@ -99,6 +134,12 @@ void replica_disk::crash() {
   for (std::size_t index = certain_; index < survive; ++index) save(index);
   drop_old_items();
   of_process_ = items_.size();
+}
+
+void replica_disk::take_over(const replica_disk& former) {
+  if (former.engine() != nullptr) engine_ = former.engine_;
+  asides_ = former.asides_;
+  unconfirmed_ = former.unconfirmed_;
 }
 
 void replica_disk::cut_short(std::size_t count) {
@@ -123,7 +164,8 @@ void replica_disk::cut_short(std::size_t count) {
 void replica_disk::save(std::size_t index) {
   kept_item& what = items_[index].what;
   if (const auto* whole = std::get_if<kept_aside>(&what)) {
-    asides_.push_back({whole->committed, first_items(index)});
+    asides_.push_back(content(index, false));
+    asides_.back().committed = whole->committed;
     what = kept_mark{};
   } else if (auto* end = std::get_if<kept_unconfirmed>(&what)) {
     unconfirmed_.push_back(std::move(*end));
@@ -180,12 +222,17 @@ restored replica_disk::read_back(store& into) const {
 
 bool replica_disk::is_readable() const {
   chain_store objects;
-  return replayed(first_items(items_.size()), objects).has_value();
+  const auto found = replayed(first_items(items_.size()), objects);
+  if (!found || engine() == nullptr) return found.has_value();
+  const engine_fit fit = fit_of_engine(engine()->last_applied(), *found);
+  return fit != engine_fit::damaged && fit != engine_fit::foreign;
 }
 
 void replica_disk::settle(const kept_item& what) {
   if (const auto* name = std::get_if<kept_name>(&what)) certain_name_ = name->incarnation;
   if (const auto* next = std::get_if<kept_record>(&what)) records_.push_back(next->record.version());
+  // The log of a restored backup begins with a copy.
+  if (const auto* copy = std::get_if<kept_copy>(&what); copy != nullptr && last().seq == 0) base_ = copy->base;
   if (std::holds_alternative<kept_whole>(what)) is_whole_ = true;
   if (std::holds_alternative<kept_nothing>(what)) {
     is_whole_ = true;

@@ -25,12 +25,13 @@ class replica_disk {
 public:
   enum class engines : std::uint8_t { by_seed, never, always };
 
-  /// A log that was set aside.
+  /// A log with the objects of its engine, as it is set aside.
   struct aside {
     replication::version committed;
     std::vector<replication::kept_item> items;
+    simulated_engine::state engine;
 
-    /// Like `replica_disk::read_back`.
+    /// Like `replica_disk::read_back`, but with the objects of the engine.
     [[nodiscard]] replication::restored read_back(replication::store& into) const;
   };
 
@@ -61,16 +62,20 @@ public:
   [[nodiscard]] replication::log_batch read_log(const replication::log_request& what) const;
   /// If set, it may change each result of `read_log`.
   std::function<void(replication::log_batch&)> on_read;
+  /// If set, it is called after older items or the objects of the engine were deleted.
+  std::function<void()> on_deletion;
 
   /// Engine that keeps the objects of the replica on the same disk. Null: the replica keeps them itself.
   [[nodiscard]] const std::shared_ptr<simulated_engine>& engine() const noexcept { return engine_.objects; }
 
   // --- end of a process, and start of the next one ---
   void crash();
+  /// For a new log in the directory of `former`: keeps the engine and the saved data.
+  void take_over(const replica_disk& former);
   /// Damage, after `crash`: drops the last `count` items, also durable ones.
   void cut_short(std::size_t count);
   [[nodiscard]] std::size_t size() const noexcept { return items_.size(); }
-  /// Whether `read_back` may be called. False if the log was cut within the copy that it begins with.
+  /// Whether a replica can start with it. False if the log was cut within its first copy, or does not fit the engine.
   [[nodiscard]] bool is_readable() const;
   [[nodiscard]] bool was_used() const noexcept { return !items_.empty(); }
   [[nodiscard]] std::uint64_t incarnation() const;
@@ -81,6 +86,9 @@ public:
   [[nodiscard]] std::uint64_t certain_incarnation() const noexcept { return certain_name_; }
   [[nodiscard]] bool knows(const replication::version& which) const;
   [[nodiscard]] replication::version last() const { return records_.empty() ? base_ : records_.back(); }
+  /// Returns what a crash leaves at least, and at most. Items before a complete copy count as deleted.
+  [[nodiscard]] aside durable_content() const;
+  [[nodiscard]] aside written_content() const;
 
   // --- what was saved beside the log, oldest first ---
   [[nodiscard]] const std::vector<aside>& asides() const noexcept { return asides_; }
@@ -106,6 +114,8 @@ private:
   };
 
   [[nodiscard]] std::vector<replication::kept_item> first_items(std::size_t count) const;
+  [[nodiscard]] std::size_t oldest_needed(std::size_t count) const;
+  [[nodiscard]] aside content(std::size_t count, bool is_synced) const;
   void save(std::size_t index);
   void settle(const replication::kept_item& what);
   void drop_old_items();

@@ -20,34 +20,37 @@ std::vector<object> simulated_engine::read_range(std::string_view from, std::siz
   return found;
 }
 
-void simulated_engine::write(std::span<const object> changes, const version& newest) {
-  before_.push_back(now_);
+void simulated_engine::batch::apply(state& to) const {
+  if (clears) to.objects.clear();
   for (const object& each : changes) {
-    if (each.newest.value) now_.objects.insert_or_assign(std::string{each.key.text()}, each.newest);
-    if (!each.newest.value) now_.objects.erase(std::string{each.key.text()});
+    if (each.newest.value) to.objects.insert_or_assign(std::string{each.key.text()}, each.newest);
+    if (!each.newest.value) to.objects.erase(std::string{each.key.text()});
   }
-  now_.newest = newest;
+  to.newest = newest;
+}
+
+void simulated_engine::write(std::span<const object> changes, const version& newest) {
+  unsynced_.push_back({false, {changes.begin(), changes.end()}, newest});
+  unsynced_.back().apply(now_);
 }
 
 void simulated_engine::sync() {
-  before_.clear();
+  for (const batch& each : std::exchange(unsynced_, {})) each.apply(synced_);
 }
 
 void simulated_engine::clear() {
-  before_.push_back(std::exchange(now_, {}));
+  unsynced_.push_back({true, {}, {}});
+  now_ = {};
 }
 
 void simulated_engine::crash(detail::random& random) {
-  before_.push_back(std::move(now_));
-  now_ = std::move(before_[static_cast<std::size_t>(random.below(before_.size()))]);
-  before_.clear();
+  unsynced_.resize(static_cast<std::size_t>(random.below(unsynced_.size() + 1)));
+  sync();
+  now_ = synced_;
 }
 
 std::shared_ptr<simulated_engine> simulated_engine::copy() const {
-  auto other = std::make_shared<simulated_engine>();
-  other->now_ = now_;
-  other->before_ = before_;
-  return other;
+  return std::make_shared<simulated_engine>(*this);
 }
 
 }  // namespace artillery::sim

@@ -16,6 +16,11 @@ namespace artillery::sim {
 /// A storage engine whose disk loses the newest batches in a crash, unless they were synced.
 class simulated_engine final : public replication::engine {
 public:
+  struct state {
+    std::map<std::string, replication::stored, std::less<>> objects;
+    replication::version newest;
+  };
+
   [[nodiscard]] replication::stored fetch(std::string_view key) const override;
   [[nodiscard]] std::vector<replication::object> read_range(std::string_view from,
                                                             std::size_t bytes_max) const override;
@@ -30,15 +35,22 @@ public:
   void crash(detail::random& random);
   /// Returns another engine with the same contents.
   [[nodiscard]] std::shared_ptr<simulated_engine> copy() const;
+  [[nodiscard]] const state& current() const noexcept { return now_; }
+  /// What any crash leaves at least.
+  [[nodiscard]] const state& synced() const noexcept { return synced_; }
 
 private:
-  struct state {
-    std::map<std::string, replication::stored, std::less<>> objects;
+  struct batch {
+    bool clears = false;
+    std::vector<replication::object> changes;
     replication::version newest;
+
+    void apply(state& to) const;
   };
 
   state now_;
-  std::vector<state> before_;  // all states since the last sync, but the current one
+  state synced_;
+  std::vector<batch> unsynced_;
 };
 
 }  // namespace artillery::sim

@@ -496,7 +496,7 @@ TEST_CASE("a log of another node, chain or version is refused", "[replication][s
   CHECK(open({8, meant.node}).code == errc::foreign_data);
   CHECK(open({meant.chain, {1, 3}}).code == errc::foreign_data);
   CHECK_FALSE(open(meant));
-  segment_of(disk).seen[16] = std::byte{segment_format + 1};
+  segment_of(disk).seen[16] = std::byte{segment_format_with_engine + 1};
   CHECK(open(meant).code == errc::newer_format);
 }
 

@@ -83,6 +83,13 @@ TEST_CASE("two logs that end with the same version are both saved", "[replicatio
   CHECK_FALSE(std::filesystem::exists(path + "/aside-1-1.new"));
 }
 
+TEST_CASE("unconfirmed records do not replace others with the same version", "[replication][storage]") {
+  const support::scratch_directory scratch;
+  CHECK(live_with(scratch.file("chain"),
+                  {kept_unconfirmed{{}, {put(1, "a", "1")}}, kept_unconfirmed{{}, {put(1, "b", "2")}}}) ==
+        file_names{"unconfirmed-1-1.backup", "unconfirmed-1-1-2.backup"});
+}
+
 TEST_CASE("a log that cannot be saved is not erased", "[replication][storage]") {
   simulated_disk disk = with_records(3);
   process one{disk};

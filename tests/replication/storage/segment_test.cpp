@@ -170,7 +170,7 @@ TEST_CASE("a changed segment header is refused", "[replication][storage]") {
     CHECK(decode_segment_header(bytes_view{written}.first(at), read) != segment_fault::none);
   }
   file newer = written;
-  newer[16] = std::byte{segment_format + 1};
+  newer[16] = std::byte{segment_format_with_engine + 1};
   CHECK(decode_segment_header(newer, read) == segment_fault::newer_format);
   CHECK(decode_segment_header(file(200), read) == segment_fault::not_a_segment);
 }

@@ -156,10 +156,18 @@ public:
     return std::make_error_code(std::errc::not_supported);
   }
   /// The files of a folder have its name and a slash before their own names.
-  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder) override {
+  std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder,
+                                 const folder_filler& add_more) override {
     const auto found = disk_.files.lower_bound(folder + "/");
     if (found != disk_.files.end() && found->first.starts_with(folder + "/")) return {};
     if (const auto error = error_of_write(disk_.files.at(names.back()).seen.size())) return error;
+    const auto create_in_folder = [&](const std::string& name, std::span<const artillery::bytes> contents) {
+      return create_beside(folder + "/" + name, contents);
+    };
+    if (const auto error = add_more ? add_more(create_in_folder) : std::error_code{}) {
+      std::erase_if(disk_.files, [&](const auto& each) { return each.first.starts_with(folder + "/"); });
+      return error;
+    }
     for (const std::string& name : names) {
       const std::vector<std::byte>& seen = disk_.files.at(name).seen;
       disk_.files[folder + "/" + name] = {seen, seen, {}};

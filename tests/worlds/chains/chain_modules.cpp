@@ -32,7 +32,7 @@ void chain_modules::start_replica(const chains::action::start_replica& what) {
   if (config_.store_objects) {
     std::shared_ptr<replica_disk>& log = machine_.directory.chains[chain_].log;
     if (log == nullptr || !log->was_used() || !log->is_readable())
-      log = std::make_shared<replica_disk>(what.incarnation, random_.next(), sync_max, replica_disk::engines::never);
+      log = machine_.new_log(chain_, log.get(), what.incarnation, random_.next(), sync_max);
     config.self.incarnation = log->incarnation();
     callers.disk = log;
   }
@@ -74,6 +74,7 @@ void chain_modules::erase_replica() {
   stop_replica();
   if (const auto folder = machine_.directory.chains.extract(chain_))
     machine_.directory.erased.emplace(chain_, folder.mapped().log);
+  machine_.on_deletion(chain_);
   notify_.changed();
 }
 

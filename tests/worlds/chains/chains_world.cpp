@@ -67,6 +67,7 @@ public:
         routed_{site_, random_for("routed")},
         loss_{site_} {
     world_.watch(options.watch);
+    draw_engines(cluster_.machines(), world_.seed_for("engines"));
     detail::random random = random_for("users");
     for (node_checks& each : cluster_.checks_of_chains())
       loads_.emplace_back(world_, cluster_.machines(), each, detail::random{random.next()});

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -82,12 +83,18 @@ struct machine {
   node_config config;  ///< without an id; `directory` only says whether there is one
   simulated_directory directory;
   slow_disk disk;
+  bool has_engine = false;                        ///< for the objects of each replica on disk, except the root's
+  std::function<void(chain_choice)> on_deletion;  ///< called after a replica has deleted stored data
   log_settings log;
   log_ailments ailments;
   std::uint8_t address = 0;
   bool is_in_service = true;              ///< false: not added yet, or lost for good
   std::shared_ptr<node_process> process;  ///< null: no node runs
 
+  /// Returns an empty log in place of `former`, which may be null. An engine and saved data stay.
+  [[nodiscard]] std::shared_ptr<replica_disk> new_log(chain_choice chain, const replica_disk* former,
+                                                      std::uint64_t incarnation, std::uint64_t seed,
+                                                      duration sync_max) const;
   [[nodiscard]] bool has_directory() const noexcept { return !config.directory.empty(); }
   [[nodiscard]] endpoint at(port which) const noexcept { return at(which, address); }
   [[nodiscard]] endpoint at(port which, std::uint8_t network) const noexcept {
@@ -98,5 +105,8 @@ struct machine {
     return at(which, network).with_port(static_cast<std::uint16_t>(static_cast<std::size_t>(which) + 1 + chain));
   }
 };
+
+/// Gives engines to all machines in a sixth of the seeds, and to about half of them in another sixth.
+void draw_engines(std::vector<machine>& machines, std::uint64_t seed);
 
 }  // namespace artillery::sim

@@ -32,28 +32,6 @@ std::string text_of_call(const answered_call& call) {
          " (version " + text_of_version(call.version) + ", epoch " + std::to_string(call.epoch) + ")";
 }
 
-void add_keys(const std::vector<replication::record>& records, std::set<std::string>& keys) {
-  for (const replication::record& each : records) {
-    for (const replication::object_effect& effect : each.effects) keys.emplace(effect.key.text());
-  }
-}
-
-void add_keys(const chain_store& objects, std::set<std::string>& keys) {
-  for (const auto& each : objects.scan({}, replication::key_order{}, objects.size())) keys.emplace(each.key.text());
-}
-
-template <class Log>
-void add_keys_of_log(const Log& log, std::set<std::string>& keys) {
-  chain_store objects;
-  add_keys(log.read_back(objects).records, keys);
-  add_keys(objects, keys);
-}
-
-void add_saved_keys(const replica_disk& log, std::set<std::string>& keys) {
-  for (const replica_disk::aside& saved : log.asides()) add_keys_of_log(saved, keys);
-  for (const replication::kept_unconfirmed& saved : log.unconfirmed()) add_keys(saved.records, keys);
-}
-
 }  // namespace
 
 void node_checks::fail(const std::string& what) {
@@ -128,6 +106,7 @@ bool node_checks::may_lose_writes(const machine& at, const replication::view& be
 }
 
 void node_checks::on_rollback(const simulated_directory& older, const simulated_directory& present) {
+  check_calls();  // the rollback excuses no earlier answer
   for (const simulated_directory* each : {&older, &present}) {
     if (each->vote && each->vote->is_founded()) rolled_back_.insert(each->vote->value.epoch);
   }
@@ -188,9 +167,12 @@ void node_checks::on_answer(const answered_call& call) {
   const std::size_t required = machines_.front().config.replicas_min;
   if (counts_disks && required > 1 && std::cmp_less(std::ranges::count_if(machines_, has_it), required))
     fail("fewer disks than replicas_min have the acknowledged " + text_of_call(call));
-  if (call.is_write && is_written_once(call.key) && is_durable &&
-      std::any_of(machines_.begin(), machines_.end(), has_it))
-    on_disk_.insert(call.key);
+  if (!call.is_write || !is_durable) return;
+  const bool is_on_disk = std::ranges::any_of(machines_, has_it);
+  if (is_on_disk && is_written_once(call.key)) on_disk_.insert(call.key);
+  if (!is_on_disk && std::ranges::all_of(machines_, stores) && damaged_at_ < call.began_at &&
+      !is_rolled_back(call.epoch))
+    fail("no disk has the acknowledged " + text_of_call(call));
 }
 
 /// A node may change to another chain, but never uses two of them by turns. Only a node without a replica may have to.
@@ -255,34 +237,24 @@ void node_checks::on_renewal(const replication::version& token, std::uint64_t ep
 
 // --- disks ---
 
-std::set<std::string> node_checks::stored_keys(bool in_memory) const {
-  std::set<std::string> keys;
-  for (const machine& each : machines_) {
-    const replica_program* const running = each.process ? each.process->replica(chain_) : nullptr;
-    if (in_memory && running != nullptr) add_keys(running->objects(), keys);
-    for (const auto& [chain, former] : each.directory.erased) {
-      if (chain == chain_) add_saved_keys(*former, keys);
-    }
-    const auto log = each.directory.folder_of(chain_).log;
-    if (log == nullptr) continue;
-    if (log->was_used() && log->is_readable()) add_keys_of_log(*log, keys);
-    add_saved_keys(*log, keys);
-  }
-  return keys;
+void node_checks::check_disks() {
+  key_set missing = on_disk_;
+  for (const machine& each : machines_) remove_durable_keys(each, chain_, missing);
+  for (const machine& each : machines_) remove_volatile_keys(each, chain_, missing);
+  if (!missing.empty()) fail("the acknowledged write of " + *missing.begin() + " has vanished from the last disk");
 }
 
 void node_checks::before_damage() {
   if (is_undisturbed_ && alarms() != 0) fail("an alarm was raised without damage, and without an operator");
-  const std::set<std::string> stored = stored_keys(true);
-  for (const std::string& each : on_disk_) {
-    if (!stored.contains(each)) return fail("the acknowledged write of " + each + " has vanished from the last disk");
-  }
+  check_disks();
 }
 
 void node_checks::after_damage() {
   is_undisturbed_ = false;
-  const std::set<std::string> stored = stored_keys(false);
-  std::erase_if(on_disk_, [&stored](const std::string& each) { return !stored.contains(each); });
+  damaged_at_ = world_.now();
+  key_set destroyed = on_disk_;
+  for (const machine& each : machines_) remove_lasting_keys(each, chain_, destroyed);
+  for (const std::string& each : destroyed) on_disk_.erase(each);
 }
 
 std::uint64_t node_checks::alarms() const {
@@ -295,6 +267,10 @@ std::uint64_t node_checks::alarms() const {
 
 void node_checks::finish() {
   before_damage();
+  check_calls();
+}
+
+void node_checks::check_calls() {
   for (const auto& [key, calls] : calls_) {
     for (std::size_t i = 0; i < calls.size() && violations_.empty(); ++i) {
       for (std::size_t later = i + 1; later < calls.size(); ++later) check_order(calls[i], calls[later]);

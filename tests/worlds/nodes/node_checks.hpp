@@ -9,6 +9,7 @@
 #include "artillery/sim.hpp"
 #include "node/node_actions.hpp"
 #include "worlds/nodes/machine.hpp"
+#include "worlds/nodes/stored_keys.hpp"
 
 namespace artillery::sim {
 
@@ -42,6 +43,8 @@ public:
   void on_view(machine& at);
   /// The table of many chains has this view.
   void on_chosen(const replication::view& next) { views_.emplace(next.epoch, next); }
+  /// Checks that each acknowledged write is still on a disk. Call it after each deletion.
+  void check_disks();
   void on_answer(const answered_call& call);
   /// A watch that was at `from` has reported these changes, and is at `to`.
   void on_changes(const replication::version& from, const std::vector<replication::change>& changes,
@@ -89,8 +92,7 @@ private:
   void check_order(const answered_call& earlier, const answered_call& later);
   void check_chains_of_process(const answered_call& call);
   void check_watches();
-  /// Returns the keys of all objects that a directory has, and with `in_memory` those that a running replica has.
-  [[nodiscard]] std::set<std::string> stored_keys(bool in_memory) const;
+  void check_calls();
 
   struct watched {
     replication::version from;
@@ -112,7 +114,8 @@ private:
   bool is_undisturbed_ = true;                                     ///< by damage and by operators
   std::map<std::string, std::vector<answered_call>> calls_;        ///< by key
   std::map<std::uint64_t, std::vector<answered_call>> chains_of_;  ///< by process: its last call in each chain in turn
-  std::set<std::string> on_disk_;  ///< keys that were written once, acknowledged, and on a disk then
+  time_point damaged_at_{};
+  key_set on_disk_;  ///< keys that were written once, acknowledged, and on a disk then
   std::vector<watched> watched_;
   std::map<replication::version, std::uint64_t> working_;  ///< by token: the epoch of the last renewal
 };

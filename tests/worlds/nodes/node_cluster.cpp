@@ -28,7 +28,7 @@ std::vector<machine> machines_of(const std::vector<node_config>& configs) {
 std::vector<replication::kept_item> restored_items(const replica_disk& source, std::uint64_t incarnation) {
   using namespace replication;
   chain_store objects;
-  const restored data = source.read_back(objects);
+  const restored data = source.written_content().read_back(objects);
   const std::uint64_t epoch = std::max(data.epoch, source.last().epoch);
   std::vector<kept_item> items{kept_name{incarnation}, kept_copy{data.base, data.sessions},
                                kept_part{{}, objects.scan({}, key_order{}, objects.size())}};
@@ -47,6 +47,8 @@ node_cluster::node_cluster(world& where, const std::vector<node_config>& configs
       hosts_{where, machines_},
       checks_{where, machines_} {
   for (std::size_t i = 0; i < configs.front().chains.count; ++i) checks_of_chains_.emplace_back(where, machines_, i);
+  for (machine& each : machines_)
+    each.on_deletion = [this](chain_choice chain) { (chain ? checks_of_chains_[*chain] : checks_).check_disks(); };
 }
 
 void node_cluster::note(const std::string& step, const machine& at) {
@@ -164,8 +166,7 @@ void node_cluster::restore(machine& at, const replica_disk& source) {
       std::chrono::floor<std::chrono::microseconds>(world_.wall_clock(at.index).time_since_epoch());
   const auto incarnation = detail::incarnation_at(static_cast<std::uint64_t>(time_of_day.count()), random_.next());
   simulated_directory made;
-  made.log = std::make_shared<replica_disk>(incarnation, random_.next(), std::chrono::milliseconds{1},
-                                            replica_disk::engines::never);
+  made.log = at.new_log({}, nullptr, incarnation, random_.next(), std::chrono::milliseconds{1});
   for (const replication::kept_item& each : restored_items(source, incarnation)) made.log->write(each, {});
   made.log->synced(world_.now());
   made.log->crash();

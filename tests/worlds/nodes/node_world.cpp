@@ -59,6 +59,7 @@ public:
         log_{world_, cluster_, options, swarm_.has_damage} {
     for (std::size_t i = 0; i < swarm_.log.size(); ++i) cluster_.machines()[i].log = swarm_.log[i];
     world_.watch(options.watch);
+    draw_engines(cluster_.machines(), world_.seed_for("engines"));
     detail::random random{world_.seed_for("locks")};
     for (machine* at : {&cluster_.machines().front(), &cluster_.machines().back()})
       lock_users_.emplace_back(world_, *at, cluster_.checks(), detail::random{random.next()});

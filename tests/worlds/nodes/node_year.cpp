@@ -75,6 +75,7 @@ void node_year::cut_power() {
   if (!options_.has(fault_family::crash)) return;
   for (machine& each : cluster_.machines()) cluster_.kill(each, true);
   while (has_damage_ && random_.chance(1, 2)) damage(any_machine());
+  if (has_damage_ && cluster_.machines().front().has_engine && random_.chance(1, 2)) damage_all_logs();
   wait_up_to(3s);
   start_all();
 }
@@ -134,6 +135,19 @@ void node_year::damage(machine& at) {
     cluster_.cut_log_short(at, static_cast<std::size_t>(random_.between(1, 40)), chain);
   }
   if (was_up) cluster_.start(at);
+}
+
+/// The engines then have the last copies of a chain's objects.
+void node_year::damage_all_logs() {
+  if (!options_.has(fault_family::disk)) return;
+  const bool loses_all = random_.chance(2, 3);
+  for (machine& each : cluster_.machines()) {
+    const chain_choice chain = each.config.chains.count == 0 ? chain_choice{} : chain_choice{0};
+    const auto log = each.directory.folder_of(chain).log;
+    if (log == nullptr || !log->was_used()) continue;
+    const std::size_t kept = loses_all ? 1 : 1 + static_cast<std::size_t>(random_.below(log->size() / 4 + 1));
+    cluster_.cut_log_short(each, log->size() - kept, chain);
+  }
 }
 
 /// The operator takes the machines that are down for lost. Some of them return.

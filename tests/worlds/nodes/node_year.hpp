@@ -28,6 +28,7 @@ private:
   void split_network();
   void change_address();
   void damage(machine& at);
+  void damage_all_logs();
   void lose_majority();
   void restore_backup();
   void copy_directory();

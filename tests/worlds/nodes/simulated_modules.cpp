@@ -52,8 +52,7 @@ void simulated_modules::start_replica() {
   if (has_log && !restarts && log != nullptr && log->was_used()) machine_.directory.has_damaged_log = true;
   const std::uint64_t incarnation =
       restarts ? log->incarnation() : detail::incarnation_at(time_of_day(), random_.next());
-  if (has_log && !restarts)
-    log = std::make_shared<replica_disk>(incarnation, random_.next(), log_sync_max, replica_disk::engines::never);
+  if (has_log && !restarts) log = machine_.new_log({}, log.get(), incarnation, random_.next(), log_sync_max);
   const endpoint at = machine_.at(machine::port::replica);
   replica_callers callers;
   if (has_log) callers.disk = log;
@@ -85,12 +84,8 @@ void simulated_modules::start_replica() {
     answer(replica_reads_, call, {.error = error, .outcome = payload});
   };
   hosts_.run(at, replica_, detours_);
-  if (register_ != nullptr || !restarts) return;
-  const auto restore = [&](replication::core& core, const replication::step_context& step) {
-    core.restore(log->read_back(step.objects), step);
-    core.end_restore(step);
-  };
-  hosts_.call(at, [&](time_point now, network_effects& out) { replica_->run(restore, now, out); });
+  if (register_ != nullptr || !has_log) return;
+  hosts_.call(at, [&](time_point now, network_effects& out) { replica_->restore(now, out); });
 }
 
 void simulated_modules::start_membership() {

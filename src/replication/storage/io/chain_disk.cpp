@@ -200,6 +200,10 @@ bool chain_disk::is_closing() const noexcept {
   return log_->is_ending();
 }
 
+void chain_disk::use_engine(std::weak_ptr<const engine> objects) {
+  log_->queue.use_engine(std::move(objects), log_->is_ending());
+}
+
 disk_problem chain_disk::open(const std::string& path, const meaning& meant, store& into, const progress& on_progress,
                               const acceptance& accept) {
   return log_->open(path, [&] {

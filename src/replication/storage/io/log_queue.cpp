@@ -7,11 +7,18 @@
 
 namespace artillery::replication {
 
+void log_queue::use_engine(std::weak_ptr<const engine> objects, const std::atomic<bool>& is_ending) {
+  engine_.emplace(std::move(objects), [this, &is_ending] {
+    if (on_.synced && !is_full_) on_.synced(synced_);  // shows that the disk does not hang
+    return !is_ending;
+  });
+}
+
 void log_queue::open(std::unique_ptr<net::log_files> files, std::string path, const chain_disk::meaning& meant,
                      log_end from) {
   files_ = std::move(files);
   path_ = std::move(path);
-  writer_.emplace(*files_, meant.chain, meant.node, std::move(from));
+  writer_.emplace(*files_, meant.chain, meant.node, std::move(from), engine_ ? &*engine_ : nullptr);
   if (on_.measured) space_.emplace(*files_);
   measure();
 }
@@ -160,7 +167,7 @@ log_queue::next log_queue::wait_for_room(std::error_code error) {
 
 void log_queue::fail(std::error_code error) {
   writer_.reset();
-  current_.reset();
+  if (current_) current_->items.clear();
   {
     const std::lock_guard guard{mutex_};
     has_failed_ = true;
@@ -169,10 +176,18 @@ void log_queue::fail(std::error_code error) {
   }
   waiting_bytes_.store(0, std::memory_order_relaxed);
   if (on_.failed) on_.failed(describe(error, "has stopped: what was not synced may be lost there"));
+  current_.reset();
 }
 
 disk_problem log_queue::describe(std::error_code error, const std::string& what) const {
   const std::string_view remedy = remedy_for_disk(error);
+  if (current_ && current_->order) {
+    std::string text = "this replica cannot save data that the chain may lack in " + path_ + ": " + error.message();
+    if (engine_ && !engine_->failure().empty()) text += " (" + engine_->failure() + ")";
+    text += ". Nothing was erased, and it stores nothing new until the data is saved";
+    if (engine_) text += ". That needs a readable engine, and space for an uncompressed copy of its objects";
+    return {error, text + (remedy.empty() ? "" : "; " + std::string{remedy})};
+  }
   return {error, "the replica's log in " + path_ + " cannot be written: " + error.message() + ". It " + what +
                      (remedy.empty() ? "" : "; " + std::string{remedy})};
 }

@@ -23,7 +23,9 @@ public:
 
   explicit log_queue(chain_disk::events on) : on_{std::move(on)} {}
 
-  /// Call it before anything else.
+  /// See `chain_disk::use_engine`. Saving its objects ends early once `is_ending` is set.
+  void use_engine(std::weak_ptr<const engine> objects, const std::atomic<bool>& is_ending);
+  /// Call it before anything that follows.
   void open(std::unique_ptr<net::log_files> files, std::string path, const chain_disk::meaning& meant, log_end from);
 
   /// Unlocks the directory. Nothing may be called afterwards.
@@ -87,6 +89,7 @@ private:
   disk_usage usage_;
 
   // Only for the thread that writes.
+  std::optional<engine_saver> engine_;
   std::optional<log_writer> writer_;
   std::optional<log_space> space_;
   std::optional<waiting_group> current_;

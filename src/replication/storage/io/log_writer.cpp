@@ -21,8 +21,13 @@ bool is_used_up(std::error_code error) noexcept {
 
 }  // namespace
 
-log_writer::log_writer(net::log_files& files, std::uint64_t chain, const node_id& node, log_end from)
-    : files_{files}, end_{std::move(from)}, is_resumed_{end_.newest.number == 0} {
+log_writer::log_writer(net::log_files& files, std::uint64_t chain, const node_id& node, log_end from,
+                       engine_saver* objects)
+    : files_{files},
+      objects_{objects},
+      format_{objects == nullptr ? segment_format : segment_format_with_engine},
+      end_{std::move(from)},
+      is_resumed_{end_.newest.number == 0} {
   end_.newest.chain = chain;
   end_.newest.node = node;
 }
@@ -43,14 +48,14 @@ log_writer::result log_writer::resume() {
 }
 
 bool log_writer::wants_segment(const group_summary& next) const noexcept {
-  if (end_.newest.format != segment_format) return true;
+  if (end_.newest.format != format_) return true;
   return end_.newest.number == 0 || next.begins != segment_begin::none || end_.size > segment_size_max || is_unsynced_;
 }
 
 std::error_code log_writer::begin_segment(log_group& first, const group_summary& summary) {
   segment_header next = end_.newest;
   ++next.number;
-  next.format = segment_format;
+  next.format = format_;
   next.begins = summary.begins;
   next.mark = detail::entropy();
   next.mark_before = end_.newest.mark;
@@ -115,7 +120,7 @@ log_writer::result log_writer::write(log_group& next, const group_summary& summa
 log_writer::result log_writer::save(const kept_item& order, std::string& name) {
   const auto* aside = std::get_if<kept_aside>(&order);
   const std::error_code error =
-      aside != nullptr ? save_log(files_, end_.needed.oldest(), end_.newest.number, aside->committed, name)
+      aside != nullptr ? save_log(files_, end_.needed.oldest(), end_.newest.number, aside->committed, objects_, name)
                        : save_unconfirmed(files_, end_.newest.chain, std::get<kept_unconfirmed>(order), name);
   return {error, is_used_up(error)};
 }

@@ -6,6 +6,7 @@
 
 #include "net/file/log_files.hpp"
 #include "replication/storage/io/log_reader.hpp"
+#include "replication/storage/io/saved_engine.hpp"
 
 namespace artillery::replication {
 
@@ -16,7 +17,9 @@ public:
   static constexpr std::uint64_t segment_size_max = std::uint64_t{64} << 20U;
 
   /// Continues the log that `from` describes. It changes nothing before the first group is written.
-  log_writer(net::log_files& files, std::uint64_t chain, const node_id& node, log_end from);
+  /// `objects` is null without an engine.
+  log_writer(net::log_files& files, std::uint64_t chain, const node_id& node, log_end from,
+             engine_saver* objects = nullptr);
 
   struct result {
     std::error_code error;    // none: the group is on disk
@@ -42,6 +45,8 @@ private:
   [[nodiscard]] result append(log_group& next);
 
   net::log_files& files_;
+  engine_saver* objects_;
+  std::uint16_t format_;
   log_end end_;
   bool is_resumed_ = false;
   bool is_proved_ = false;

@@ -24,8 +24,15 @@ std::error_code read_header_bytes(net::log_files& files, const std::string& name
 }  // namespace
 
 std::error_code save_log(net::log_files& files, std::uint64_t oldest, std::uint64_t newest, const version& committed,
-                         std::string& folder) {
+                         engine_saver* objects, std::string& folder) {
   if (newest == 0) return {};
+  net::log_files::folder_filler add_objects;
+  if (objects != nullptr) {
+    // Otherwise each retry would read the engine, and fill the disk again.
+    if (const auto free = files.free_space(); free && *free < objects->space_needed())
+      return std::make_error_code(std::errc::no_space_on_device);
+    add_objects = [&](const auto& create) { return objects->save(committed, create); };
+  }
   std::vector<std::string> names;
   for (std::uint64_t number = oldest; number <= newest; ++number) names.push_back(segment_name(number));
   header_bytes own{};
@@ -33,7 +40,7 @@ std::error_code save_log(net::log_files& files, std::uint64_t oldest, std::uint6
   // A folder that exists stays as it is. The random mark in a header shows whether it has this log, or another one.
   for (unsigned attempt = 1;; ++attempt) {
     folder = aside_name(committed, attempt);
-    if (const auto error = files.save_in_folder(names, folder)) return error;
+    if (const auto error = files.save_in_folder(names, folder, add_objects)) return error;
     header_bytes saved{};
     const std::error_code error = read_header_bytes(files, folder + "/" + names.front(), saved);
     if (error && error != std::errc::no_such_file_or_directory && error != std::errc::not_a_directory) return error;
@@ -57,7 +64,12 @@ std::error_code save_unconfirmed(net::log_files& files, std::uint64_t chain, con
   out.end(objects);
   std::vector<bytes> pieces;
   while (auto piece = out.take()) pieces.push_back(*std::move(piece));
+  std::vector<net::log_files::file> all;
+  if (const auto error = files.list(all)) return error;
+  // A file that exists may have other records with the same version.
   file = unconfirmed_name(out.last());
+  for (unsigned attempt = 2; std::ranges::count(all, file, &net::log_files::file::name) != 0; ++attempt)
+    file = unconfirmed_name(out.last(), attempt);
   return files.create_beside(file, pieces);
 }
 

@@ -20,6 +20,7 @@
 #include "replication/storage/backup_codec.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/io/saved_data.hpp"
+#include "replication/storage/io/saved_engine.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -45,15 +46,20 @@ disk_problem without_data(const std::string& path, const std::string& why) {
   return {std::make_error_code(std::errc::no_such_file_or_directory), text};
 }
 
-/// Returns the number of objects after the records.
-std::uint64_t count_objects(const store& objects, const std::vector<record>& records) {
+/// Returns the keys that the records change, and whether each exists afterwards.
+std::map<std::string_view, bool> changed_keys(const std::vector<record>& records) {
   std::map<std::string_view, bool> exists;
   for (const record& each : records) {
     for (const object_effect& effect : each.effects)
       exists[effect.key.text()] = effect.what == object_effect::kind::put;
   }
+  return exists;
+}
+
+/// Returns the number of objects after the records.
+std::uint64_t count_objects(const store& objects, const std::vector<record>& records) {
   std::uint64_t count = objects.size();
-  for (const auto& [key, is_there] : exists) {
+  for (const auto& [key, is_there] : changed_keys(records)) {
     if (is_there) ++count;
     if (objects.fetch(key).value) --count;
   }
@@ -120,6 +126,17 @@ disk_problem stored_log::read(const std::string& path, const backup_progress& on
   path_ = path;
   chain_ = reader.end().newest.chain;
   if (reader.end().newest.number == 0) return without_data(path, "has no log of a replica (files log-*)");
+  count_ = count_objects(objects_, data_.records);
+  has_window_ = objects_.fetch(window_bounds_key).value.has_value();
+  if (data_.in_engine || (data_.base.seq == 0 && data_.records.empty())) {
+    const std::error_code error = check_saved_engine(*files, on_progress);
+    if (!error) {
+      saved_engine_ = std::move(files);
+      return {};
+    }
+    if (error != std::errc::no_such_file_or_directory)
+      return {error, "the files objects-* in " + path + " cannot be read: " + error.message() + use_another};
+  }
   if (last.seq == 0) return without_data(path, "has a log without any write");
   if (data_.base.seq == 0 && data_.records.empty())
     return without_data(path, "has only an incomplete copy: its replica stopped while it copied the chain's data");
@@ -129,13 +146,59 @@ disk_problem stored_log::read(const std::string& path, const backup_progress& on
                                   "with its engine, and make the backup while it runs. Or copy both directories"};
 }
 
+/// Reads the objects once without keeping them, so that damage is found before a backup begins.
+std::error_code stored_log::check_saved_engine(net::log_files& folder, const backup_progress& on_progress) {
+  const bool is_log_lost = data_.base.seq == 0 && data_.records.empty();
+  const auto changed = changed_keys(data_.records);
+  std::uint64_t bytes_read = 0;
+  return read_saved_engine(folder, [&](const kept_item& what) {
+    if (const auto* copy = std::get_if<kept_copy>(&what); copy != nullptr && is_log_lost) data_.base = copy->base;
+    const auto* part = std::get_if<kept_part>(&what);
+    if (part == nullptr) return std::error_code{};
+    for (const object& each : part->objects) {
+      if (!changed.contains(each.key.text())) ++count_;
+      has_window_ = has_window_ || each.key.text() == window_bounds_key;
+      // A checkpoint may have brought objects that are newer than the engine's last batch.
+      if (is_log_lost && each.newest.version.seq > data_.base.seq) data_.base = each.newest.version;
+    }
+    bytes_read += weight_of(what);
+    if (on_progress) on_progress(bytes_read, 0);
+    return std::error_code{};
+  });
+}
+
+std::error_code stored_log::pass_objects(const item_sink& to) const {
+  kept_part next;
+  std::size_t weight = 0;
+  const auto add = [&](const std::vector<object>& some) {
+    for (const object& each : some) {
+      weight += weight_of(each);
+      next.objects.push_back(each);
+      if (weight < backup_group_size) continue;
+      if (const auto failed = to(std::exchange(next, {}))) return failed;
+      weight = 0;
+    }
+    return std::error_code{};
+  };
+  std::error_code error;
+  if (saved_engine_ != nullptr) {
+    error = read_saved_engine(*saved_engine_, [&add](const kept_item& what) {
+      const auto* part = std::get_if<kept_part>(&what);
+      return part == nullptr ? std::error_code{} : add(part->objects);
+    });
+  }
+  for (std::size_t part = 0; part < objects_.parts() && !error; ++part)
+    error = add(objects_.copy_part(part, std::numeric_limits<std::uint64_t>::max()));
+  return error || next.objects.empty() ? error : to(std::move(next));
+}
+
 std::error_code stored_log::back_up(const writer& to, backup_info& info) const {
   info.chain = chain_;
   info.begun_at = std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
-  info.objects = count_objects(objects_, data_.records);
-  const bool has_log =
-      objects_.fetch(window_bounds_key).value ||
-      std::ranges::any_of(data_.records, [](const record& each) { return window_after(each).has_value(); });
+  info.objects = count_;
+  const bool has_log = has_window_ || std::ranges::any_of(data_.records, [](const record& each) {
+                         return window_after(each).has_value();
+                       });
   backup_writer out{{chain_, info.begun_at.time_since_epoch().count(), detail::entropy(), {}, has_log}};
   std::error_code error;
   const auto pass_on = [&] {
@@ -146,21 +209,11 @@ std::error_code stored_log::back_up(const writer& to, backup_info& info) const {
   const auto add = [&](const kept_item& what) {
     if (!error) out.add(what);
     pass_on();
+    return error;
   };
   add(kept_epoch{std::max(data_.epoch, data_.base.epoch)});
   add(kept_copy{data_.base, data_.sessions});
-  for (std::size_t part = 0; part < objects_.parts() && !error; ++part) {
-    kept_part next;
-    std::size_t weight = 0;
-    for (object& each : objects_.copy_part(part, std::numeric_limits<std::uint64_t>::max())) {
-      weight += weight_of(each);
-      next.objects.push_back(std::move(each));
-      if (weight < backup_group_size) continue;
-      add(std::exchange(next, {}));
-      weight = 0;
-    }
-    if (!next.objects.empty()) add(std::move(next));
-  }
+  if (const auto failed = pass_objects(add)) return failed;
   for (const record& each : data_.records) add(kept_record{each});
   add(kept_copied{});
   if (has_log && !error) {

@@ -2,17 +2,20 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <system_error>
 
 #include "artillery/replication/backup.hpp"
 #include "artillery/replication/memory_store.hpp"
+#include "net/file/log_files.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/storage/disk_problem.hpp"
 
 namespace artillery::replication {
 
-/// The log in a directory that no replica uses, as the source of a backup. Its objects are in memory.
+/// The log in a directory that no replica uses, as the source of a backup. Its objects are in memory, unless they
+/// were saved from an engine.
 class stored_log {
 public:
   using writer = std::function<std::error_code(const bytes& piece)>;
@@ -21,12 +24,22 @@ public:
   [[nodiscard]] disk_problem read(const std::string& path, const backup_progress& on_progress);
 
   /// Newest record that the log shows to be committed.
-  [[nodiscard]] const version& committed() const noexcept { return data_.base; }
+  [[nodiscard]] const version& committed() const noexcept {
+    return data_.committed.seq > data_.base.seq ? data_.committed : data_.base;
+  }
   /// Passes the pieces of a backup with all records to `to`, and describes it in `info`. Returns the first error of
   /// `to`, or that of the replicated log, with `backup_info::problem`.
   [[nodiscard]] std::error_code back_up(const writer& to, backup_info& info) const;
 
 private:
+  using item_sink = std::function<std::error_code(const kept_item&)>;
+
+  [[nodiscard]] std::error_code check_saved_engine(net::log_files& folder, const backup_progress& on_progress);
+  [[nodiscard]] std::error_code pass_objects(const item_sink& to) const;
+
+  std::unique_ptr<net::log_files> saved_engine_;  // the folder; null if the log has the objects
+  std::uint64_t count_ = 0;                       // of the objects after the records
+  bool has_window_ = false;                       // of a replicated log, before the records
   memory_store objects_;
   restored data_;
   std::string path_;

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+
+#include "replication/chain/durability.hpp"
+
+namespace artillery::replication {
+
+/// How the content of an engine relates to the log beside it, at the start of a replica.
+enum class engine_fit : std::uint8_t {
+  continues,    ///< the engine has the state after a record of the log
+  rebuilt,      ///< the log has all objects, and all that the engine has. The engine is filled from it
+  without_log,  ///< only the engine has data. R15 decides whether that is saved
+  damaged,      ///< one of the two has lost data
+  foreign       ///< the log is complete, and the engine has another history
+};
+
+/// `in_engine`: the result of `engine::last_applied`.
+[[nodiscard]] engine_fit fit_of_engine(const version& in_engine, const restored& found);
+
+}  // namespace artillery::replication
