@@ -56,6 +56,18 @@ public:
   void read(request_id request) {
     core_.read(request, "k", strong, routing::to(name(1).node), {}, std::nullopt, now, *this);
   }
+  void add_third_replica() {
+    tell_view(1, chain(2, {1, 2, 3}));
+    pass(1ms);
+    open(3);
+  }
+  void read_in_turn(request_id request, duration timeout) {
+    core_.read(request, "k", strong, routing::round_robin(), {}, now + timeout, now, *this);
+  }
+  void watch_in_turn(request_id request) {
+    core_.query(request, {.what = query::kind::changes, .after = {1, 1}}, strong, routing::round_robin(), {},
+                std::nullopt, now, *this);
+  }
   void answer_read(std::uint64_t by, request_id request) {
     encode(scratch_, core_.view().epoch, read_reply{request, reply_status::ok, {}, 0});
     receive(by);
@@ -74,6 +86,7 @@ public:
     while (core_.next_deadline() && *core_.next_deadline() <= until) {
       now = std::max(now, *core_.next_deadline());
       core_.expire(now, *this);
+      REQUIRE(core_.next_deadline().value_or(time_point::max()) > now);
     }
     now = until;
   }
@@ -381,4 +394,22 @@ TEST_CASE("without a link to the head, writes go to a relay, and after a refusal
   router.on_refusal(peers.replicas()[1]);
   REQUIRE(router.choose_relay(peers, with, out.now + with.attempt_timeout + with.retry_max));
   CHECK(router.target(peers) == &peers.replicas()[2]);
+}
+
+TEST_CASE("a watch that moves over two dead links in one step leaves no timer in the past", "[replication][client]") {
+  asked_client client;
+  client.add_third_replica();
+  client.pass(1min);
+  client.read_in_turn(1, 100ms);
+  client.read_in_turn(2, 100ms);
+  client.pass(1ms);
+  client.answer_read(1, 1);
+  client.part_comes(3);
+  client.pass(200ms);  // the probe of replica 2 stays unanswered, but no request waits there any more
+
+  client.watch_in_turn(3);
+  REQUIRE(client.frames_to(3, frame_kind::query) == 1);
+  client.pass(10s);
+  CHECK(client.frames_to(2, frame_kind::query) == 1);
+  CHECK(client.frames_to(1, frame_kind::query) == 1);
 }

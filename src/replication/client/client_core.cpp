@@ -729,7 +729,13 @@ void client_core::expire(time_point now, client_effects& out) {
   session_.expire(requests_, now);
   pump(now, out);
   // Operations that were just sent wait on links that may have been silent for long. Their probes are due now.
-  for (client_peer& each : peers_) tend(each, now, out);
+  // Closing a link sends its operations to other links, also to those that this pass has already visited.
+  const auto is_due = [&](const client_peer& each) {
+    return !peers_.is_idle_contact(each) && each.link.due(now, watched(each)) != outgoing_link::action::none;
+  };
+  while (std::any_of(peers_.begin(), peers_.end(), is_due)) {
+    for (client_peer& each : peers_) tend(each, now, out);
+  }
 }
 
 void client_core::act(client_request& op, time_point now, client_effects& out) {
