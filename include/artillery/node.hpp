@@ -94,7 +94,8 @@ public:
   /// with `errc::invalid_configuration` (nothing was started; the log gives the reason); with a system error if a
   /// socket cannot be bound; with an error of `node_config::directory`, as for
   /// `replication::quorum_authority::async_run`; with `errc::node_id_in_use` if a later process with the same id has
-  /// replaced this node; with `errc::invariant_broken`, which is a bug. The node continues to run after temporary
+  /// replaced this node, or the directory is a copy of a running node's;
+  /// with `errc::invariant_broken`, which is a bug. The node continues to run after temporary
   /// failures, such as an unreachable peer or a network interface that is down.
   /// Signature: void(std::error_code).
   /// Call `async_run` only once. A second call fails with `errc::already_running` or `errc::not_running`.

@@ -63,8 +63,7 @@ const char* describe(errc code) noexcept {
     case errc::stale_epoch: return "the request was made in an older view; nothing changed";
     case errc::not_serving: return "this node does not serve the chain";
     case errc::not_head: return "this replica is not the head of the chain";
-    case errc::node_id_in_use:
-      return "the chain has a later incarnation of this node id: another process uses it; give each process its own id";
+    case errc::node_id_in_use: return "another process uses this node id; give each process its own id";
     case errc::not_tail: return "this replica is not the tail of the chain";
     case errc::busy: return "too many requests are in progress; nothing changed, try again later";
     case errc::outcome_unknown: return "the write may or may not have happened";

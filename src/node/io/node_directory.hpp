@@ -6,6 +6,7 @@
 #include <string>
 #include <system_error>
 
+#include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
 #include "net/file/locked_directory.hpp"
 #include "node/directory_check.hpp"
@@ -42,6 +43,10 @@ public:
   [[nodiscard]] bool lacks_log() const;
   /// Returns a function that writes the file `joined`. It may run on any thread, and after the end of this object.
   [[nodiscard]] std::function<std::error_code()> writer_of(const joined_chain& chain) const;
+  /// Likewise for the file `address`.
+  [[nodiscard]] std::function<std::error_code()> address_writer(const endpoint& at) const;
+  /// Returns the membership address of the last process that used this directory; none if that is not known.
+  [[nodiscard]] endpoint last_address() const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }

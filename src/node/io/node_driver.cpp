@@ -260,7 +260,9 @@ void node_impl::update_soon() {
 
 void node_impl::update() {
   node_output output;
-  core_->update(modules_.facts(), output);
+  const node_facts facts = modules_.facts();
+  life_.note_address(facts.self.at);
+  core_->update(facts, output);
   if (const auto deadline = core_->next_deadline()) {
     timer_.expires_after(*deadline - clock::now());
     timer_.async_wait(on_strand_([this](std::error_code error) {

@@ -81,7 +81,11 @@ void node_life::start_when_possible() {
                                           explain_disk_error(found.error) + (remedy.empty() ? "" : ". " + remedy));
   }
   if (!found.error && has_waited_) modules_->log(log_level::warning, "nothing prevents the start any longer");
-  if (!found.error || now >= waits_until_) return start_modules();
+  if (!found.error) {
+    return clone_guard_.check(*modules_,
+                              [this](std::error_code error) { error ? notify_.ended(error) : start_modules(); });
+  }
+  if (now >= waits_until_) return start_modules();
   has_waited_ = true;
   notify_.waits("waiting for " + found.what + ": " + found.error.message());
   timer_.expires_after(std::min(start_interval, waits_until_ - now));
@@ -160,6 +164,7 @@ void node_life::run(Module& module, asio::cancellation_signal& cancellation,
 void node_life::stop() {
   is_stopping_ = true;
   timer_.cancel();
+  clone_guard_.stop();
   membership_port_.reset();
   for (asio::cancellation_signal* each :
        {&stop_discovery_, &stop_membership_, &stop_client_, &stop_replica_, &stop_register_})

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "node/io/clone_guard.hpp"
 #include "node/io/node_modules.hpp"
 #include "node/io/strand_handlers.hpp"
 
@@ -31,6 +32,8 @@ public:
   void start(node_modules& modules);
   /// The replica has read its data, and listens.
   void replica_is_up();
+  /// The node is a member at this address.
+  void note_address(const endpoint& at) { clone_guard_.store_address(*modules_, at); }
   /// Runs a client until it is destroyed, or the node stops.
   void run_client(replication::client& client);
   void stop();
@@ -45,6 +48,7 @@ private:
 
   const strand_handlers& on_strand_;
   hooks notify_;
+  clone_guard clone_guard_{on_strand_};
   node_modules* modules_ = nullptr;
   asio::steady_timer timer_;  ///< for the next attempt to start
   time_point waits_until_{};
