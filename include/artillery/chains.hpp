@@ -92,7 +92,8 @@ auto async_cancel_drain(const node& at, const node_id& which, Token&& token) {
 }
 
 /// Begins a chain again that has lost all its replicas for good, with the copy of this node, or empty. All other data
-/// of that chain is lost. See `replication::view_change::restart`.
+/// of that chain is lost. See `replication::view_change::restart`. First call `async_survey`, and check that
+/// `chain_status::fuller_copy` names no other node.
 /// Signature: void(std::error_code).
 /// Errors: `errc::not_serving` (this node is not among `chain_status::wanted`), `errc::chain_in_use`,
 /// `errc::timed_out`.

@@ -77,14 +77,13 @@ void core::update(const facts& now, output& out) {
   const bool has_new_copy = take_replies(at);
   const bool has_news = std::exchange(has_new_members_, false) || has_new_copy;
   take_questions(at);
+  if (!queries_.empty()) answer_surveys(at);
   const bool plans = halt_.empty() && planner::is_in_charge(hosts_, at);
   if (halt_.empty() && has_news) publish_routes(at);
   if (halt_.empty() && settings_.hosts_replicas) host_replicas(at);
   if (plans) planner_.update(copy_, hosts_, has_news, at);
   departure_.update(table(), hosts_, at);
   calls_.update(copy_, hosts_, table_problem(now.now), at);
-  for (membership::query& each : std::exchange(queries_, {}))
-    at.act(action::answer_query{std::move(each), encode_report(report_of(now))});
   if (std::exchange(doubts_routes_, false) && doubted_at_ + retry_interval <= now.now) {
     doubted_at_ = now.now;
     static_cast<void>(copy_.refresh(at));
@@ -100,6 +99,13 @@ void core::update(const facts& now, output& out) {
   for (std::size_t i = first_result; i < out.results.size(); ++i) add_own_problems(out.results[i].surveyed, now.now);
   for (std::size_t i = first_action; i < out.actions.size(); ++i) count(out.actions[i]);
   deadline_ = at.wakes_at;
+}
+
+void core::answer_surveys(step& at) {
+  node_report report = report_of(at.facts);
+  for (const std::size_t chain : replicas_.stored()) report.push_back({.chain = chain, .is_reading = true});
+  for (membership::query& each : std::exchange(queries_, {}))
+    at.act(action::answer_query{std::move(each), encode_report(report)});
 }
 
 void core::count(const any_action& what) {

@@ -82,6 +82,7 @@ private:
   [[nodiscard]] bool take_replies(step& at);
   [[nodiscard]] bool take_rows(request_id request, const table_reply& reply, step& at);
   void take_questions(step& at);
+  void answer_surveys(step& at);
   void count(const any_action& what);
   void host_replicas(step& at);
   void publish_routes(step& at);

@@ -7,6 +7,8 @@
 
 #include "artillery/replication/slots.hpp"
 #include "base/codec/cursor.hpp"
+#include "chains/fuller_copy.hpp"
+#include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
 #include "replication/chain/slow_notices.hpp"
@@ -173,10 +175,13 @@ node_report report_of(const facts& here) {
   for (const auto& [chain, own] : here.replicas) {
     const replication::replica_status& now = own.status;
     const bool is_replica = now.role != replication::role::none && now.role != replication::role::learner;
+    const bool has_copy = now.has_copy && (is_replica || !mutant(chains_mutation::hides_dropped_copy));
     report.push_back({chain,
                       is_replica ? now.view.epoch : 0,
                       {own.objects, now.memory_bytes, now.disk.log_bytes + own.engine_bytes},
-                      !own.failure.empty()});
+                      !own.failure.empty(),
+                      own.failure.empty() && now.view.epoch == 0,
+                      has_copy ? replication::version{now.last_epoch, now.last} : replication::version{}});
   }
   return report;
 }
@@ -189,10 +194,14 @@ bytes encode_report(const node_report& report) {
     out.put_varint(each.chain).put_varint(each.epoch).put(static_cast<std::uint8_t>(each.has_failed));
     out.put_varint(each.usage.objects).put_varint(each.usage.memory_bytes).put_varint(each.usage.disk_bytes);
   }
+  for (const replica_report& each : report) {
+    const replication::version last = each.last.value_or(replication::version{});
+    out.put(static_cast<std::uint8_t>(each.is_reading)).put_varint(last.epoch).put_varint(last.seq);
+  }
   return bytes::copy(encoded);
 }
 
-/// Later releases may append fields after the list.
+/// An answer of 0.3 ends after the first list. Later releases may append fields after the second.
 std::optional<node_report> decode_report(bytes_view in) {
   detail::reader body{in};
   node_report report(body.take_count(replication::chains_max, 6));
@@ -202,6 +211,12 @@ std::optional<node_report> decode_report(bytes_view in) {
     each.has_failed = body.take<bool>();
     for (std::uint64_t* figure : {&each.usage.objects, &each.usage.memory_bytes, &each.usage.disk_bytes})
       *figure = body.take_varint();
+  }
+  if (body.left() != 0) {
+    for (replica_report& each : report) {
+      each.is_reading = body.take<bool>();
+      each.last = replication::version{body.take_varint(), body.take_varint()};
+    }
   }
   return body.failed() ? std::nullopt : std::optional{std::move(report)};
 }
@@ -225,6 +240,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   std::map<node_id, host_status> all = hosts_of(table, hosts);
   if (answers != nullptr) add_answers(*answers, hosts, all, known);
   for (auto& each : all) known.hosts.push_back(std::move(each.second));
+  if (answers != nullptr) find_fuller_copies(own.id, *answers, known);
 
   if (!hosts.dissenters().empty()) {
     known.warnings.push_back("nodes disagree on the number of chains, and share no data: this node has " +

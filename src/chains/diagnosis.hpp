@@ -24,6 +24,9 @@ struct replica_report {
   std::uint64_t epoch = 0;  ///< in which it is a replica; 0: none
   chains::usage usage{};
   bool has_failed = false;
+  bool is_reading = false;  ///< its folder, so that its data is not known yet
+  /// Newest record of its copy; none without a whole copy. No value in an answer of 0.3.
+  std::optional<replication::version> last{};
 };
 using node_report = std::vector<replica_report>;
 using survey_answers = std::map<node_id, node_report>;

@@ -21,6 +21,8 @@ enum class chains_mutation : std::uint8_t {
   ignores_rollback,     ///< a node goes on with a table that went back in time
   withdraws_early,      ///< a replica that moves away leaves its chain before the new one has joined
   erases_early,         ///< a node deletes a replica as soon as it is not wanted there
+  erases_uncompared,    ///< a node deletes a replica that has no alarm, but has not compared its data with the chain
+  hides_dropped_copy,   ///< a restart ignores the copies of nodes that the chain has dropped
   merges_past_page,     ///< a merged scan continues behind the last key of a chain that has more
 };
 

@@ -88,6 +88,7 @@ struct start_replica {
 /// Ends the replica, and then deletes its directory.
 struct erase_replica {
   std::size_t chain = 0;
+  bool deletes_folder = true;  ///< false for a replica in memory: it has not read a folder that an earlier run has left
 };
 /// Ends all replicas and fails all calls for good. Nothing is deleted.
 struct halt {};

@@ -1392,6 +1392,7 @@ replica_status core::status() const {
   now.role = place_.role();
   now.view = place_.view();
   now.is_passive = place_.is_passive();
+  now.is_redundant = catch_up_.is_redundant(place_, persistence_.disk());
   now.short_of_replicas = place_.is_short_of(config_.replicas_min);
   now.stopped = pipeline_.is_stopped();
   now.successor_up = place_.is_tail() || (place_.has_successor() && links_.successor().open());

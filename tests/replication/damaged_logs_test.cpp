@@ -175,6 +175,23 @@ TEST_CASE("a spare sets its committed data aside without joining", "[replication
   CHECK(chain.set_aside(1) == values{"2"});
 }
 
+TEST_CASE("a spare of one of many chains is redundant only when it has durably saved even its uncommitted records",
+          "[replication][recovery]") {
+  chain_on_disks chain{2, chain_on_disks::engines::never,
+                       [](std::size_t, auto& config, auto&) { config.is_one_of_many = true; }};
+  chain.put("k", "1");
+  chain.put("k", "2");
+  chain.cut_power();
+  chain.lose_last_record(0);
+  chain.restart(0);
+  REQUIRE(chain.becomes({0}));
+  REQUIRE(!chain.change(0, artillery::replication::view_change::remove(chain.node(1)), 10s));
+  chain.restart(1);
+  REQUIRE(chain.world.run_until([&] { return chain.replica(1).core().status().is_redundant; }, 5s));
+  REQUIRE(chain.disk(1).unconfirmed().size() == 1);
+  CHECK(chain.disk(1).unconfirmed().front().records.back().effects.front().value.text() == "2");
+}
+
 TEST_CASE("a record that may have been acknowledged just before a power cut is saved without an alarm",
           "[replication][recovery]") {
   chain_on_disks chain{2};

@@ -98,7 +98,7 @@ if(ARTILLERY_PYTHON)
 endif()
 
 if(ARTILLERY_PYTHON)
-  foreach(subject IN ITEMS objects operation backups lost_chain bad_input one_chain engine unreachable_etcd etcd)
+  foreach(subject IN ITEMS objects operation backups lost_chain cloned_directory bad_input one_chain engine unreachable_etcd etcd)
     add_test(NAME "tool: many chains, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/chains_test.py" ${subject} $<TARGET_FILE:artillery>
         $<BOOL:${artillery_has_httplib}> $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>

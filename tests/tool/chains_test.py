@@ -198,17 +198,33 @@ def lost_chain():
     lost = next(str(chain["index"]) for chain in own["chains"]["chains"] if chain["replicas"] == [own["id"]])
     refuses(c, ["chain", "restart", "--yes"], 1, "--chain INDEX")
     refuses(c, ["chain", "restart", "--chain", "3"], 1, "expected 0 to 2")
-    refuses(c, ["chain", "restart", "--chain", lost], 8, "--yes")
     refuses(c, ["chain", "restart", "--chain", lost, "--yes"], 1, "is not lost")
     text_of(c, "leave", "--force", *WAIT)
     shows(a, f"no replica serves chain {lost}")
     refuses(a, ["scan", "--timeout", "200ms"], 4, f"no replica serves chain {lost}")
+    refuses(a, ["chain", "restart", "--chain", lost], 8, "--yes", "No other agent that answered holds data")
     refuses(a, ["chain", "restart", "--chain", lost, "--yes"], 1, "artillery drain NODE")
     text_of(a, "drain", "c", "--no-wait")
     restart = ("chain", "restart", "--chain", lost, "--yes")
     wait_until(lambda: any(attempt(one, *restart).returncode == 0 for one in (a, b)),
                "the chain's new node begins it again")
     check(set() < set(keys_at(b)) < set(keys), "only the objects of that chain are lost")
+
+
+def cloned_directory():
+    many = ["--chains", "2"]
+    a, b, _ = found_cluster(*many)
+    keys = fill(a)
+    key_file = f"{cluster.scratch}/key"
+    key = ["--key", key_file] if attempt(a, "key", "generate", key_file).returncode == 0 else []  # needs OpenSSL
+    alone = start("alone", *key, expect="1", seeded=False)
+    for name, options in (("a", ["--expect", "3", *many]), ("alone", key)):
+        folder = f"{cluster.scratch}/{name}"
+        wait_until(lambda: os.path.exists(f"{folder}/address"), "the agent has stored its address")
+        subprocess.run(["cp", "-a", folder, f"{folder}-copy"])  # fails for files that the agent replaces meanwhile
+        does_not_start(["--dir", f"{folder}-copy", "--bind", "127.0.0.1:0", *options], 1, "is a copy of that of")
+    text_of(b, "can-stop", "--wait", *WAIT)
+    check(keys_at(a) == keys and fill(alone), "the originals still serve")
 
 
 def bad_input():
@@ -346,4 +362,4 @@ def etcd():
 
 with Cluster(artillery) as cluster:
     {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine,
-                                      unreachable_etcd, etcd)}[subject]()
+                                      cloned_directory, unreachable_etcd, etcd)}[subject]()

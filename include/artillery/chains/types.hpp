@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,13 @@ struct usage {
   std::uint64_t disk_bytes = 0;    ///< of the logs and the stores' files
 };
 
+/// The data that one node holds of a chain, even if the chain has dropped that node.
+struct held_copy {
+  node_id node;  ///< the holder
+  /// Sequence number of its newest record. No value if the node has not answered, still reads its disk, or runs 0.3.
+  std::optional<std::uint64_t> last{};
+};
+
 /// One chain in a `status`.
 struct chain_status {
   replication::view view{};       ///< its epoch is 0 until the chain is founded
@@ -60,6 +68,10 @@ struct chain_status {
   /// Number of its replicas at nodes that are present. After a survey: of those that have confirmed that they serve.
   std::size_t copies = 0;
   chains::usage usage{};  ///< of its largest replica; 0 without a survey
+  /// After a survey: the sequence number of the newest record in this node's copy; 0 if it has none.
+  std::uint64_t last_here = 0;
+  /// After a survey in which no replica served: another node whose copy is, or may be, more complete than this node's.
+  std::optional<held_copy> fuller_copy{};
 };
 
 /// A node that holds replicas, or is ready to.

@@ -693,6 +693,9 @@ struct replica_status {
   bool has_log_entries = false;
   /// True if the `replicated_log` of this replica has ended, but its files are still a complete copy.
   bool has_ended_log_copy = false;
+  /// For a replica of one of many chains that `view` does not list: it has compared its data with the history of that
+  /// view's tail, and has durably saved whatever the chain lacks. Its node deletes a replica only then.
+  bool is_redundant = false;
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
   /// moment, so use this time to judge whether the authority answers. It gives no right to read.

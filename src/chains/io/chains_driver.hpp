@@ -70,7 +70,7 @@ private:
   void perform(const action::answer_replica& what) { replicas_->answer(what); }
   void perform(const action::store_cluster& what);
   void perform(const action::start_replica& what) { replicas_->start(what); }
-  void perform(const action::erase_replica& what) { replicas_->erase(what.chain); }
+  void perform(const action::erase_replica& what) { replicas_->erase(what); }
   void perform(const action::halt& what);
   void perform(const action::retire& what);
   void perform(const action::change_view& what);

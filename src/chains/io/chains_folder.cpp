@@ -1,5 +1,6 @@
 #include "chains/io/chains_folder.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
@@ -111,9 +112,17 @@ std::string chains_folder::store_cluster(std::uint64_t id) const {
 
 std::string chains_folder::erase(std::size_t chain) const {
   std::error_code error = clear_erased(chain);
+  std::error_code unlisted;
+  const bool keeps_data = std::ranges::any_of(entries_of(path_of(chain), unlisted),
+                                              [](const fs::path& each) { return is_saved_data(each.filename()); });
   if (!error && is_there(path_of(chain))) fs::rename(path_of(chain), path_of(chain) + ".erased", error);
   if (!error) error = net::sync_file(path());
   if (!error) error = clear_erased(chain);
+  if (!error && keeps_data) {
+    return "the deleted replica of chain " + std::to_string(chain) +
+           " had saved data that the chain may lack. It is now in " + path() + "/saved-" + std::to_string(chain) +
+           "-*: see docs/guides/rescue-data.md";
+  }
   return error ? "the folder " + path_of(chain) +
                      " is no longer needed, but cannot be deleted: " + detail::explain_disk_error(error)
                : "";

@@ -23,7 +23,7 @@ public:
   /// Makes the folder of a node that is restored. It suits both kinds of table.
   [[nodiscard]] std::error_code store_backup(std::uint64_t mark) const;
   /// Deletes the folder of a replica that has ended. A crash leaves all of it or nothing. Data that the replica has set
-  /// aside is kept in a folder `saved-…`.
+  /// aside is kept in a folder `saved-…`, and the result then names it.
   [[nodiscard]] std::string erase(std::size_t chain) const;
   /// Deletes what a crash within `erase` has left. An error is ignored: the next start tries again.
   void finish_erasures() const;

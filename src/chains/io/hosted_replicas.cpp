@@ -148,9 +148,9 @@ void hosted_replicas::pull_events(std::size_t chain) {
   }));
 }
 
-void hosted_replicas::erase(std::size_t chain) {
-  erased_.insert(chain);
-  replicas_.at(chain).cancellation->emit(asio::cancellation_type::all);
+void hosted_replicas::erase(const action::erase_replica& what) {
+  erased_.emplace(what.chain, what);
+  replicas_.at(what.chain).cancellation->emit(asio::cancellation_type::all);
 }
 
 void hosted_replicas::on_ended(std::size_t chain, std::error_code why) {
@@ -174,9 +174,9 @@ void hosted_replicas::erase_folder(std::size_t chain,
     replicas_.erase(chain);
     notify_.changed();
   };
-  const auto remove = [folder = folder_, chain, problem, objects] {
+  const auto remove = [folder = folder_, what = erased_.at(chain), problem, objects] {
     objects->reset();
-    *problem = folder.erase(chain);
+    if (what.deletes_folder) *problem = folder.erase(what.chain);
   };
   const auto error = net::detached_calls::run(on_strand_.strand(), remove, [post = post_, then] { post(then); });
   if (error) replicas_.at(chain).failure = "no thread can be started to delete its folder: " + error.message();

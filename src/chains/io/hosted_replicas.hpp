@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -41,7 +40,7 @@ public:
   ~hosted_replicas();
 
   void start(const action::start_replica& what);
-  void erase(std::size_t chain);
+  void erase(const action::erase_replica& what);
   void answer(const action::answer_replica& what);
   /// Does what is due: opens the stores again that could not be opened, and finds the sizes of all.
   void tend_stores(time_point now);
@@ -79,7 +78,7 @@ private:
   const hooks notify_;
   const std::shared_ptr<replica_port> port_;
   std::map<std::size_t, entry> replicas_;
-  std::set<std::size_t> erased_;  // until their folders are gone
+  std::map<std::size_t, action::erase_replica> erased_;  // until their folders are gone
   std::map<call_id, replica_seat::answer_handler> questions_;
   call_id last_question_ = 0;
   std::size_t running_ = 0;

@@ -20,12 +20,21 @@ constexpr duration change_timeout = std::chrono::seconds{1};
 constexpr duration head_change_calm = std::chrono::seconds{5};
 /// A tail may admit a node for some time after it has last asked to join.
 constexpr duration admission_time = std::chrono::seconds{3};
+/// A replica reports no event when it has compared its data with the chain.
+constexpr duration comparison_interval = std::chrono::milliseconds{250};
 
 /// Whether the chain has all its copies at the wanted nodes.
 bool has_arrived(const replication::view& chain, const wanted_row& wanted, const host_list& hosts) {
   return !wanted.nodes.empty() && chain.storage != replication::storage_mode::syncing &&
          std::ranges::all_of(wanted.nodes,
                              [&](const auto& each) { return has_replica_at(chain, each) && hosts.is_present(each); });
+}
+
+/// M3: whether there is evidence that the chain with this view has all data of the replica, and as durably.
+bool is_covered_by(const replication::view& chain, const replication::replica_status& here, const settings& own) {
+  if (mutant(chains_mutation::erases_uncompared)) return true;
+  return here.is_redundant && chain.epoch == here.view.epoch &&
+         (!own.stores_objects || chain.storage == replication::storage_mode::disk);
 }
 
 }  // namespace
@@ -114,17 +123,20 @@ void replica_host::admit_wanted(hosted& own, const situation& now, step& at) {
 void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& copy, step& at) {
   const node_id& self = at.settings.id;
   const auto does_without = [&](const replication::view& view) {
-    return !now.wanted.has(self) &&
-           ((!lists(view, self) && has_arrived(view, now.wanted, now.hosts)) || mutant(chains_mutation::erases_early));
+    const bool has_moved =
+        !lists(view, self) && has_arrived(view, now.wanted, now.hosts) && is_covered_by(view, now.here, at.settings);
+    return !now.wanted.has(self) && (has_moved || mutant(chains_mutation::erases_early));
   };
   const bool is_spare = does_without(now.here.view);
+  if (!is_spare && !now.wanted.has(self)) at.wake_after(comparison_interval);
+  // Without the evidence, the replica does not even retire: the chain may have to be restarted with its copy.
   set_retired(own, now.chain, is_spare || now.is_leaving, at);
   if (!is_spare || !now.here.alarms.empty()) own.erases_by_copy_from = 0;
   if (!is_spare || !now.here.alarms.empty() || !at.is_due(own.retired_at.value_or(at.now()) + admission_time)) return;
   if (own.erases_by_copy_from == 0) own.erases_by_copy_from = copy.refresh(at);
   if (!copy.is_from(own.erases_by_copy_from) || !does_without(copy.rows().view_of(now.chain))) return;
   own.is_erased = true;
-  at.act(action::erase_replica{now.chain});
+  at.act(action::erase_replica{now.chain, at.settings.stores_objects});
   at.log(log_level::info,
          "deletes its replica of chain " + std::to_string(now.chain) + ", which has moved to other nodes");
 }

@@ -9,15 +9,29 @@
 
 namespace artillery::replication {
 
+namespace {
+
+/// Records that are not known to be committed are usually saved when a checkpoint replaces the log. But a replica of
+/// one of many chains may be deleted without ever receiving one.
+bool must_save_at_once(const branch_history& of_chain, const version& at_tail, const ledger& data,
+                       const persistence& durable, const replica_step& step) {
+  if (!durable.is_in_chain(of_chain, at_tail, data) || of_chain.has_parted_from(durable.branches(), data.log().last()))
+    return true;
+  return step.config.is_one_of_many &&
+         of_chain.left_out(data.log(), durable.branches(), at_tail, step.place.view().epoch).has_value();
+}
+
+}  // namespace
+
 void catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable,
                                   const replica_step& step) {
-  if (!of_tail.branches || !durable.disk().on_disk()) return;
+  if (!of_tail.branches) return;
   const branch_history of_chain{*of_tail.branches};
-  if (durable.is_in_chain(of_chain, of_tail.last, data) &&
-      !of_chain.has_parted_from(durable.branches(), data.log().last()))
-    return;
-  durable.save_unshared(of_chain, of_tail.last, data, step);
-  forget_all(data, durable, step);
+  if (durable.disk().on_disk() && must_save_at_once(of_chain, of_tail.last, data, durable, step)) {
+    durable.save_unshared(of_chain, of_tail.last, data, step);
+    forget_all(data, durable, step);
+  }
+  is_compared_ = step.config.is_one_of_many;
 }
 
 void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step) {

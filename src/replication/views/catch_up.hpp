@@ -26,7 +26,10 @@ enum class checkpoint_verdict : std::uint8_t {
 /// is (R9). Records then arrive as they do at a replica. `learner_feeds` is the tail's side.
 class catch_up {
 public:
-  void begin_epoch() noexcept { offered_.reset(); }
+  void begin_epoch() noexcept {
+    offered_.reset();
+    is_compared_ = false;
+  }
   /// R15: handles the tail's welcome, whether it admits this node or not. So a spare raises its alarm at once, too.
   void compare_with_chain(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step);
   /// The tail has admitted this node on a new stream.
@@ -48,6 +51,10 @@ public:
   /// R15: erases a copy that no chain can continue with. No chain is known to have it either, so it is saved first.
   void give_up_copy(ledger& data, persistence& durable, const replica_step& step);
 
+  /// See `replica_status::is_redundant`.
+  [[nodiscard]] bool is_redundant(const placement& place, const durability& disk) const noexcept {
+    return is_compared_ && place.wants_feed() && !place.is_learner() && disk.knows_nothing();
+  }
   /// Describes the checkpoint that is partly received.
   void describe(replica_status& into) const noexcept;
   void hash(detail::state_hash& into) const;
@@ -61,6 +68,7 @@ private:
   checkpoint_progress progress_;
   std::uint8_t tail_speaks_ = 0;
   lag_meter disk_lag_;
+  bool is_compared_ = false;  // with the tail of this epoch, including the uncommitted records
 };
 
 }  // namespace artillery::replication

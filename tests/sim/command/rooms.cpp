@@ -330,6 +330,8 @@ room chains() {
                      {"replicas_erased", 800},
                      {"drains", 280},
                      {"nodes_lost", 100},
+                     {"restarts_refused", 300},
+                     {"last_copies_returned", 100},
                      {"power_failures", 1'200},
                      {"tables_put_back", 120},
                      {"halts", 600},

@@ -85,8 +85,13 @@ void chain_modules::halt() {
 }
 
 std::optional<chains::hosted_facts> chain_modules::facts() const {
-  if (replica_ != nullptr) return chains::hosted_facts{replica_->core().status(), replica_->objects().size()};
-  return failure_.empty() ? std::nullopt : std::optional{chains::hosted_facts{.failure = failure_}};
+  if (replica_ == nullptr)
+    return failure_.empty() ? std::nullopt : std::optional{chains::hosted_facts{.failure = failure_}};
+  chains::hosted_facts known{replica_->core().status(), replica_->objects().size()};
+  // The real driver raises this alarm.
+  if (const auto log = machine_.directory.folder_of(chain_).log; log != nullptr && !log->asides().empty())
+    known.status.alarms.emplace_back("data that the chain lacks was set aside");
+  return known;
 }
 
 void chain_modules::post(std::function<void()> what) {

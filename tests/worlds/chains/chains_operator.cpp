@@ -4,13 +4,25 @@
 #include <chrono>
 #include <memory>
 #include <string_view>
-#include <tuple>
+#include <utility>
+#include <vector>
 
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
 
 using call_kind = chains::operator_calls::kind;
+
+namespace {
+
+/// Returns the epoch and the sequence number of the newest record in the machine's whole copy, or zeros.
+std::pair<std::uint64_t, std::uint64_t> extent_at(const machine& at, std::size_t chain) {
+  const replica_program* const own = at.process == nullptr ? nullptr : at.process->replica(chain);
+  if (own == nullptr || !own->core().status().has_copy) return {};
+  return {own->core().log().last().epoch, own->core().log().last().seq};
+}
+
+}  // namespace
 
 std::optional<chains::call_result> chains_operator::run(machine& at, call_kind what, const node_id& node) {
   constexpr duration timeout = std::chrono::seconds{3};
@@ -76,21 +88,38 @@ bool chains_operator::force_root() {
   return false;
 }
 
-/// Chooses the most complete copy.
+/// Decides as the command does, and checks that against the copies that the nodes really have.
+bool chains_operator::may_restart(machine& at, std::size_t chain) {
+  std::vector<const machine*> fuller;
+  for (const machine& each : site_.cluster.machines()) {
+    if (extent_at(each, chain) > extent_at(at, chain)) fuller.push_back(&each);
+  }
+  const auto result = run(at, call_kind::survey, {});
+  if (!result || result->error || result->surveyed.chains[chain].copies != 0) return false;
+  if (result->surveyed.chains[chain].fuller_copy) {
+    site_.cluster.note("restarts_refused", at);
+    return false;
+  }
+  for (const machine* each : fuller) {
+    const auto is_there = [each](const auto& one) { return one.id == each->directory.id && one.is_present; };
+    if (extent_at(*each, chain) > extent_at(at, chain) && std::ranges::any_of(result->surveyed.hosts, is_there)) {
+      site_.cluster.checks_of_chains()[chain].fail("M6: " + at.config.name + " may restart the chain, though " +
+                                                   each->config.name + " has a more complete copy");
+    }
+  }
+  return at.process != nullptr;
+}
+
 bool chains_operator::restart(std::size_t chain) {
   constexpr duration timeout = std::chrono::seconds{15};
-  machine* best = nullptr;
-  std::tuple<bool, std::uint64_t, std::uint64_t> best_extent;
+  std::vector<machine*> holders;
   for (machine& each : site_.cluster.machines()) {
-    const replica_program* const own = each.process == nullptr ? nullptr : each.process->replica(chain);
-    if (own == nullptr) continue;
-    const replication::replica_status here = own->core().status();
-    const std::tuple extent{here.has_copy, here.last_epoch, here.last};
-    if (best != nullptr && extent <= best_extent) continue;
-    best = &each;
-    best_extent = extent;
+    if (each.process != nullptr && each.process->replica(chain) != nullptr) holders.push_back(&each);
   }
-  if (best == nullptr) return false;
+  std::ranges::sort(holders, {}, [chain](const machine* at) { return std::pair{extent_at(*at, chain), at->index}; });
+  const auto accepts = std::ranges::find_if(holders, [&](machine* at) { return may_restart(*at, chain); });
+  if (accepts == holders.end()) return false;
+  machine* const best = *accepts;
   node_checks& checks = site_.cluster.checks_of_chains()[chain];
   checks.on_operator();
   checks.on_restart_command(*best);

@@ -21,12 +21,13 @@ public:
   [[nodiscard]] bool is_root_lost() const;
   /// As that guide says. Returns false if no replica of the root's last view is left.
   bool force_root();
+  /// Runs `chain restart` at one node after another, from the least complete copy on. Returns false if all refuse.
+  bool restart(std::size_t chain);
 
 private:
   [[nodiscard]] std::optional<chains::call_result> run(machine& at, chains::operator_calls::kind what,
                                                        const node_id& node);
-  /// Returns false if no node has a replica that could begin the chain again.
-  bool restart(std::size_t chain);
+  [[nodiscard]] bool may_restart(machine& at, std::size_t chain);
 
   const chains_site& site_;
 };

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "artillery/replication/slots.hpp"
+#include "worlds/chains/chain_loss.hpp"
 #include "worlds/chains/chains_operator.hpp"
 #include "worlds/chains/chains_year.hpp"
 #include "worlds/chains/placement_rules.hpp"
@@ -39,6 +40,9 @@ constexpr std::array chains_steps{"starts",
                                   "directories_put_back",
                                   "forces",
                                   "chain_restarts",
+                                  "restarts_refused",
+                                  "chains_lost",
+                                  "last_copies_returned",
                                   "nodes_added",
                                   "nodes_lost",
                                   "drains",
@@ -88,6 +92,7 @@ public:
     const std::uint64_t choices = stage_events(random.next());
     if (goes_on() && random.chance(1, 5))
       slow_machines{world_, cluster_, loads_.front(), random_for("slowness")}.stage(options_, true);
+    if (goes_on() && swarm_.loses_chain) chain_loss{site_, random_for("chain loss")}.stage(loads_);
     cluster_.heal();
     start_all();
     recover();
@@ -263,6 +268,7 @@ chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options) {
   const bool has_client = random.chance(1, 5);
   swarm.has_damage = random.chance(1, 3);
   swarm.loses_table = random.chance(1, 3) && options.has(fault_family::disk);
+  swarm.loses_chain = seed % 3 == 1 && options.has(fault_family::disk);
   swarm.time = options.time.value_or(std::chrono::seconds{random.between(18, 60)});
   const auto loss = static_cast<std::uint32_t>(random.chance(1, 3) ? random.below(30) : 0);
   if (options.has(fault_family::loss)) swarm.links.loss = loss;

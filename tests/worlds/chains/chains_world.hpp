@@ -20,6 +20,7 @@ struct chains_swarm {
   link_faults links;
   bool has_damage = false;   ///< as in `nodes_swarm`
   bool loses_table = false;  ///< at the end
+  bool loses_chain = false;  ///< see `chain_loss`
   duration time{};           ///< in which events begin
 };
 

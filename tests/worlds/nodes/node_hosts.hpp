@@ -40,6 +40,8 @@ public:
   /// Stops or continues all modules of a machine, like SIGSTOP and SIGCONT.
   void set_paused(std::size_t machine, bool is_paused);
   /// Cuts these machines off from the others, until the world is healed.
+  /// Blocks all traffic of one port, as a firewall does, until the world heals.
+  void block(const endpoint& at) { world_.isolate(host_at_.at(at)); }
   void partition(const std::vector<std::size_t>& one_side);
 
 private:

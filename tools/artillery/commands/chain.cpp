@@ -155,7 +155,8 @@ std::uint64_t extent_of(const std::string& answer) {
 struct kept_copy {
   std::string holder;
   std::uint64_t commit = 0;
-  bool has_log = false;  ///< a complete copy of the replicated log
+  bool has_log = false;   ///< a complete copy of the replicated log
+  bool is_later = false;  ///< than this agent's copy, even if it has fewer records
 };
 
 /// The most complete copy that another agent kept.
@@ -196,7 +197,7 @@ void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {
                                          " has a complete copy of the replicated log, and this agent has none: "
                                          "continue the chain at that node, or stop it first"};
   }
-  if (other.commit <= own) return;
+  if (other.commit <= own && !other.is_later) return;
   throw failure{exit_code::failed,
                 "nothing was done, because " + output::printable(other.holder) +
                     " has a more complete copy: run this command at that agent (--name), or stop it first"};
@@ -273,19 +274,46 @@ start the agents that held it first, if you can. Nothing is done while a replica
 /// Longer than the agent waits for the former replicas.
 constexpr artillery::duration restart_one_wait_min = std::chrono::seconds{20};
 
+/// Like `find_copies`, for one of many chains. `surveyed` is the member `chains` of a status with a survey.
+known_copies copies_in_survey(const json& surveyed, std::size_t index) {
+  const json& chain = surveyed.at("chains").at(index);
+  known_copies copies{.own = chain.value("last_here", std::uint64_t{0}), .other = {}};
+  const json fuller = chain.value("fuller_copy", json{});
+  if (fuller.is_null()) return copies;
+  const std::string holder = name_of(surveyed.at("nodes"), field_text(fuller, "id"));
+  if (fuller.at("last").is_null()) {
+    throw failure{
+        exit_code::failed,
+        "nothing was done, because " + output::printable(holder) +
+            " may have a more complete copy: it does not answer, still reads its disk, or runs an older release. "
+            "Try again, run this command at that agent (--name), or stop it first"};
+  }
+  copies.other = {.holder = holder, .commit = fuller.at("last").get<std::uint64_t>(), .is_later = true};
+  return copies;
+}
+
+/// Shows the copies, and refuses if another one is more complete. Returns whether the user has confirmed the restart.
+bool confirm_restart(const chain_options& options, const char* warning, const known_copies& copies) {
+  output::print_to_error(warning + ('\n' + text_of(copies)) + '\n');
+  refuse_if_more_complete(copies.other, copies.own);
+  if (!options.confirmed) output::print_to_error("\nNothing was done. Add --yes to do it.\n");
+  return options.confirmed;
+}
+
 exit_code restart_one(const chain_options& options, std::size_t index) {
   control::client agent{options.common.socket_path()};
-  const json status = agent.request({{"op", "status"}}, options.common.timeout).head;
+  const json status = agent.request({{"op", "status"}, {"survey", true}}, options.common.timeout).head;
   const auto count = status.value("chains", json::object()).value("count", std::size_t{0});
   if (count == 0) throw failure{exit_code::failed, "--chain: this agent has only one chain: leave the option out"};
   if (index >= count)
     throw failure{exit_code::failed, "--chain: there is no chain " + std::to_string(index) + ": expected 0 to " +
                                          std::to_string(count - 1)};
-  output::print_to_error(restart_one_warning);
-  if (!options.confirmed) {
-    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
-    return exit_code::not_confirmed;
+  if (status.at("chains").at("chains").at(index).value("copies", 0) != 0) {
+    throw failure{exit_code::failed, "a replica of chain " + std::to_string(index) +
+                                         " answers, so its data is not lost; nothing was changed"};
   }
+  if (!confirm_restart(options, restart_one_warning, copies_in_survey(status.at("chains"), index)))
+    return exit_code::not_confirmed;
   (void)agent.request({{"op", "chain"}, {"change", "restart_one"}, {"chain", index}},
                       std::max(options.common.timeout, restart_one_wait_min));
   return show(options);
@@ -301,13 +329,7 @@ void require_only_chain(const chain_options& options) {
 exit_code restart(const chain_options& options) {
   if (options.index) return restart_one(options, *options.index);
   require_only_chain(options);
-  const known_copies copies = find_copies(options);
-  output::print_to_error(restart_warning + ('\n' + text_of(copies)) + '\n');
-  refuse_if_more_complete(copies.other, copies.own);
-  if (!options.confirmed) {
-    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
-    return exit_code::not_confirmed;
-  }
+  if (!confirm_restart(options, restart_warning, find_copies(options))) return exit_code::not_confirmed;
   control::client agent{options.common.socket_path()};
   (void)agent.request({{"op", "chain"}, {"change", "restart"}, {"other_clusters", options.other_clusters}},
                       std::max<artillery::duration>(options.common.timeout, force_wait_min));

@@ -1,6 +1,7 @@
 #include "agent/events/chains_report.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -25,6 +26,11 @@ json with_usage_report(json row, const artillery::chains::usage& used) {
   return row;
 }
 
+json held_copy_report(const std::optional<artillery::chains::held_copy>& copy) {
+  if (!copy) return nullptr;
+  return {{"id", artillery::to_string(copy->node)}, {"last", copy->last ? json(*copy->last) : json(nullptr)}};
+}
+
 json chain_report(std::size_t index, const artillery::chains::chain_status& chain) {
   json wanted = json::array();
   for (const artillery::node_id& each : chain.wanted) wanted.push_back(artillery::to_string(each));
@@ -35,6 +41,8 @@ json chain_report(std::size_t index, const artillery::chains::chain_status& chai
                             {"wanted", std::move(wanted)},
                             {"moving", chain.is_moving},
                             {"copies", chain.copies},
+                            {"last_here", chain.last_here},
+                            {"fuller_copy", held_copy_report(chain.fuller_copy)},
                             {"durable", chain.view.storage != artillery::replication::storage_mode::memory}},
                            chain.usage);
 }
