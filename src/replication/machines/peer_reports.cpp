@@ -101,16 +101,20 @@ std::uint64_t peer_reports::allowed(const machine_report& own) const {
 
 /// Silence is no evidence: a replica without a report holds the window until a view drops it.
 std::uint64_t peer_reports::stored_by_all(const machine_report& own, const chain_facts& chain) const {
+  std::size_t complete = 0;
   std::uint64_t least = machine_report::no_limit;
   visit_replicas(own, [&](const machine_report& each) {
     const bool is_current = each.checked_in == chain.epoch;
+    if (each.state == machine_state::complete && is_current) ++complete;
     if (each.state == machine_state::absent || (each.is_behind && is_current)) return;
     // Release 0.3 stops its journal with its machine, and does not withdraw.
     const bool is_excused =
         (each.is_of_0_3 && can_spare_incomplete(own, chain)) || mutant(log_mutation::window_skips_stalled);
     if (each.state == machine_state::complete || !is_excused) least = std::min(least, is_current ? each.stored : 0);
   });
-  return complete_copies(own, chain) >= std::max<std::size_t>(chain.replicas_min, 1) ? least : 0;
+  // As for writes, a replica without a disk counts towards `replicas_min`. Otherwise the window could stay full for
+  // good.
+  return complete_copies(own, chain) != 0 && complete >= chain.replicas_min ? least : 0;
 }
 
 std::size_t peer_reports::complete_copies(const machine_report& own, const chain_facts& chain) const {
