@@ -6,17 +6,30 @@ endif()
 
 set(python bash -c [[command -v python3 >/dev/null && exec python3 -B "$@" || echo "skipped: there is no python3" && exit 77]] bash)
 
-if(TARGET artillery_tls)
-  set(name "network: directories and a backup of 054ca21f open whole")
-  add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/stored_data.py" $<TARGET_FILE:artillery>
-    "${CMAKE_CURRENT_SOURCE_DIR}/054ca21f/data")
+# stored_data_test(<title> <data set of stored_data.py>)
+function(stored_data_test title data)
+  set(name "network: directories and a backup of ${title} open whole")
+  add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/stored_data.py" $<TARGET_FILE:artillery> ${data})
   set_tests_properties("${name}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "network;system")
+endfunction()
+
+if(TARGET artillery_tls)
+  stored_data_test(054ca21f 054ca21f)
+endif()
+stored_data_test("0a508c66 with one chain" 0a508c66/one)
+stored_data_test("0a508c66 with many chains" 0a508c66/many)
+if(TARGET artillery_rocksdb_store)
+  stored_data_test("0a508c66 with RocksDB" 0a508c66/rocksdb)
 endif()
 
 set(released "${PROJECT_SOURCE_DIR}/build/released")  # one for all presets
-foreach(commit IN ITEMS 27cdf93 054ca21f)
+if(ARTILLERY_EXAMPLES AND artillery_has_sqlite)
+  set(example_of_0a508c66 sqlite)
+endif()
+foreach(commit IN ITEMS 27cdf93 054ca21f 0a508c66)
   set(name "upgrade: the command of ${commit} builds")
-  add_test(NAME "${name}" COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/build-agent.sh" ${commit} "${released}/${commit}")
+  add_test(NAME "${name}" COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/build-agent.sh" ${commit} "${released}/${commit}"
+    ${example_of_${commit}})
   set_tests_properties("${name}" PROPERTIES FIXTURES_SETUP artillery_${commit} SKIP_RETURN_CODE 77 TIMEOUT 1800
     LABELS "upgrade;long" ENVIRONMENT CMAKE_BUILD_PARALLEL_LEVEL=2 ${artillery_computing_tests})
 endforeach()
@@ -46,3 +59,14 @@ upgrade_test(27cdf93 "a chain on disks names the way back, which works" back-fro
 upgrade_test(27cdf93 "agents that are killed half-way report the loss and the copies" killed-half-way head)
 upgrade_test(054ca21f "on disks, and back again" on-disks-and-back head)
 upgrade_test(054ca21f "appends, large transactions and locks with both releases" mixed-releases head)
+upgrade_test(0a508c66 "from the head on, and the data then outlives all agents" onto-disks head)
+upgrade_test(0a508c66 "from the tail on, with two spares" onto-disks tail --spares 2)
+upgrade_test(0a508c66 "on disks, and back again" on-disks-and-back head)
+upgrade_test(0a508c66 "four chains at four agents, and locks with both releases" many-chains head --chains 4 --spares 1)
+if(example_of_0a508c66)
+  set(name "upgrade from 0a508c66: a replicated log, with snapshots between the releases")
+  add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/../sqlite/upgrade.py"
+    "${released}/0a508c66/example_sqlite" $<TARGET_FILE:example_sqlite>)
+  set_tests_properties("${name}" PROPERTIES FIXTURES_REQUIRED artillery_0a508c66 SKIP_RETURN_CODE 77 TIMEOUT 180
+    LABELS "upgrade;long" ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}")
+endif()

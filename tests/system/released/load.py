@@ -1,5 +1,6 @@
 """Clients that read and write through the agents that run, and record a history (docs/internals/history-format.md)."""
 
+import binascii
 import collections
 import contextlib
 import itertools
@@ -21,6 +22,11 @@ DEADLINE_MS = 20_000
 
 def now():
     return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+
+
+def chain_of(key, chains):
+    """For keys without a tag: see include/artillery/replication/slots.hpp."""
+    return binascii.crc_hqx(key.encode(), 0) % 16384 * chains // 16384
 
 
 def value_of(name):
@@ -179,7 +185,9 @@ class Load:
     def longest_seconds(self):
         return max(entry["completed_ns"] - entry["invoked_ns"] for entry in self.history) / 1e9
 
-    def write_history(self, path):
+    def write_history(self, path, chain, chains):
+        """Each chain has a history of its own, since versions of different chains cannot be compared."""
+        entries = [entry for entry in self.history if chain_of(entry["key"], chains) == chain]
         header = {"format": "artillery-history", "version": 1, "recorder": "rolling_upgrade", "clock": "CLOCK_BOOTTIME",
                   "unit": "ns"}
-        path.write_text("".join(json.dumps(line) + "\n" for line in [header, *self.history]))
+        path.write_text("".join(json.dumps(line) + "\n" for line in [header, *entries]))

@@ -27,6 +27,10 @@ class Cluster:
         self.removes_logs = False
         self.folder, self.begun = folder, time.monotonic()
         self.agents = three_agents(folder, arguments.spares)
+        self.chains = arguments.chains
+        if self.chains > 1:
+            for agent in self.agents:
+                agent.options += ["--chains", str(self.chains)]
         self.load = Load(self.agents)
 
     def say(self, text):
@@ -51,6 +55,9 @@ class Cluster:
 
     def wait_until_complete(self):
         wait_until("three agents are the replicas", self.is_complete)
+        if self.chains > 1:
+            for agent in self.agents:
+                agent.command("can-stop", "--wait", "--timeout", TIMEOUT)
 
     def wait_as_operator(self, restarted):
         """Waits as the documentation says. The released commit has no `can-stop`."""
@@ -97,10 +104,11 @@ class Cluster:
                 self.load.wait_for_rounds()
 
     def check_history(self):
-        history = self.folder / "history.jsonl"
-        self.load.write_history(history)
         self.say(f"{len(self.load.history)} operations; the longest took {self.load.longest_seconds():.2f} s")
-        check(subprocess.run([self.judge, history]).returncode == 0, "the judge does not accept the history")
+        for chain in range(self.chains):
+            history = self.folder / f"history-{chain}.jsonl"
+            self.load.write_history(history, chain, self.chains)
+            check(subprocess.run([self.judge, history]).returncode == 0, f"the judge does not accept {history}")
 
 
 def onto_disks(cluster):
@@ -157,6 +165,10 @@ def check_mixed_releases(cluster, old, new):
         check(agent.command("get", key, "--raw", "--timeout", TIMEOUT) == "".join(parts), "an append is incomplete")
     large = [word for number in range(2000) for word in ("--put", f"many/{number}", "v")]
     check_text(new.command("txn", *large, "--timeout", TIMEOUT, codes=range(1, 11)).lower(), "upgrade")
+    check_locks(old, new)
+
+
+def check_locks(old, new):
     for holder, other in ((old, new), (new, old)):
         attempt = [other.program, "lock", "job", "--wait", "300ms", "--socket", other.socket, "--", "true"]
         done = subprocess.run([holder.program, "lock", "job", "--socket", holder.socket, "--", *attempt],
@@ -173,6 +185,18 @@ def mixed_releases(cluster):
         cluster.roll(cluster.new, agents=[second])
         cluster.roll(cluster.old, agents=[old])
         check_mixed_releases(cluster, old, second)
+
+
+def many_chains(cluster):
+    """Needs --chains. The root and the data chains have replicas of both releases. The data outlives all processes."""
+    first, *others = cluster.in_order()
+    with cluster.load.running():
+        cluster.roll(cluster.new, agents=[first])
+        check_locks(others[0], first)
+        cluster.roll(cluster.new, agents=others)
+    cluster.say("all agents are killed")
+    cluster.kill()
+    cluster.start(cluster.new)
 
 
 def back_from_disks(cluster):
@@ -221,7 +245,7 @@ def killed_half_way(cluster):
 
 SCENARIOS = {each.__name__.replace("_", "-"): each
              for each in (onto_disks, and_back, on_disks_and_back, with_data_model, mixed_releases, back_from_disks,
-                          killed_half_way)}
+                          killed_half_way, many_chains)}
 
 
 def parse_arguments():
@@ -229,6 +253,7 @@ def parse_arguments():
     parser.add_argument("scenario", choices=SCENARIOS)
     parser.add_argument("--first", choices=["head", "tail"], default="head", help="where each round of restarts begins")
     parser.add_argument("--spares", type=int, choices=range(5), default=0, help="agents beyond the three of the chain")
+    parser.add_argument("--chains", type=int, default=1, help="number of data chains")
     parser.add_argument("--released", required=True, help="the command that build-agent.sh has built")
     parser.add_argument("--today", required=True, help="the command of this checkout")
     parser.add_argument("--judge", required=True, help="the program artillery_judge")

@@ -184,13 +184,13 @@ def check_databases(nodes):
     return rows
 
 
-def test(nodes):
+def test(nodes, scenario):
     began = time.monotonic()
     for node in nodes:
         node.start()
     nodes[0].repeat("CREATE TABLE IF NOT EXISTS t(name); CREATE TABLE IF NOT EXISTS ballast(text)")
     with clients(nodes):
-        for fault in cause_faults(nodes):
+        for fault in scenario(nodes):
             print(f"{time.monotonic() - began:4.1f} s: all nodes serve after {fault}", flush=True)
     for node in nodes:
         node.repeat(NEWEST)
@@ -201,18 +201,16 @@ def test(nodes):
     print(f"right: {len(rows)} rows, {sum(1 for each in operations if each.row)} answers")
 
 
-def main():
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
+def run(program, scenario):
     # An address for this process alone: tests that run at the same time cannot choose the same port.
     pid = os.getpid()
     host = f"127.{1 + (pid >> 16)}.{pid >> 8 & 255}.{pid & 255}"
     addresses = [f"{host}:{port}" for port in free_ports(host, 3)]
     with tempfile.TemporaryDirectory(prefix="artillery-sqlite.") as folder:
-        nodes = [Node(sys.argv[1], pathlib.Path(folder, name), addresses[i:] + addresses[:i])
+        nodes = [Node(program, pathlib.Path(folder, name), addresses[i:] + addresses[:i])
                  for i, name in enumerate("abc")]
         try:
-            test(nodes)
+            test(nodes, scenario)
         except Exception:
             for log in sorted(pathlib.Path(folder).glob("*.log")):
                 print(f"---- {log.name}", *log.read_text(errors="replace").splitlines()[-40:], sep="\n")
@@ -222,4 +220,6 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    run(sys.argv[1], cause_faults)
