@@ -142,7 +142,7 @@ public:
   /// @{
 
   /// Makes the host's clock run faster by `ppm` parts per million from now on, or slower if `ppm` is negative. The
-  /// clock never jumps. Throws `std::logic_error` if `ppm` is above 1,000 or below -1,000.
+  /// clock never jumps. Throws `std::logic_error` if `ppm` is above 100,000 or below -100,000.
   void set_clock_drift(host which, std::int32_t ppm);
   /// Returns the current time of the host's clock. The result equals `now()` until the clock starts to drift.
   [[nodiscard]] time_point local_time(host which) const noexcept;

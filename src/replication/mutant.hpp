@@ -66,6 +66,8 @@ enum class mutation : std::uint8_t {
   renewal_of_later_question,  ///< R6: the grant of one request counts from a later request
   uses_full_lease,            ///< R6: a replica requests a short lease, and uses it for the view's whole lease
   gate_of_own_lease,          ///< R8: a tail waits only as long as its own short lease lasts
+  lease_ignores_slew,         ///< R6: a replica uses its lease to the end, though its clock may be slewed
+  gate_omits_margin,          ///< R8: a gate omits the margin of a lease, though older releases read during it
   commits_while_frozen,       ///< R9: a tail goes on committing while it promotes a learner
   learner_not_caught_up,      ///< R9: a learner is promoted whatever it holds
   thaws_unfenced,             ///< R9: a tail thaws though its proposal may still be chosen
@@ -118,6 +120,7 @@ enum class mutation : std::uint8_t {
   watch_ignores_gap,            ///< a replica serves a watch whose position lies before its history
   former_is_committed,          ///< the former version of a change ignores writes that are not committed yet
   deadline_from_reading,        ///< a lifetime counts from up to a second before the write
+  new_head_ignores_slew,        ///< a new head assumes that its clock ran no faster than that of the former head
   new_head_never_expires,       ///< nothing expires after the first change of the view
   pieces_end_with_upload,       ///< the pieces of a large value keep the deadline of their upload
   suffix_beside_copy,           ///< the log has only the suffix of an append, though a copy may have a later version
@@ -129,6 +132,7 @@ enum class mutation : std::uint8_t {
   leaves_with_last_copy,        ///< a node leaves without checking what the others hold
   holder_misses_loss,           ///< the holder of a lock no longer observes its object once a watch has failed
   grace_outlasts_lock,          ///< a holder that cannot renew its session begins to stop when the lock expires
+  session_ignores_slew,         ///< a client counts on its session for nearly the whole time to live
   newcomer_jumps_queue,         ///< a new waiter for a lock tries to take it although others wait
   waiter_never_evicts,          ///< a waiter stays behind an entry whose own waiter has ended
   trims_by_earlier_view,        ///< L4: a batch leaves the window on a report of an earlier view
@@ -156,6 +160,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
     case mutation::leaves_with_last_copy:
+    case mutation::new_head_ignores_slew:
     case mutation::newcomer_jumps_queue:
     case mutation::opens_with_held:
     case mutation::part_overwrites_record:
@@ -167,6 +172,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::acks_with_few_copies:
     case mutation::right_kept_while_frozen:
     case mutation::serves_before_checkpoint:
+    case mutation::session_ignores_slew:
     case mutation::shorter_log_restarts:
     case mutation::takes_foreign_position:
     case mutation::trims_by_earlier_view:

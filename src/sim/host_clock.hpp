@@ -39,8 +39,9 @@ private:
     if (local_time.time_since_epoch() > never) return time_point::max();
     if (local_time <= base_local_) return base_true_;  // also for the lowest possible time, which means "at once"
     const duration wanted = local_time - base_local_;
-    time_point guess = base_true_ + duration{wanted.count() - wanted.count() / (million + ppm_) * ppm_};
-    // The guess is wrong only by the rounding of `drifted` and of the division: by some hundred nanoseconds at most.
+    const std::int64_t rate = million + ppm_;
+    time_point guess = base_true_ + wanted / rate * million + wanted % rate * million / rate;
+    // The guess is wrong only by the rounding of `drifted` and of the division: by a few nanoseconds at most.
     while (drifted(guess) < local_time) guess += local_time - drifted(guess);
     while (drifted(guess - duration{1}) >= local_time) guess -= duration{1};
     return guess;

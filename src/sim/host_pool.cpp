@@ -10,7 +10,7 @@ namespace artillery::sim {
 namespace {
 
 constexpr std::uint32_t expiries_at_once_max = 10'000;
-constexpr std::int32_t drift_ppm_max = 1000;
+constexpr std::int32_t drift_ppm_max = 100'000;
 
 bytes gather(bytes_view header, std::span<const bytes> body) {
   if (header.empty() && body.size() == 1) return body.front();

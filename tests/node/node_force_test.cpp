@@ -218,7 +218,7 @@ TEST_CASE("a chain can be forced although a lost voter's last answer arrives aft
   for (const watched* one : three) REQUIRE(run_both([&] { return one->last<chain_formed>() != nullptr; }));
   watched& left = *three[2];
   const duration lease = left.node->chain()->lease;
-  const auto lease_until = [&] { return left.node->status().replica.lease_until; };
+  const auto lease_until = [&] { return left.node->status().replica.confirmed_until(); };
   const time_point first = artillery::clock::now() + lease;
   REQUIRE(run_both([&] { return lease_until() > first; }));
 

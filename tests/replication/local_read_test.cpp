@@ -57,22 +57,30 @@ TEST_CASE("a local read is rejected if the epoch changes before the final check"
   CHECK(check(serving_state{}, note(serving_state{}), stored{}, eventual, start) == local_verdict::not_serving);
 }
 
-TEST_CASE("reads with a staleness bound are answered for that long after the lease expires, minus clock drift",
+TEST_CASE("reads with a staleness bound are answered for that long after the lease expires, minus clock slew",
           "[replication][local read]") {
   const auto here = serving(5);
   const auto verdict = [&](duration after) {
     return check(here, note(here), of(5), bounded(100ms), start + 1s + after);
   };
-  CHECK(verdict(99ms) == local_verdict::answer);
-  CHECK(verdict(99'949us) == local_verdict::answer);
-  CHECK(verdict(99'950us) == local_verdict::ask);
+  CHECK(verdict(91ms) == local_verdict::answer);
+  CHECK(verdict(91'499us) == local_verdict::answer);
+  CHECK(verdict(91'500us) == local_verdict::ask);
 }
 
 TEST_CASE("an endless lease covers reads at any time, a missing lease covers none", "[replication][local read]") {
   CHECK(lease_covers(time_point::max(), 0s, time_point::max() - 1ns));
   CHECK_FALSE(lease_covers(time_point::min(), 1h, start));
   CHECK(shrink(0s, 500) == 0s);
-  CHECK(shrink(1s, 500) <= 1s - 500us);
+}
+
+TEST_CASE("margins allow for chrony's slew, or for the view's drift if that is more", "[replication][local read]") {
+  for (const duration length : {duration{1us}, duration{50ms}, duration{24h * 365}}) {
+    CHECK(shrink(length, 500) * 12 <= length * 11);
+    CHECK(shrink(length, 200'000) * 5 == length * 4);
+    CHECK((length - lease_margin(length, 500)) * 13 <= length * 11);
+    CHECK(lease_margin(length, 200'000) == 0s);
+  }
 }
 
 TEST_CASE("readers load the serving state that was published, or an empty one before that",

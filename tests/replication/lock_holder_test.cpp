@@ -5,6 +5,8 @@
 
 #include "artillery/error.hpp"
 #include "catch.hpp"
+#include "replication/clock_margins.hpp"
+#include "replication/model/chain_clock.hpp"
 #include "replication/model/session_keeper.hpp"
 #include "replication/mutant.hpp"
 
@@ -108,6 +110,29 @@ TEST_CASE("the grace of a holder that is cut off ends before its lock can expire
   CHECK(end_of_grace_when_cut_off() > taken_at + 12s);
 }
 
+TEST_CASE("a holder with a slow clock stops before a head with a fast clock ends its session", "[lock]") {
+  constexpr time_point expires_at = taken_at + duration{12s} * 11 / 13;  // chrony slews each clock by a twelfth
+  CHECK(end_of_grace_when_cut_off() < expires_at);
+  const with_mutant broken{mutation::session_ignores_slew};
+  CHECK(end_of_grace_when_cut_off() > expires_at);
+}
+
+TEST_CASE("a new head with a fast clock does not end a session on which a slow client still counts", "[lock]") {
+  const auto is_expired_early = [] {
+    const auto on_fast_clock = [](duration slow) { return time_point{} + slow * 13 / 11; };
+    // The former head is as slow as the client. It renews the session just before its next reading is due.
+    constexpr duration renewed = 999ms;
+    const session_keeper client{2s, time_point{renewed}};
+    chain_clock successor;
+    successor.note({1, 1h}, on_fast_clock(0s));
+    successor.follow(true, 2, on_fast_clock(1500ms));
+    return successor.moment_of(1h + renewed + 2s) < on_fast_clock(client.open_until().time_since_epoch());
+  };
+  CHECK_FALSE(is_expired_early());
+  const with_mutant broken{mutation::new_head_ignores_slew};
+  CHECK(is_expired_early());
+}
+
 TEST_CASE("a holder notices a loss that its watch has missed", "[lock]") {
   const query_result found = GENERATE(read_of({}, {9, 50}), read_of({9, 45}, {9, 50}), read_of({6, 3}, {9, 50}),
                                       read_of(fence, {9, 50}, session_id{6}));
@@ -156,7 +181,7 @@ TEST_CASE("a holder keeps its lock while renewals succeed", "[lock]") {
     client.wait_for_deadline();
     client.renewal_ends();
   }
-  CHECK(client.renewals == (is_often ? 18 : 9));
+  CHECK(client.renewals == (is_often ? 36 : 18));
   CHECK_FALSE(client.lock.loss());
 }
 
@@ -165,11 +190,11 @@ TEST_CASE("a failed renewal is repeated, and the session counts from the request
   client.wait_for_deadline();
   client.renewal_ends(errc::outcome_unknown);
   client.wait_for_deadline();
-  const time_point asked_at = taken_at + 4s + session_keeper::retry_pause;
+  const time_point asked_at = taken_at + 2s + session_keeper::retry_pause;
   CHECK((client.now == asked_at && client.renewals == 2));
   client.now += 3s;
   client.renewal_ends();
-  CHECK(client.session.open_until() == asked_at + 12s - 12ms);
+  CHECK(client.session.open_until() == asked_at + on_slowest_clock(12s));
 }
 
 TEST_CASE("a session ends for good if the chain refuses its renewal, or answers too late", "[lock]") {

@@ -130,17 +130,24 @@ TEST_CASE("reads go to the replica with the shortest round trip, and follow when
   }
 }
 
-TEST_CASE("a replica's time is never ahead of the head's, even if its clock is fast for a day",
+TEST_CASE("a new head's time is not ahead of the former head's, even if its clock was fast for a day",
           "[replication][plans]") {
-  static constexpr std::uint32_t drift_ppm = 500;
   chain_clock replica;
-  replica.follow(false, 1, drift_ppm, time_point{});
-  const auto local = [](duration head) { return time_point{} + head + head / 1'000'000 * 2 * drift_ppm; };
+  replica.follow(false, 1, time_point{});
+  const auto local = [](duration head) { return time_point{} + head * 13 / 11; };  // both are slewed by a twelfth
   for (duration head = 1s; head <= 24h; head += 1s) replica.note({1, head}, local(head));
   replica.note({1, 24h - 1min}, local(24h));  // a reading that was delayed
-  replica.follow(true, 2, drift_ppm, local(24h + 900ms));
+  replica.follow(true, 2, local(24h + 900ms));
   CHECK(replica.time(local(24h + 900ms)) <= 24h + 900ms);
-  CHECK(replica.time(local(24h + 900ms)) >= 24h + 899ms);
+  CHECK(replica.time(local(24h + 900ms)) >= 24h + 890ms);
+}
+
+TEST_CASE("a failover delays expiry by less than 0.2 s, however long it takes", "[replication][plans]") {
+  chain_clock replica;
+  replica.note({1, 1h}, time_point{});
+  CHECK(replica.time(time_point{1min}) == 1h + 1min);
+  replica.follow(true, 2, time_point{1min});
+  CHECK(replica.time(time_point{1min}) > 1h + 1min - 200ms);
 }
 
 }  // namespace plans

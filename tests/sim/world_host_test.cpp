@@ -9,7 +9,7 @@ using namespace sim_tests;
 
 TEST_CASE("on a drifting clock a timer fires in the first nanosecond in which its deadline is reached",
           "[sim][clock]") {
-  for (std::int32_t ppm : {-1000, -500, -1, 0, 1, 500, 1000}) {
+  for (std::int32_t ppm : {-100'000, -83'333, -500, -1, 0, 1, 500, 83'333, 100'000}) {
     INFO("drift " << ppm);
     sim::host_clock clock;
     clock.drift(ppm, time_point{1h});

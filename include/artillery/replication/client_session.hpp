@@ -45,7 +45,7 @@ private:
 class session_binding;
 
 /// Keeps objects alive while this process runs and reaches the chain: see `ends_with`. The object renews its session
-/// three times in each time to live. The destructor closes the session without waiting. If the process ends before that
+/// six times in each time to live. The destructor closes the session without waiting. If the process ends before that
 /// write is sent, the session ends after its time to live.
 ///
 /// Thread safety: all member functions may be called from any thread until the destructor begins.
@@ -63,10 +63,10 @@ public:
 
   /// Returns the id, with which any client of the chain can write objects that end with this session.
   [[nodiscard]] session_id id() const noexcept;
-  /// Returns false once the session was closed, has ended, or could not be renewed within its time to live.
+  /// Returns false once the session was closed, has ended, or could not be renewed before `open_until`.
   [[nodiscard]] bool is_open() const noexcept;
   /// Returns the time before which the chain does not let the session expire. Each renewal moves it. It lies in the
-  /// past once `is_open` is false.
+  /// past once `is_open` is false. It is 84 % of the time to live after the last renewal, since clocks may be slewed.
   [[nodiscard]] time_point open_until() const noexcept;
   /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept;

@@ -87,7 +87,7 @@ struct view {
   std::vector<member> voters;       ///< the nodes that agree on the next view
   std::vector<node_id> kept_out;  ///< nodes that an operator removed; they are not admitted until they are added again
   duration lease{};               ///< duration of a lease; 0 unless `leases` is `timed`
-  std::uint32_t drift_ppm = 500;  ///< maximum clock drift, in parts per million
+  std::uint32_t drift_ppm = 500;  ///< clock drift for which a new tail waits, in ppm; 85,000 are always tolerated
   lease_mode leases = lease_mode::endless;      ///< what permits a strong read
   read_mode reads = read_mode::apportioned;     ///< which replicas answer strong reads
   storage_mode storage = storage_mode::memory;  ///< whether acknowledged writes are on disks

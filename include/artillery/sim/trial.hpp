@@ -23,7 +23,7 @@ struct fault_plan {
       "descriptors";
   /// Maximum length of one fault, such as a partition or a pause. Set it above the protocol's longest timeout.
   duration length_max = std::chrono::seconds{2};
-  std::uint32_t drift_ppm_max = 500;  ///< maximum drift of a clock in parts per million, at most 1,000
+  std::uint32_t drift_ppm_max = 500;  ///< maximum drift of a clock in parts per million, at most 100,000
   link_faults links = {};             ///< behaviour of all links apart from the drawn faults, and afterwards
   disk_faults disks = {};             ///< likewise for the disks
 };

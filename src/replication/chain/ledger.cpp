@@ -92,7 +92,7 @@ log_entry ledger::commit_next(std::uint64_t watermark, const replica_step& step)
 }
 
 void ledger::begin_epoch(const replica_step& step) {
-  lifetimes_.clock.follow(step.place.is_head(), step.place.view().epoch, step.place.view().drift_ppm, step.now);
+  lifetimes_.clock.follow(step.place.is_head(), step.place.view().epoch, step.now);
 }
 
 void ledger::restore(restored& found, const replica_step& step) {

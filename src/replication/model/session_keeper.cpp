@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "replication/clock_margins.hpp"
+#include "replication/mutant.hpp"
 
 namespace artillery::replication {
 
@@ -24,9 +26,11 @@ void session_keeper::on_renewal(std::error_code error, time_point now) noexcept 
     confirmed_at_ = *asked_at;
 }
 
-/// The head counts from a later moment than the request. A thousandth is for the drift of the clocks.
+/// The head counts from a later moment than the request, but its clock may be faster.
 time_point session_keeper::open_until() const noexcept {
-  return has_ended_ ? time_point::min() : confirmed_at_ + (time_to_live_ - time_to_live_ / 1000);
+  if (has_ended_) return time_point::min();
+  if (mutant(mutation::session_ignores_slew)) return confirmed_at_ + (time_to_live_ - time_to_live_ / 1000);
+  return confirmed_at_ + on_slowest_clock(time_to_live_);
 }
 
 std::optional<time_point> session_keeper::next_deadline() const noexcept {

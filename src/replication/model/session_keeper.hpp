@@ -17,9 +17,9 @@ public:
   session_keeper(duration time_to_live, time_point asked_at) noexcept
       : time_to_live_{time_to_live}, confirmed_at_{asked_at} {}
 
-  /// Renews six times in each time to live, instead of three. This makes up for the grace of a `lock_holder`, which
+  /// Renews twelve times in each time to live, instead of six. This makes up for the grace of a `lock_holder`, which
   /// shortens the outage that a lock survives.
-  void renew_often() noexcept { renewals_per_life_ = 6; }
+  void renew_often() noexcept { renewals_per_life_ = 12; }
 
   /// Call this at `next_deadline`, and after each other input. If it returns a timeout, send a `session_renewal` with
   /// that timeout, and pass its result to `on_renewal`.
@@ -41,7 +41,7 @@ private:
   time_point confirmed_at_;             // when the last successful request was made
   std::optional<time_point> asked_at_;  // of the renewal that is on its way
   time_point retry_at_ = time_point::min();
-  int renewals_per_life_ = 3;
+  int renewals_per_life_ = 6;  // a session then survives an outage of two thirds of its time to live
   bool has_ended_ = false;
 };
 

@@ -9,6 +9,7 @@
 #include "artillery/clock.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
+#include "replication/clock_margins.hpp"
 #include "replication/mutant.hpp"
 
 // The strong local read of CRAQ with a lease, in three pure steps: note → fetch → check(now). `try_read` runs them in a
@@ -91,12 +92,6 @@ enum class local_verdict : std::uint8_t {
   ask,         ///< dirty, or no lease: only the replica's core can answer
   not_serving  ///< this replica answers no reads
 };
-
-/// Shortens `t` by the allowed drift, so that a time measured on this replica's clock never exceeds `t` in real time.
-[[nodiscard]] inline duration shrink(duration t, std::uint32_t drift_ppm) noexcept {
-  // Divide first, to avoid an overflow: `t` may be hours. The loss, below a microsecond, only makes the answer fresher.
-  return t - (t / 1'000'000) * static_cast<duration::rep>(drift_ppm) - duration{t.count() == 0 ? 0 : drift_ppm};
-}
 
 /// Whether `now` is before `lease_until + slack`; either may be endless.
 [[nodiscard]] inline bool lease_covers(time_point lease_until, duration slack, time_point now) noexcept {

@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "replication/clock_margins.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -178,7 +179,9 @@ void authority_client::ask_lease(const replica_step& step) {
   const duration length = lease_length(step);
   const question_id id = next_question_++;
   step.out.ask(authority_renew{id, step.place.view().epoch, length < full ? length : duration{0}});
-  lease_.asked(id, step.now, mutant(mutation::uses_full_lease) ? full : length);
+  const duration margin =
+      mutant(mutation::lease_ignores_slew) ? duration{0} : lease_margin(length, step.place.view().drift_ppm);
+  lease_.asked(id, step.now, mutant(mutation::uses_full_lease) ? full : length, margin);
   if (step.config.is_one_of_many) lease_.align_next_question(step.now);
 }
 

@@ -33,9 +33,9 @@ void lease::hold(time_point asked_at, duration length) noexcept {
   until_ = end_of(asked_at, length);
 }
 
-void lease::asked(question_id id, time_point at, duration length) {
-  open_.push_back({id, at, length, at - overdue(at)});
-  // Two more requests can be lost before the lease ends.
+void lease::asked(question_id id, time_point at, duration length, duration margin) {
+  open_.push_back({id, at, length - margin, at - overdue(at)});
+  // Two more requests are sent before the lease ends.
   next_question_ = at + std::max<duration>(length / 3, pause_min);
   if (open_.size() <= questions_max) return;
   open_[1].due = std::min(open_[0].due, open_[1].due);

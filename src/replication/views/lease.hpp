@@ -34,8 +34,8 @@ public:
   /// Holds a lease that came with the view. A length of `duration::max()` is endless.
   void hold(time_point asked_at, duration length) noexcept;
 
-  /// A lease of this length was requested.
-  void asked(question_id id, time_point at, duration length);
+  /// A lease of this length was requested. If it is granted, it is used until `margin` before its end.
+  void asked(question_id id, time_point at, duration length, duration margin = {});
   /// After `asked`: brings the next request forward to a multiple of the time between requests.
   void align_next_question(time_point now) noexcept {
     next_question_ -= now.time_since_epoch() % (next_question_ - now);
@@ -55,8 +55,8 @@ private:
   struct question {
     question_id id = 0;
     time_point at;
-    duration length{};
-    time_point due;  // `time_point::max()` after a refusal
+    duration length{};  // without the margin
+    time_point due;     // `time_point::max()` after a refusal
   };
 
   time_point until_ = time_point::min();

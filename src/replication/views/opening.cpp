@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/wide_integer.hpp"
+#include "replication/clock_margins.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -11,6 +12,7 @@ duration gate_length(duration lease, std::uint32_t drift_ppm) noexcept {
   constexpr std::uint64_t million = 1'000'000;
   constexpr duration steps = std::chrono::milliseconds{1};
   constexpr auto longest = static_cast<detail::uint128>(duration::max().count() / 2);  // can be added to any time
+  if (mutant(mutation::gate_omits_margin)) lease -= lease_margin(lease, drift_ppm);
   const auto product = static_cast<detail::uint128>(lease.count()) * (million + drift_ppm);
   const detail::uint128 length = std::min(product / (million - drift_ppm), longest);
   return duration{static_cast<duration::rep>(length)} + duration{1} + steps;

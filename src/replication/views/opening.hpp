@@ -11,7 +11,7 @@ namespace artillery::replication {
 
 /// Returns G: how long a new tail waits, on its own clock, for the leases of replicas that its view excludes. G is the
 /// longest time that such a lease can last on the slowest allowed clock, measured by the fastest one. It includes a
-/// small margin for clocks that advance in steps.
+/// small margin for clocks that advance in steps. The holder allows for slew beyond `drift_ppm`: see `lease_margin`.
 [[nodiscard]] duration gate_length(duration lease, std::uint32_t drift_ppm) noexcept;
 
 /// Returns G(D) − G(d): by how much an authority dates back its grant of a lease of `length`, where D is the lease of

@@ -11,7 +11,7 @@
 namespace artillery::sim::running {
 namespace {
 
-constexpr std::uint32_t plan_drift_ppm_max = 1000;
+constexpr std::uint32_t plan_drift_ppm_max = 100'000;
 constexpr std::uint64_t fault_events_max = 1000;
 
 /// The families whose faults begin and end at drawn times. Frequent ones occur several times.
@@ -39,7 +39,7 @@ drawn_faults::drawn_faults(trial::state& of, fault_plan plan, duration length)
     throw std::logic_error{"invalid fault_plan::families '" + plan_.families + "': expected " + known_families()};
   if (plan_.length_max <= duration{0} || length < duration{0})
     throw std::logic_error{"fault_plan::length_max must be positive, and the length of the run must not be negative"};
-  if (plan_.drift_ppm_max > plan_drift_ppm_max) throw std::logic_error{"fault_plan::drift_ppm_max is above 1000"};
+  if (plan_.drift_ppm_max > plan_drift_ppm_max) throw std::logic_error{"fault_plan::drift_ppm_max is above 100000"};
   if (world_.hosts() == 0) throw std::logic_error{"the world has no hosts: add them before run_with_faults"};
   detail::random random = streams_.fork("families");
   for (std::size_t i = 0; i < fault_families; ++i) {

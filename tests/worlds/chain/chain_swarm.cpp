@@ -97,7 +97,6 @@ void draw_driving(chain_swarm& s, detail::random random) {
   common.step_takes_max = one_of(random, std::array<duration, 3>{0us, 100us, 30ms});
   const bool late_views = random.chance(1, 4);
   const bool leases_end = random.chance(1, 6);
-  // No clock of the world drifts by more than 1,000 millionths.
   const std::uint64_t drift_max = std::min<std::uint64_t>(s.drift_ppm, 1000);
   for (std::int32_t& drift : s.clock_drift) {
     drift = static_cast<std::int32_t>(random.below(2 * drift_max + 1)) - static_cast<std::int32_t>(drift_max);

@@ -105,7 +105,8 @@ struct chain_swarm {
   std::array<std::size_t, replicas_max> replica_values{};  ///< `value_size_max` of each replica
   std::array<std::size_t, clients_max> client_values{};    ///< and of each client
   std::array<replica_driving, replicas_max> driving;
-  std::array<std::int32_t, replicas_max> clock_drift{};  ///< of each replica, in millionths; within the view's limit
+  std::array<std::int32_t, replicas_max> clock_drift{};  ///< of each replica, in millionths
+  bool has_slew = false;                                 ///< the drift may exceed `drift_ppm`
 
   // --- faults ---
   link_faults faults;

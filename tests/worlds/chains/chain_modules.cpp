@@ -159,7 +159,7 @@ void chain_modules::start_client(const std::vector<endpoint>& contacts) {
 
 bool chain_modules::is_cut_off() const {
   const auto since = client_ == nullptr ? std::nullopt : client_->core().status().cut_off_since;
-  return since && *since + std::chrono::seconds{1} <= world_.now();
+  return since && *since + std::chrono::seconds{1} <= modules_.now();
 }
 
 // --- calls ---

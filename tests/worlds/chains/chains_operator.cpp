@@ -28,7 +28,7 @@ std::optional<chains::call_result> chains_operator::run(machine& at, call_kind w
   constexpr duration timeout = std::chrono::seconds{3};
   const auto result = std::make_shared<std::optional<chains::call_result>>();
   if (at.process == nullptr) return std::nullopt;
-  chains_process::of(at).begin({what, site_.world.now() + timeout, node},
+  chains_process::of(at).begin({what, at.clock.local(site_.world.now()) + timeout, node},
                                [result](const auto& ended) { *result = ended; });
   if (!site_.world.run_until([&] { return result->has_value() || at.process == nullptr; }, 2 * timeout))
     site_.cluster.checks().fail("a command at " + at.config.name + " does not end");

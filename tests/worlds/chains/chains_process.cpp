@@ -50,7 +50,7 @@ void chains_process::leave(std::function<void()> done) {
   calls_.emplace(++last_call_, [done = std::move(done)](const chains::call_result& result) {
     if (!result.error) done();
   });
-  core_.leave(last_call_, leave_options{}, site_.world.now());
+  core_.leave(last_call_, leave_options{}, modules_.now());
   update_soon();
 }
 
@@ -83,7 +83,7 @@ void chains_process::update_soon() {
 }
 
 chains::facts chains_process::facts() const {
-  chains::facts known{site_.world.now(), modules_.time_of_day()};
+  chains::facts known{modules_.now(), modules_.time_of_day()};
   if (machine_.config.expect != 0) known.port = machine_.at(machine::port::chains).port();
   if (const replica_program* root = modules_.replica()) {
     const replication::view& view = root->core().in_force();
@@ -96,7 +96,7 @@ chains::facts chains_process::facts() const {
 }
 
 void chains_process::update() {
-  const time_point now = site_.world.now();
+  const time_point now = modules_.now();
   if (core_.has_old_members()) core_.set_members(modules_.members(), now);
   if (now >= checks_routes_at_) {
     checks_routes_at_ = now + std::chrono::seconds{1};
@@ -108,7 +108,7 @@ void chains_process::update() {
   ARTILLERY_INVARIANT(deadline > now);
   if (deadline < timer_) {
     timer_ = deadline;
-    modules_.schedule(deadline, [this, deadline] {
+    modules_.schedule(machine_.clock.true_at(deadline), [this, deadline] {
       if (timer_ != deadline) return;
       timer_ = time_point::max();
       update();
@@ -159,7 +159,7 @@ void chains_process::perform(const chains::action::answer_replica& what) {
 void chains_process::perform(const chains::action::store_cluster& what) {
   modules_.schedule(site_.world.now() + std::chrono::milliseconds{5}, [this, id = what.id] {
     machine_.directory.cluster = id;
-    core_.on_cluster_stored({}, site_.world.now());
+    core_.on_cluster_stored({}, modules_.now());
     update_soon();
   });
 }

@@ -72,6 +72,7 @@ public:
         loss_{site_} {
     world_.watch(options.watch);
     draw_engines(cluster_.machines(), world_.seed_for("engines"));
+    if (options.has(fault_family::clock)) cluster_.hosts().draw_clocks(cluster_.machines());
     detail::random random = random_for("users");
     for (node_checks& each : cluster_.checks_of_chains())
       loads_.emplace_back(world_, cluster_.machines(), each, detail::random{random.next()});
@@ -154,7 +155,7 @@ private:
     if (!goes_on()) return;
     for (const machine& each : cluster_.machines()) {
       if (each.process == nullptr) continue;
-      const chains::status known = chains_process::of(each).core().status(world_.now());
+      const chains::status known = chains_process::of(each).core().status(each.process->modules().now());
       unrest += "; " + each.config.name + ": " + each.process->status().chain_remark + " " + known.remark;
       for (const std::string& warning : known.warnings) unrest += " " + warning;
     }

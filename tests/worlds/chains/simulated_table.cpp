@@ -18,7 +18,7 @@ void simulated_table::read(machine& from, const std::vector<std::string>& keys, 
   };
   if (!from.config.chains.has_root)
     return ask_outside(from, [this, keys] { return outside_.read(keys); }, timeout, checked);
-  const time_point deadline = world_.now() + timeout;
+  const time_point deadline = from.clock.local(world_.now()) + timeout;
   const auto send = [asked = chains::root_query_of(keys), deadline](client_program& client, replication::request_id id,
                                                                     time_point now, network_effects& out) {
     const bool is_weak = chains::mutant(chains::chains_mutation::renews_by_weak_read);
@@ -53,7 +53,7 @@ void simulated_table::send_write(machine& from, const chains::table_write& what,
     return table_reply{.applied = is_applied};
   };
   if (!from.config.chains.has_root) return ask_outside(from, serve, timeout, done);
-  const time_point deadline = world_.now() + timeout;
+  const time_point deadline = from.clock.local(world_.now()) + timeout;
   const auto send = [plan = chains::root_plan_of(what), deadline](client_program& client, replication::request_id id,
                                                                   time_point now, network_effects& out) {
     client.execute(id, plan, deadline, now, out);
@@ -70,7 +70,7 @@ void simulated_table::ask_root(machine& from, const simulated_modules::client_in
                                const answer_handler& done) {
   static constexpr duration pause = std::chrono::milliseconds{100};
   from.process->call(input, [this, &from, input, deadline, done](const call_answer& answer) {
-    if (answer.error != errc::not_serving || world_.now() + pause >= deadline) return done(answer);
+    if (answer.error != errc::not_serving || from.clock.local(world_.now() + pause) >= deadline) return done(answer);
     from.process->modules().schedule(world_.now() + pause,
                                      [this, &from, input, deadline, done] { ask_root(from, input, deadline, done); });
   });

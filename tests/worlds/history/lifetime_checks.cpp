@@ -23,7 +23,11 @@ lifetime_bounds::lifetime_bounds(const objects_history& seen) : seen_{seen} {
 
 void lifetime_bounds::extend(const objects_call& call) {
   session_bounds& session = sessions_[call.session];
-  session.open_until = std::max(session.open_until, call.invoked_at + session.time_to_live);
+  session.open_until = std::max(session.open_until, call.invoked_at + shortest(session.time_to_live));
+}
+
+duration lifetime_bounds::shortest(duration lifetime) const {
+  return lifetime - (lifetime / (1'000'000 + seen_.drift_ppm) + duration{1}) * seen_.drift_ppm;
 }
 
 duration lifetime_bounds::drift(time_point at) const {
@@ -38,12 +42,12 @@ bool lifetime_bounds::has_ended(replication::session_id session) const {
 bool lifetime_bounds::may_have_ended(replication::session_id session, time_point at) const {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return true;
-  return found->second.has_ended || found->second.closed_from <= at || found->second.open_until <= at + drift(at);
+  return found->second.has_ended || found->second.closed_from <= at || found->second.open_until <= at;
 }
 
 bool lifetime_bounds::may_be_due(const model_object& object, time_point at) const {
   switch (object.lifetime.what()) {
-    case replication::lifetime::kind::expires: return object.begun_from + object.lifetime.time() <= at + drift(at);
+    case replication::lifetime::kind::expires: return object.begun_from + shortest(object.lifetime.time()) <= at;
     case replication::lifetime::kind::ends_with_session: return may_have_ended(object.lifetime.session(), at);
     default: return false;
   }

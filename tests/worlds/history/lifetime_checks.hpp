@@ -34,6 +34,8 @@ private:
     bool has_ended = false;
   };
 
+  /// Returns the true time in which a lifetime passes on the fastest clock.
+  [[nodiscard]] duration shortest(duration lifetime) const;
   /// Returns how far two clocks may have drifted apart since the history began.
   [[nodiscard]] duration drift(time_point at) const;
 

@@ -131,6 +131,7 @@ void log_process::try_barrier(const handler& done) {
 // --- the chain ---
 
 void log_process::append(logs::ticket which, logs::log_append what, std::optional<time_point> deadline) {
+  if (deadline) deadline = on_.clock.local(*deadline);  // the log's core runs on the true time
   const bytes plan = replication::encode_plan(std::move(what));
   node_.call([&](client_program& client, replication::request_id id, time_point now,
                  network_effects& out) { client.execute(id, plan, deadline, now, out); },

@@ -193,7 +193,7 @@ void changed_settings::read_for(duration time) {
   for (const time_point until = world_.now() + time; world_.now() < until; world_.run_for(witness_timeout)) {
     for (machine& at : cluster_.machines()) {
       if (at.process == nullptr || (has_chain_apart_ && at.index > client_.index)) continue;
-      at.process->read(bytes{witness_key}, world_.now() + witness_timeout,
+      at.process->read(bytes{witness_key}, at.process->modules().now() + witness_timeout,
                        [this, &at, began = world_.now()](const call_answer& answer) {
                          if (answer.error) return;
                          found_at_[at.index] = began;

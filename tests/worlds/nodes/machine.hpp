@@ -13,6 +13,7 @@
 #include "replication/register/voter_state.hpp"
 #include "sim/protocols/replica_disk.hpp"
 #include "worlds/log/log_site.hpp"
+#include "worlds/slewed_clock.hpp"
 
 namespace artillery::sim {
 
@@ -68,7 +69,7 @@ struct simulated_directory {
 /// The fault of a disk: each sync takes this long, but none ends after `until`.
 struct slow_disk {
   duration sync{};
-  time_point until{};
+  time_point until{};  ///< on the machine's clock
 };
 
 class node_process;
@@ -87,6 +88,7 @@ struct machine {
   std::function<void(chain_choice)> on_deletion;  ///< called after a replica has deleted stored data
   log_settings log;
   log_ailments ailments;
+  slewed_clock clock;
   std::uint8_t address = 0;
   bool is_in_service = true;              ///< false: not added yet, or lost for good
   std::shared_ptr<node_process> process;  ///< null: no node runs

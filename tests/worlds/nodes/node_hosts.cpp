@@ -154,6 +154,23 @@ void node_hosts::set_paused(std::size_t machine, bool is_paused) {
   for (const host each : hosts_of_[machine]) is_paused ? world_.pause(each) : world_.resume(each);
 }
 
+void node_hosts::draw_clocks(std::vector<machine>& machines) {
+  detail::random random{world_.seed_for("slew")};
+  if (!random.chance(1, 3)) return;
+  for (machine& each : machines) {
+    each.clock.ppm = draw_slew(random);
+    follow_clock(each);
+  }
+}
+
+void node_hosts::follow_clock(const machine& of) {
+  ARTILLERY_INVARIANT(world_.local_time(of.index) == of.clock.local(world_.now()));
+  const std::int32_t ppm = of.clock.ppm_at(world_.now());
+  world_.note("clock gains " + std::to_string(ppm) + " ppm", of.index);
+  for (const host each : hosts_of_[of.index]) world_.set_clock_drift(each, ppm);
+  world_.schedule(world_.now() + slewed_clock::phase, [this, &of] { follow_clock(of); });
+}
+
 void node_hosts::partition(const std::vector<std::size_t>& one_side) {
   std::vector<host> hosts;
   for (const std::size_t each : one_side) hosts.insert(hosts.end(), hosts_of_[each].begin(), hosts_of_[each].end());

@@ -43,8 +43,11 @@ public:
   /// Blocks all traffic of one port, as a firewall does, until the world heals.
   void block(const endpoint& at) { world_.isolate(host_at_.at(at)); }
   void partition(const std::vector<std::size_t>& one_side);
+  /// In a third of the runs, lets time services slew the clocks of the machines. Call it before any time has passed.
+  void draw_clocks(std::vector<machine>& machines);
 
 private:
+  void follow_clock(const machine& of);
   void add_chain_hosts(const machine& of);
   void happened(host at, const discovery::core_event& what, time_point now) override;
   void sending(host /*at*/, const endpoint& /*to*/, bytes_view /*datagram*/, time_point /*now*/) override {}

@@ -91,7 +91,7 @@ void node_load::write(machine& at, const std::string& key) {
 
 void node_load::read(machine& at, const std::string& key) {
   at.process->read(
-      bytes{key + tag_}, world_.now() + load_timeout,
+      bytes{key + tag_}, at.process->modules().now() + load_timeout,
       [this, call = begin_call(at, key)](const call_answer& answer) {
         answered_call done = call;
         done.epoch = answer.read.as_of.epoch;
@@ -119,7 +119,7 @@ void node_load::watch(machine& at) {
   watch_until_ = world_.now() + load_timeout;
   at.process->call(
       [&](client_program& client, replication::request_id id, time_point now, network_effects& out) {
-        client.query(id, asked, replication::strong, {}, watch_until_, now, out);
+        client.query(id, asked, replication::strong, {}, at.clock.local(watch_until_), now, out);
       },
       [this, call = ++watch_call_](const call_answer& answer) {
         if (call != watch_call_) return;

@@ -25,11 +25,10 @@ node_lock_user::node_lock_user(world& where, machine& at, node_checks& checks, d
 
 void node_lock_user::begin_turn() {
   execute(replication::session_opening{lock_time_to_live, {}}, lock_call_timeout,
-          [this, asked_at = world_.now()](const call_answer& answer) {
+          [this, asked_at = local_time()](const call_answer& answer) {
             if (answer.error) return end_turn();
             session_ = static_cast<replication::session_id>(replication::decode_outcome(answer.outcome)->numbers.at(0));
             keeper_.emplace(lock_time_to_live, asked_at);
-            keeper_->renew_often();
             try_lock();
             advance();
           });
@@ -40,16 +39,23 @@ void node_lock_user::try_lock() {
   taking.if_absent(bytes{lock_key}).put(bytes{lock_key}, {}, replication::ends_with(session_));
   execute(taking, lock_call_timeout, [this](const call_answer& answer) {
     if (answer.error) return end_turn();
-    if (!answer.write.applied) return schedule(world_.now() + lock_retry_pause, [this] { try_lock(); });
-    if (keeper_->open_until() <= world_.now() + lock_grace) return end_turn();
+    if (!answer.write.applied) return schedule(local_time() + lock_retry_pause, [this] { try_lock(); });
+    if (keeper_->open_until() <= local_time() + lock_grace) return end_turn();
     ++taken_;
     token_ = answer.write.version;
     holder_.emplace(bytes{lock_key}, token_, session_, lock_grace);
     checks_.on_work(token_, true);
-    schedule(world_.now() + std::chrono::seconds{random_.between(1, 20)},
-             [this] { random_.chance(1, 2) ? end_turn() : break_lock(); });
+    schedule(local_time() + std::chrono::seconds{random_.between(1, 20)}, [this] { end_work(); });
     advance();
   });
+}
+
+/// A holder that loses the connection to its node works for as long as it may count on its session.
+void node_lock_user::end_work() {
+  const std::uint64_t kind = random_.below(4);
+  if (kind == 0) return end_turn();
+  if (kind == 1) return break_lock();
+  is_disconnected_ = true;
 }
 
 /// Erases the lock's object, as an operator may. The session goes on, so only the holder's observer can notice it.
@@ -72,16 +78,16 @@ void node_lock_user::await_notice(int reads) {
   };
   call(send, lock_call_timeout, [this, reads](const call_answer& answer) {
     if (!answer.error && answer.read.version == token_) return end_turn();  // another history lacks the erasure
-    schedule(world_.now() + lock_call_timeout, [this, next = answer.error ? 0 : reads + 1] { await_notice(next); });
+    schedule(local_time() + lock_call_timeout, [this, next = answer.error ? 0 : reads + 1] { await_notice(next); });
   });
 }
 
 void node_lock_user::advance() {
-  const time_point now = world_.now();
+  const time_point now = local_time();
   if (const auto timeout = keeper_->advance(now)) {
     execute(replication::session_renewal{session_}, *timeout, [this](const call_answer& answer) {
       if (holder_ && !answer.error) checks_.on_renewal(token_, answer.write.version.epoch);
-      keeper_->on_renewal(answer.error, world_.now());
+      keeper_->on_renewal(answer.error, local_time());
       advance();
     });
   }
@@ -90,7 +96,7 @@ void node_lock_user::advance() {
       client.query(id, *asked, replication::strong, {}, now + lock_call_timeout, now, out);
     };
     call(send, lock_call_timeout, [this](const call_answer& answer) {
-      holder_->on_answer(answer.error, answer.query, world_.now());
+      holder_->on_answer(answer.error, answer.query, local_time());
       advance();
     });
   }
@@ -106,14 +112,15 @@ void node_lock_user::advance() {
 void node_lock_user::end_turn() {
   if (holder_) checks_.on_work(token_, false);
   ++turn_;
+  is_disconnected_ = false;
   holder_.reset();
   keeper_.reset();
   wakes_at_.reset();
-  schedule(world_.now() + lock_retry_pause, [this] { begin_turn(); });
+  schedule(local_time() + lock_retry_pause, [this] { begin_turn(); });
 }
 
 void node_lock_user::schedule(time_point when, std::function<void()> what) {
-  world_.schedule(when, [this, turn = turn_, what = std::move(what)] {
+  world_.schedule(std::max(world_.now(), machine_.clock.true_at(when)), [this, turn = turn_, what = std::move(what)] {
     if (turn == turn_) what();
   });
 }
@@ -123,8 +130,8 @@ void node_lock_user::call(const simulated_modules::client_input& input, duration
   const auto end_call = [this, open, turn = turn_](const call_answer& answer) {
     if (turn == turn_ && *open) std::exchange(*open, {})(answer);
   };
-  schedule(world_.now() + timeout, [end_call] { end_call({.error = errc::timed_out}); });
-  if (machine_.process != nullptr) machine_.process->call(input, end_call, checks_.chain());
+  schedule(local_time() + timeout, [end_call] { end_call({.error = errc::timed_out}); });
+  if (machine_.process != nullptr && !is_disconnected_) machine_.process->call(input, end_call, checks_.chain());
 }
 
 void node_lock_user::execute(const replication::write_plan& plan, duration timeout, answer_handler done) {

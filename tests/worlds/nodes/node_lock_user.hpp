@@ -26,12 +26,14 @@ public:
 private:
   void begin_turn();
   void try_lock();
+  void end_work();
   void break_lock();
   void await_notice(int reads);
   void advance();
   void end_turn();
 
-  /// `what` does not run if the turn has ended by then.
+  [[nodiscard]] time_point local_time() const noexcept { return world_.local_time(machine_.index); }
+  /// `when` is a local time. `what` does not run if the turn has ended by then.
   void schedule(time_point when, std::function<void()> what);
   /// `done` runs once, also if the node ends, unless the turn has ended.
   void call(const simulated_modules::client_input& input, duration timeout, answer_handler done);
@@ -48,6 +50,7 @@ private:
   replication::version token_;
   std::optional<time_point> wakes_at_;
   std::uint64_t taken_ = 0;
+  bool is_disconnected_ = false;
 };
 
 }  // namespace artillery::sim

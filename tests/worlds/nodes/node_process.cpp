@@ -25,13 +25,13 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
                     [this](const membership::event& what) {
                       if (chains_ != nullptr) chains_->on_member(what);
                       detail::node_output output;
-                      static_cast<void>(core_.on_event(what, world_.now(), output));
+                      static_cast<void>(core_.on_event(what, modules_.now(), output));
                       carry_out(std::move(output));
                     },
                 .on_replica =
                     [this](const replication::event& what) {
                       detail::node_output output;
-                      core_.on_event(what, world_.now(), output);
+                      core_.on_event(what, modules_.now(), output);
                       output.events.emplace_back(what);
                       if (what.what == replication::event::kind::replaced) output.stop = errc::node_id_in_use;
                       carry_out(std::move(output));
@@ -76,10 +76,10 @@ void node_process::update() {
   detail::node_output output;
   core_.update(modules_.facts(), output);
   const auto deadline = core_.next_deadline();
-  ARTILLERY_INVARIANT(!deadline || *deadline > world_.now());
+  ARTILLERY_INVARIANT(!deadline || *deadline > modules_.now());
   if (deadline && (!timer_ || *deadline < *timer_)) {
     timer_ = deadline;
-    modules_.schedule(*deadline, [this, deadline] {
+    modules_.schedule(machine_.clock.true_at(*deadline), [this, deadline] {
       if (timer_ != deadline) return;
       timer_.reset();
       update();
@@ -143,7 +143,7 @@ detail::call_id node_process::expect_result(result_handler done) {
 
 void node_process::leave() {
   const auto leave_cluster = [this] {
-    core_.leave(++last_call_, {}, leave_options{}, world_.now());
+    core_.leave(++last_call_, {}, leave_options{}, modules_.now());
     update_soon();
   };
   chains_ == nullptr ? leave_cluster() : chains_->leave(leave_cluster);
@@ -155,7 +155,7 @@ void node_process::force(bool accepts_older_copy, result_handler done) {
 }
 
 void node_process::replace(const node_id& gone, const node_id& by, result_handler done) {
-  core_.replace({expect_result(std::move(done)), gone, by, call_options::default_timeout}, world_.now());
+  core_.replace({expect_result(std::move(done)), gone, by, call_options::default_timeout}, modules_.now());
   update_soon();
 }
 

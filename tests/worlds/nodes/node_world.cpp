@@ -60,6 +60,7 @@ public:
     for (std::size_t i = 0; i < swarm_.log.size(); ++i) cluster_.machines()[i].log = swarm_.log[i];
     world_.watch(options.watch);
     draw_engines(cluster_.machines(), world_.seed_for("engines"));
+    if (options.has(fault_family::clock)) cluster_.hosts().draw_clocks(cluster_.machines());
     detail::random random{world_.seed_for("locks")};
     for (machine* at : {&cluster_.machines().front(), &cluster_.machines().back()})
       lock_users_.emplace_back(world_, *at, cluster_.checks(), detail::random{random.next()});

@@ -97,7 +97,7 @@ void simulated_modules::start_membership() {
                                                   static_cast<membership_observer&>(*this), inputs_per_check);
   hosts_.run(at, membership_, nullptr);
   const discovery::core_config config{
-      .cluster = config_.cluster, .node = config_.id, .epoch_us = time_of_day(), .started = world_.now()};
+      .cluster = config_.cluster, .node = config_.id, .epoch_us = time_of_day(), .started = now()};
   hosts_.run_discovery(
       machine_.index, config, detail::service_of(config_, at), [this](const discovery::service& found) {
         if (found.instance == config_.id) return;
@@ -130,14 +130,15 @@ void simulated_modules::resume() {
   hosts_.set_paused(machine_.index, false);
 }
 
+/// It is true despite slew, since the order of the epochs of different chains depends on that.
 std::uint64_t simulated_modules::time_of_day() const noexcept {
-  const duration since_1970 = world_.wall_clock(machine_.index).time_since_epoch();
+  const duration since_1970 = world_.wall_clock(machine_.index).time_since_epoch() - (now() - world_.now());
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count());
 }
 
 detail::node_facts simulated_modules::facts() const {
   detail::node_facts known;
-  known.now = world_.now();
+  known.now = now();
   known.time_of_day = time_of_day();
   known.had_damaged_log = machine_.directory.has_damaged_log;
   known.self = membership_->core().self();

@@ -52,7 +52,9 @@ public:
   void pause();
   void resume();
   [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
-  /// Runs `what` at this time, unless the node has ended.
+  /// Returns the time on the machine's clock, which the modules use.
+  [[nodiscard]] time_point now() const noexcept { return world_.local_time(machine_.index); }
+  /// Runs `what` at this true time, unless the node has ended.
   void schedule(time_point when, std::function<void()> what);
   void post(std::function<void()> what) { schedule(world_.now(), std::move(what)); }
 

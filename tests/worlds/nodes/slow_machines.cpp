@@ -98,7 +98,7 @@ void slow_machines::slow_process(machine& at) {
 }
 
 void slow_machines::slow_down(machine& at, duration sync, duration length) {
-  at.disk = {sync, world_.now() + length};
+  at.disk = {sync, at.clock.local(world_.now() + length)};
   for (replica_disk* each : at.directory.logs()) each->delay_syncs(sync, at.disk.until);
 }
 

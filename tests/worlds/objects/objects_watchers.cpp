@@ -42,10 +42,12 @@ void objects_watchers::poll(std::size_t index) {
     watch.at = clients_[static_cast<std::size_t>(random_.below(clients_.size()))];
   watch.request = next_request_++;
   constexpr std::array<std::size_t, 4> windows{0, 200, 1000, replication::watch_window};
-  const replication::query asked{.what = replication::query::kind::changes,
-                                 .range = seen_.watches[watch.record].range,
-                                 .after = watch.position,
-                                 .window = windows[static_cast<std::size_t>(random_.below(windows.size()))]};
+  replication::query asked{.what = replication::query::kind::changes,
+                           .range = seen_.watches[watch.record].range,
+                           .after = watch.position,
+                           .window = windows[static_cast<std::size_t>(random_.below(windows.size()))]};
+  // Only a new watch has no window. It is refused sooner, while a replica still counts those of broken connections.
+  if (asked.window == 0 && !seen_.watches[watch.record].batches.empty()) asked.window = 1;
   world_.call(watch.at,
               [this, index, asked, request = watch.request](program& p, time_point now, network_effects& out) {
                 if (watches_[index].request != request) return;  // meant for an earlier process

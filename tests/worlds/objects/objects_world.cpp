@@ -8,6 +8,7 @@
 
 #include "worlds/objects/objects_load.hpp"
 #include "worlds/objects/piece_checks.hpp"
+#include "worlds/slewed_clock.hpp"
 #include "worlds/views/view_histories.hpp"
 #include "worlds/views/view_world.hpp"
 
@@ -25,7 +26,9 @@ class objects_users final : public view_users {
 public:
   objects_users(world& in, const chain_swarm& swarm, const objects_mix& mix, const run_options& options,
                 std::uint64_t first_block, std::uint64_t seed)
-      : world_{in}, swarm_{swarm}, mix_{mix}, load_{in, swarm, mix, options, first_block, seed} {}
+      : world_{in}, swarm_{swarm}, mix_{mix}, load_{in, swarm, mix, options, first_block, seed} {
+    if (swarm.has_slew) load_.seen().drift_ppm = chrony_slew_ppm;
+  }
 
   void begin(std::vector<host> replicas, std::vector<host> clients) override {
     load_.begin(clients);
@@ -57,7 +60,8 @@ public:
     const duration expiry_takes = longest + load_.seen().late_max + 100ms;
     const auto is_clean = [this] { return !has_reserved_objects(); };
     // Large values must outlast the deadlines of their uploads.
-    const bool goes_on = chain.run(mix_.has_uploads ? pieces_last + expiry_takes : expiry_takes, is_clean);
+    const duration at_head = mix_.has_uploads ? pieces_last + expiry_takes : expiry_takes;
+    const bool goes_on = chain.run(swarm_.has_slew ? at_head * 12 / 11 : at_head, is_clean);
     load_.seen().ended_at = world_.now();
     if (!goes_on) return std::nullopt;
 

@@ -48,6 +48,8 @@ replica_life& view_observer::look_at(host at, const replica_program& replica) {
     blame("R15: " + life_text(here.self()) + " found committed data that the chain lacks");
   if (replica.copies_erased() > 0) blame("R2: " + life_text(here.self()) + " erased its copy and got no other");
   life.lease_until = replica.published().lease_until;
+  if (!has_slew_ && life.lease_until != time_point::min())
+    life.lease_until = std::max(life.lease_until, replica.lease_end());
   const std::uint64_t epoch_before = life.epoch == 0 && epoch != 0 ? life.epoch_before : life.epoch;
   if (epoch < epoch_before) blame("I2: the epoch fell at " + life_text(here.self()));
   if (epoch != life.epoch) {

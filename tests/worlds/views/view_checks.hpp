@@ -43,7 +43,9 @@ public:
   /// Returns the disk of this replica if it is intact and still belongs to it, otherwise null.
   using disks = std::function<const replica_disk*(const replication::replica_id&)>;
 
-  view_observer(const views& chosen, disks disk_of) : chosen_{chosen}, disk_of_{std::move(disk_of)} {}
+  /// Releases up to 0.3 use a lease without a margin. Unless the run `has_slew`, each lease is checked as theirs.
+  view_observer(const views& chosen, disks disk_of, bool has_slew)
+      : chosen_{chosen}, disk_of_{std::move(disk_of)}, has_slew_{has_slew} {}
 
   /// To be called after each event, for each running replica.
   void observe(host at, const replica_program& replica);
@@ -79,6 +81,7 @@ private:
 
   const views& chosen_;
   disks disk_of_;
+  bool has_slew_;
   std::map<replication::replica_id, replica_life> lives_;
   std::vector<std::pair<replication::replica_id, replica_life>> former_lives_;  // earlier lives of restarted replicas
   std::map<std::uint64_t, replication::version> commit_points_;  // by seq: how far some replica has committed

@@ -4,6 +4,8 @@
 #include <array>
 #include <optional>
 
+#include "worlds/slewed_clock.hpp"
+
 namespace artillery::sim {
 namespace {
 
@@ -191,6 +193,22 @@ void draw_backups(view_swarm& s, detail::random random) {
   for (replica_driving& driving : s.chain.driving) driving.gathers_writes = random.chance(1, 2);
 }
 
+/// In a third of the seeds, time services slew the clocks of replicas and voters, whatever drift the view states.
+/// A replica with a slow clock is evicted, so that its lease races with the gate.
+void draw_slewed_clocks(view_swarm& s, detail::random random) {
+  s.chain.has_slew = random.chance(1, 3);
+  if (!s.chain.has_slew) return;
+  for (std::int32_t& each : s.chain.clock_drift) each = draw_slew(random);
+  const auto slow = static_cast<std::size_t>(random.below(s.chain.replicas));
+  s.chain.clock_drift.at(slow) = -chrony_slew_ppm;
+  s.faults.push_back({.at = up_to(random, s.chain.fault_phase / 3),
+                      .what = view_fault::kind::evict_replica,
+                      .length = 2 * s.lease,
+                      .draw = slow});
+  if (!s.voted) return;
+  for (std::int32_t& each : s.voted->clock_drift) each = draw_slew(random);
+}
+
 /// Removes what the options exclude.
 void spare_voters(voted_manners& v, const run_options& options) {
   using kind = voted_manners::fault::kind;
@@ -217,6 +235,7 @@ std::optional<fault_family> family_of_view_fault(view_fault::kind what) noexcept
     case kind::fail_over:
     case kind::power_off_replica: return fault_family::crash;
     case kind::pause_replica: return fault_family::pause;
+    case kind::evict_replica:
     case kind::isolate_replica: return fault_family::partition;
     case kind::fail_while_joining: return fault_family::partition;
     case kind::strand_head:
@@ -279,6 +298,7 @@ view_swarm draw_view_swarm(std::uint64_t seed, const run_options& options) {
   s.same_names = streams.fork("names").chance(1, 4) && !s.sync_takes_max && !s.forcing;
   draw_copying(s.chain, streams.fork("copying"));
   draw_backups(s, streams.fork("backups"));
+  if (options.has(fault_family::clock)) draw_slewed_clocks(s, streams.fork("slew"));
   if (s.voted) spare_voters(*s.voted, options);
   for (view_fault& fault : s.faults) {
     const auto family = family_of_view_fault(fault.what);

@@ -29,12 +29,13 @@ struct view_fault {
     fail_while_joining,  ///< see view_plots
     silence_authority,
     strand_frozen_tail,
-    say_failed,  ///< a replica is notified that another one has failed, true or false
-    ask_change,  ///< an operator requests another view
-    power_cut,   ///< all replicas crash at once, and return one by one
-    fail_over    ///< the replica at place `draw` of a complete chain crashes
+    say_failed,    ///< a replica is notified that another one has failed, true or false
+    ask_change,    ///< an operator requests another view
+    power_cut,     ///< all replicas crash at once, and return one by one
+    fail_over,     ///< the replica at place `draw` of a complete chain crashes
+    evict_replica  ///< it is cut off, and the others drop it while it still has a lease
   };
-  static constexpr std::array<std::string_view, 16> kind_names{
+  static constexpr std::array<std::string_view, 17> kind_names{
       "(left out)",
       "crash a replica",
       "crash a replica during an input",
@@ -50,7 +51,8 @@ struct view_fault {
       "report a replica as failed",
       "request another view",
       "power failure of all replicas",
-      "crash a replica of the complete chain"};
+      "crash a replica of the complete chain",
+      "cut a replica off, and report it as failed at once"};
 
   duration at{};
   kind what = kind::none;

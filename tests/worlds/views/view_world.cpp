@@ -46,7 +46,8 @@ public:
                 .core_at = [this](std::size_t index) { return core_at(index); },
                 .say_failed = [this](std::size_t at, std::size_t of) { say_failed(at, of); },
                 .isolate = [this](std::size_t index, duration length) { isolate(index, length); }}},
-        observer_{authority_.chosen(), [this](const replication::replica_id& who) { return disks_.of(who); }},
+        observer_{authority_.chosen(), [this](const replication::replica_id& who) { return disks_.of(who); },
+                  swarm_.chain.has_slew},
         load_{make_users(world_, swarm_, options_, swarm_.chain.fault_events.size() + swarm_.faults.size(), seed)} {
     world_.watch(options.watch);
     world_.set_stream_timeout(swarm_.chain.stream_timeout);
@@ -311,6 +312,7 @@ private:
       case kind::ask_change: return ask_change(fault.draw);
       case kind::power_cut: return power_cut(fault.length, fault.draw);
       case kind::fail_over: return fail_over(fault.length, fault.draw);
+      case kind::evict_replica: return evict(index, fault.length);
     }
   }
 
@@ -354,6 +356,15 @@ private:
         world_.uncut(h, which);
       }
     });
+  }
+
+  void evict(std::size_t index, duration length) {
+    isolate(index, length);
+    authority_.cut_off(index);
+    world_.schedule(world_.now() + length, [this] { authority_.mend(); });
+    for (std::size_t other = 0; other < hosts_.size(); ++other) {
+      if (other != index) say_failed(other, index);
+    }
   }
 
   void strand_head(duration length) {
