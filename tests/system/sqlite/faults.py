@@ -179,7 +179,9 @@ def check_databases(nodes):
         with node.database() as database:
             check(database.execute("PRAGMA integrity_check").fetchall() == [("ok",)], f"{node.name} is damaged")
             rows = database.execute("SELECT rowid, name FROM t").fetchall()
-            dumps.append((rows, list(database.iterdump())))
+            # Each node has its own history id.
+            content = [line for line in database.iterdump() if not line.startswith('INSERT INTO "_log"')]
+            dumps.append((rows, content, database.execute("SELECT applied FROM _log").fetchall()))
         check(dumps[-1] == dumps[0], f"the databases of {nodes[0].name} and {node.name} differ")
     return rows
 
