@@ -225,6 +225,8 @@ def cloned_directory():
         does_not_start(["--dir", f"{folder}-copy", "--bind", "127.0.0.1:0", *options], 1, "is a copy of that of")
     text_of(b, "can-stop", "--wait", *WAIT)
     check(keys_at(a) == keys and fill(alone), "the originals still serve")
+    alone.kill()
+    does_not_start(["--dir", f"{cluster.scratch}/alone-copy", "--bind", "127.0.0.1:0", *key], 1, "is a copy of that of")
 
 
 def bad_input():

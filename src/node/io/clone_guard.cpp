@@ -48,20 +48,29 @@ bool is_vacant_here(const net::strand& strand, const endpoint& at) {
 
 std::string explain_clone(const node_config& node, const endpoint& original) {
   return "the directory " + node.directory + " is a copy of that of the node " + to_string(node.id) +
-         ", which runs at " + to_string(original) +
+         ", which has gone on at " + to_string(original) +
          "; this process does not start. To add a node, use an empty directory. To move the node, stop it first, and "
-         "then copy its directory again";
+         "then copy its directory again. If the original is lost for good, `artillery backup FILE --dir DIR` reads "
+         "this older copy";
 }
 
 }  // namespace
 
 void clone_guard::check(const node_modules& modules, const std::function<void(std::error_code)>& done) {
-  if (!modules.config.directory.empty()) stored_ = modules.directory->last_address();
+  const stored_address last = modules.config.directory.empty() ? stored_address{} : modules.directory->last_address();
+  stored_ = last.at;
+  if (last.is_clone) {
+    modules.log(log_level::error, explain_clone(modules.config, stored_));
+    return done(errc::node_id_in_use);
+  }
   if (stored_.is_none() || is_vacant_here(on_strand_.strand(), stored_)) return done({});
   probe_ = std::make_shared<original_probe_driver>(modules.executor, modules.config, stored_);
   const auto ended = [this, &modules, done](std::error_code error) {
     probe_.reset();
-    if (error == errc::node_id_in_use) modules.log(log_level::error, explain_clone(modules.config, stored_));
+    if (error == errc::node_id_in_use) {
+      modules.log(log_level::error, explain_clone(modules.config, stored_));
+      write(modules, {stored_, true});  // a supervisor would otherwise retry until the original restarts
+    }
     done(error);
   };
   probe_->run({on_strand_(ended), modules.executor});
@@ -69,7 +78,11 @@ void clone_guard::check(const node_modules& modules, const std::function<void(st
 
 void clone_guard::store_address(const node_modules& modules, const endpoint& at) {
   if (modules.config.directory.empty() || at.is_none() || at.is_any() || std::exchange(stored_, at) == at) return;
-  file_.run(modules.directory->address_writer(at), on_strand_([&modules](std::error_code error) {
+  write(modules, {at});
+}
+
+void clone_guard::write(const node_modules& modules, const stored_address& last) {
+  file_.run(modules.directory->address_writer(last), on_strand_([&modules](std::error_code error) {
               if (!error) return;
               modules.log(log_level::warning,
                           "directory " + modules.config.directory +

@@ -23,7 +23,8 @@ public:
   clone_guard& operator=(const clone_guard&) = delete;
   ~clone_guard() { stop(); }
 
-  /// Call this before any module starts. `done` receives `errc::node_id_in_use` if the original runs.
+  /// Call this before any module starts. `done` receives `errc::node_id_in_use` if the original runs, or ran
+  /// at an earlier start.
   void check(const node_modules& modules, const std::function<void(std::error_code)>& done);
   /// Stores the address at which the node is a member, if it has changed.
   void store_address(const node_modules& modules, const endpoint& at);
@@ -31,6 +32,8 @@ public:
   void stop();
 
 private:
+  void write(const node_modules& modules, const stored_address& last);
+
   const strand_handlers& on_strand_;
   net::disk_calls file_;
   std::shared_ptr<net::driver_base> probe_;

@@ -229,17 +229,19 @@ std::function<std::error_code()> node_directory::writer_of(const joined_chain& c
   return [lock = lock_, file = register_path() + "/joined", text] { return net::replace_file(file, text); };
 }
 
-std::function<std::error_code()> node_directory::address_writer(const endpoint& at) const {
-  return
-      [lock = lock_, file = path_ + "/address", text = to_string(at) + '\n'] { return net::replace_file(file, text); };
+std::function<std::error_code()> node_directory::address_writer(const stored_address& last) const {
+  return [lock = lock_, file = path_ + "/address", text = to_string(last.at) + (last.is_clone ? "\nclone\n" : "\n")] {
+    return net::replace_file(file, text);
+  };
 }
 
-endpoint node_directory::last_address() const {
+stored_address node_directory::last_address() const {
   constexpr std::size_t file_size_max = 4096;
   std::vector<std::byte> content;
   if (net::read_file(path_ + "/address", file_size_max, content)) return {};
   const std::string_view text = as_text(content);
-  return parse_endpoint(text.substr(0, text.find('\n'))).value_or(endpoint{});
+  return {parse_endpoint(text.substr(0, text.find('\n'))).value_or(endpoint{}),
+          text.find("\nclone\n") != std::string_view::npos};
 }
 
 }  // namespace artillery::detail

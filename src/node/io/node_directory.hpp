@@ -14,6 +14,12 @@
 
 namespace artillery::detail {
 
+/// The content of the file `address`.
+struct stored_address {
+  endpoint at{};          ///< of the membership of the last process that used the directory; none if that is not known
+  bool is_clone = false;  ///< that process went on with another copy of the directory
+};
+
 /// Stores what must survive the process: the node's id, in the file `node`, and its vote, in `register`. The file
 /// `joined` there names the chain that the node was part of, even if it does not vote.
 ///
@@ -44,9 +50,8 @@ public:
   /// Returns a function that writes the file `joined`. It may run on any thread, and after the end of this object.
   [[nodiscard]] std::function<std::error_code()> writer_of(const joined_chain& chain) const;
   /// Likewise for the file `address`.
-  [[nodiscard]] std::function<std::error_code()> address_writer(const endpoint& at) const;
-  /// Returns the membership address of the last process that used this directory; none if that is not known.
-  [[nodiscard]] endpoint last_address() const;
+  [[nodiscard]] std::function<std::error_code()> address_writer(const stored_address& last) const;
+  [[nodiscard]] stored_address last_address() const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
