@@ -95,7 +95,7 @@ auto async_cancel_drain(const node& at, const node_id& which, Token&& token) {
 /// of that chain is lost. See `replication::view_change::restart`. First call `async_survey`, and check that
 /// `chain_status::fuller_copy` names no other node.
 /// Signature: void(std::error_code).
-/// Errors: `errc::not_serving` (this node is not among `chain_status::wanted`), `errc::chain_in_use`,
+/// Errors: `errc::not_serving` (this node has no replica of the chain), `errc::chain_in_use`,
 /// `errc::timed_out`.
 template <class Token>
 auto async_restart(const node& at, std::size_t chain, Token&& token) {

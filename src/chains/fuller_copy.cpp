@@ -21,14 +21,15 @@ std::optional<held_copy> fuller_than(const replica_report& own, std::size_t chai
   replication::version newest = own.last.value_or(replication::version{});
   std::optional<held_copy> fuller;
   for (const host_status& each : hosts) {
-    if (each.id == self || !each.is_present) continue;
+    if (each.id == self || (!each.is_present && !each.has_answered)) continue;
     const replica_report other = report_from(each.id, chain, answers);
     if (other.last && std::tie(other.last->epoch, other.last->seq) > std::tie(newest.epoch, newest.seq)) {
       newest = *other.last;
       fuller = held_copy{each.id, newest.seq};
     }
     const bool has_unranked_data = !other.last && other.usage.objects != 0;
-    if (!fuller && (!each.has_answered || other.is_reading || has_unranked_data)) fuller = held_copy{each.id};
+    if (!fuller && (!each.has_answered || other.is_reading || other.has_failed || has_unranked_data))
+      fuller = held_copy{each.id};
   }
   return fuller;
 }

@@ -48,7 +48,7 @@ std::optional<call_result> operator_calls::survey(call_id call, open_call& open,
   if (!std::exchange(open.has_asked_members, true)) {
     std::vector<node_id> others;
     for (const auto& [id, each] : hosts.all()) {
-      if (each.is_present && id != at.settings.id) others.push_back(id);
+      if (each.runs && id != at.settings.id) others.push_back(id);
     }
     if (others.empty()) open.answers.emplace();
     if (others.size() > named_members_max) others.clear();

@@ -108,13 +108,15 @@ void data_holders::observe(const std::vector<membership::member>& members, const
     // A process joins before it publishes its tags.
     if (!data.replica && data.chain.empty() && !data.hosts_chains) continue;
     const auto before = absent.extract(each.id);
+    const duration doubt = data.replica && data.replica->expect == 1 ? remembered_after : duration{};
     if (may_hold_data(data) && has_other_settings(each) && holders_.size() < holders_max)
-      holders_.emplace(each.id, holder{before ? before.mapped().since : now, describe_holder(each, data)});
+      holders_.emplace(each.id,
+                       holder{before ? before.mapped().remembered_from : now + doubt, describe_holder(each, data)});
   }
   if (brings_backup || mutant(node_mutation::forgets_absent_data)) return;
   for (auto& [id, each] : absent) {
     each.is_present = false;
-    if (each.since + remembered_after <= now && holders_.size() < holders_max) holders_.emplace(id, std::move(each));
+    if (each.remembered_from <= now && holders_.size() < holders_max) holders_.emplace(id, std::move(each));
   }
 }
 

@@ -36,7 +36,7 @@ public:
 
 private:
   struct holder {
-    time_point since;
+    time_point remembered_from;
     std::string description{};
     bool is_present = true;
   };

@@ -37,9 +37,10 @@ TEST_CASE("copies of a lost chain rank by their epoch, and then by their length"
   CHECK_FALSE(compared_with(encode_report({})));
 }
 
-TEST_CASE("a node that is silent, reads its disk, or holds objects under 0.3 may have the fuller copy") {
+TEST_CASE("a node that is silent, has not read its disk, or holds objects under 0.3 may have the fuller copy") {
   CHECK_FALSE(compared_with(std::nullopt).value().last);
   CHECK_FALSE(compared_with(encode_report({{.is_reading = true}})).value().last);
+  CHECK_FALSE(compared_with(encode_report({{.has_failed = true}})).value().last);
   CHECK_FALSE(compared_with(answer_of_older_release(3)).value().last);
   CHECK_FALSE(compared_with(answer_of_older_release(0)));
 }

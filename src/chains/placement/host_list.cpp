@@ -60,11 +60,12 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     known.tag.backup = take_number<std::uint64_t>(text);
     known.at = each.at.with_port(known.tag.port);
     known.reached_at = each.reached_at.is_none() ? known.at : each.reached_at.with_port(known.tag.port);
-    known.is_present = runs && known.tag.port != 0 && known.tag.is_offered;
+    known.runs = runs && known.tag.port != 0;
+    known.is_present = known.runs && known.tag.is_offered;
   }
   // Membership may forget a node before it is replaced.
   for (auto [id, before] : hosts_) {
-    before.is_present = false;
+    before.runs = before.is_present = false;
     if (next.size() < 4 * replication::chains_max) next.try_emplace(id, std::move(before));
   }
   for (auto& [id, known] : next) {

@@ -32,6 +32,7 @@ public:
     host_tag tag;
     bool is_present = false;
     time_point absent_since{};
+    bool runs = false;  ///< with a port for replicas, even if it is not offered
   };
 
   void update(const std::vector<membership::member>& members, std::size_t count, time_point now);
