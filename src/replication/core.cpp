@@ -1408,6 +1408,8 @@ replica_status core::status() const {
   now.readmissions = reconfiguration_.readmissions();
   now.stored_epoch = persistence_.stored_epoch();
   now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
+  // A node must not bootstrap an empty chain beside the data of its engine.
+  if (ledger_.is_only_in_engine()) now.stored_epoch = std::max(now.stored_epoch, ledger_.known_committed().epoch);
   attached_.describe(ledger_, place_, now);
   ledger_.describe(now);
   probes_.describe(now);

@@ -147,7 +147,8 @@ membership::tag_map formation::tags(const node_step& step) const {
   tag->keeps_vote = step.settings.has_directory || !step.settings.has_register();
   // A replica starts with the incarnation on its disk, and gives it up if its copy does not count. Only the new one
   // shows the other nodes that the replica which the view lists is gone.
-  if (step.settings.has_directory && bootstrap_.belongs()) tag->incarnation = step.facts.replica.self.incarnation;
+  const bool knows_chain = bootstrap_.belongs() || step.facts.replica.view.epoch != 0;
+  if (step.settings.has_directory && knows_chain) tag->incarnation = step.facts.replica.self.incarnation;
   text->second = to_string(*tag);
   return tags;
 }

@@ -149,6 +149,10 @@ void node_cluster::cut_log_short(machine& at, std::size_t items, chain_choice ch
   const auto log = damaged.folder_of(chain).log;
   if (log == nullptr || log->size() <= items) return;
   log->cut_short(items);
+  // Without the folder `register`, only data shows that the directory was part of a chain.
+  const bool has_data = log->last().seq != 0 || (log->engine() && log->engine()->last_applied().seq != 0);
+  const bool has_vote = damaged.vote && damaged.vote->is_founded();
+  if (!chain && !has_vote && damaged.genesis == 0 && !has_data) damaged.was_in_chain = false;
   damaged.set_lacks_writes(chain, true);
   replace_directory("logs_cut_short", at, std::move(damaged));
 }
