@@ -25,29 +25,18 @@ set(sources
   targets.cpp
   text.cpp
   "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_files.cpp"
-  # Parts of the module chains, whose library needs that of the node.
-  "${PROJECT_SOURCE_DIR}/src/chains/diagnosis.cpp"
-  "${PROJECT_SOURCE_DIR}/src/chains/placement/host_list.cpp"
-  "${PROJECT_SOURCE_DIR}/src/chains/placement/placement.cpp"
-  "${PROJECT_SOURCE_DIR}/src/chains/placement/planner.cpp"
-  "${PROJECT_SOURCE_DIR}/src/chains/table/rows.cpp"
-  "${PROJECT_SOURCE_DIR}/src/chains/table/table_copy.cpp"
-  # Two decoders of the module node, whose library takes long to compile.
-  "${PROJECT_SOURCE_DIR}/src/node/chain_tags.cpp"
-  "${PROJECT_SOURCE_DIR}/src/node/diagnosis/replica_answer.cpp"
-  "${PROJECT_SOURCE_DIR}/src/node/io/node_directory.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 
 # In the preset fuzz, libFuzzer makes the inputs (./dev fuzz). In all others, a test repeats the stored ones.
 if(ARTILLERY_SANITIZE MATCHES "fuzzer")
   set(program artillery_fuzz)
-  artillery_program(${program} SOURCES ${sources} fuzzer.cpp LINKS discovery membership replication)
+  artillery_program(${program} SOURCES ${sources} fuzzer.cpp LINKS chains)
   target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}/tests")
   target_compile_options(${program} PRIVATE -O1)
   target_link_options(${program} PRIVATE -fsanitize=fuzzer)
 else()
   set(program fuzz_tests)
-  artillery_test(${program} SOURCES ${sources} stored_inputs_test.cpp LINKS discovery membership replication)
+  artillery_test(${program} SOURCES ${sources} stored_inputs_test.cpp LINKS chains)
 endif()
 target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}/tools/artillery")
 target_compile_definitions(${program} PRIVATE "FUZZ_INPUTS=\"${CMAKE_CURRENT_SOURCE_DIR}/inputs\"")
@@ -71,7 +60,7 @@ if(TARGET artillery_tls)
 endif()
 
 if(TARGET artillery_etcd)
-  # Its library needs those of chains and node.
+  # Its decoders, without libcurl.
   set(etcd "${PROJECT_SOURCE_DIR}/src/etcd")
   target_sources(${program} PRIVATE etcd_answer.cpp
     "${etcd}/base64.cpp" "${etcd}/failure.cpp" "${etcd}/gateway.cpp" "${etcd}/version_check.cpp")
