@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replication/client/chain_range.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -87,7 +88,9 @@ bool peer_table::shows_new_chain(const welcome& message, const endpoint& at, con
   const bool is_listed = std::any_of(view_.replicas.begin(), view_.replicas.end(), [&](const member& m) {
     return client_address_of(m, config) == at && m.id == message.from;
   });
-  return view_.leases == lease_mode::endless && message.epoch <= view_.epoch && !is_listed;
+  // A lone node that has lost the end of its log keeps its name, and may draw a lower epoch.
+  const bool went_back = view_.replicas.size() == 1 && is_timed_epoch(message.epoch) && message.epoch < view_.epoch;
+  return view_.leases == lease_mode::endless && message.epoch <= view_.epoch && (!is_listed || went_back);
 }
 
 void peer_table::forget_view() {
