@@ -180,6 +180,9 @@ TEST_CASE("a backup of a directory has the whole log, or is refused", "[node][lo
   const auto before = sizes();
   REQUIRE(back_up_directory(directory, one.file).explanation == "");
   CHECK(sizes() == before);
+  const std::string aside = directory + "/alone/aside-1";
+  std::filesystem::copy(directory + "/alone", aside);  // without its folders
+  CHECK(back_up_directory(aside, one.file).explanation == "");
   for (const char* lost : {"/alone/machine/snapshot", "/alone/machine"}) {
     std::filesystem::remove_all(directory + lost);
     CHECK(back_up_directory(directory, one.file).error == errc::machine_failed);

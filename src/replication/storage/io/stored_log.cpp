@@ -66,11 +66,17 @@ std::uint64_t count_objects(const store& objects, const std::vector<record>& rec
   return count;
 }
 
+/// The files of a replicated log stay in place when the replica's log is set aside.
+std::string machine_folder_of_log(const std::string& path) {
+  const std::filesystem::path folder = (std::filesystem::path{path} / "").parent_path();
+  return machines::machine_folder_in(folder.filename().string().starts_with("aside-") ? path + "/.." : path);
+}
+
 /// Passes the groups of the replicated log in the directory at `path` to `take`, until that returns false. Returns the
 /// last group, which may be an error.
 machines::backup_group export_stored_files(const std::string& path, const machines::backup_window& window,
                                            const std::function<bool(const bytes&)>& take) {
-  const std::string folder = machines::machine_folder_in(path);
+  const std::string folder = machine_folder_of_log(path);
   const auto content = machines::folder_files(folder);
   machines::read_only_files unchanged{*content};
   machines::disk_worker worker{unchanged, {}};
