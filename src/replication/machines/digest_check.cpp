@@ -183,7 +183,8 @@ void digest_check::explain() {
   } else {
     problem_ +=
         ". Check that apply is deterministic, and that a changed digest has a new digest_version. Then start the "
-        "wrong node with an empty state machine, and without its file 'machine/snapshot'. If it is gone for good, "
+        "wrong node with an empty state machine, and without its file 'machine/snapshot'. If it is gone for good or "
+        "has a new id, "
         "restart the right one";
   }
 }

@@ -38,8 +38,12 @@ void log_checks::on_window(const machine& at, const logs::window_bounds& bounds,
 void log_checks::on_page(const machine& at, const logs::position& own, const logs::window_page& page) {
   on_window(at, page.bounds, page.epoch);
   for (const logs::batch& each : page.batches) on_batch(each, page.epoch);
-  if (!page.has_position && own.epoch != foreign_epoch)
-    suspect(own.epoch, page.epoch, "the chain has lost entry " + std::to_string(own.index) + " of " + at.config.name);
+  if (page.has_position || own.epoch == foreign_epoch) return;
+  std::uint64_t committed_in = own.epoch;
+  for (const auto& [before, each] : batches_) {
+    if (each.batch.holds(own.index) && each.batch.last.epoch == own.epoch) committed_in = each.epoch;
+  }
+  suspect(committed_in, page.epoch, "the chain has lost entry " + std::to_string(own.index) + " of " + at.config.name);
 }
 
 void log_checks::on_batch(const logs::batch& committed, std::uint64_t seen_in) {

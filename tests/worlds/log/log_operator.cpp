@@ -31,6 +31,9 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
   const bool has_copy = std::ranges::any_of(
       machines, [](const machine* each) { return log_status_at(each).state == replication::machine_state::complete; });
   const std::uint64_t kept_flaw = least_flaw(machines, has_copy);
+  const bool has_lone_doubter = std::ranges::count_if(machines, [](const machine* each) {
+                                  return log_advises(each, "restart the right one");
+                                }) == 1;
   bool has_acted = false;
   for (machine* each : machines) {
     const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
@@ -39,7 +42,9 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
     const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
     const bool is_wrong =
         log_advises(each, "the wrong node") && (is_refused || log_at(*each)->workers().state().flaw != kept_flaw);
-    if (!has_ended && !is_outvoted && !is_wrong && (has_copy || !log_advises(each, "restart the nodes"))) continue;
+    const bool restarts = (!has_copy && log_advises(each, "restart the nodes")) ||
+                          (has_lone_doubter && log_advises(each, "restart the right one"));
+    if (!has_ended && !is_outvoted && !is_wrong && !restarts) continue;
     cluster.kill(*each, false);
     log_directory& kept = each->directory.entries;
     if (moves_away) {
