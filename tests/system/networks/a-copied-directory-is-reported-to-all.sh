@@ -8,6 +8,7 @@ agent h2 image --bind 10.9.0.2:7946 --seed 10.9.0.1:7946 --dir "$lab/image"
 within 20 all_see 2 n1 image || wrong "the two are not together"
 end "$last"
 cp -r "$lab/image" "$lab/copy"
+rm -f "$lab/copy/address" # as in a directory of 0.3; with that file, the copy would not start
 agent h2 image --bind 10.9.0.2:7946 --seed 10.9.0.1:7946 --dir "$lab/image"
 agent h3 copy --bind 10.9.0.3:7946 --seed 10.9.0.1:7946 --dir "$lab/copy"
 reported() {
