@@ -109,6 +109,16 @@ TEST_CASE("the status names the older release for which the head refuses entries
   CHECK(core.status().problem.empty());
 }
 
+TEST_CASE("an entry that times out for lack of replicas names that cause", "[log]") {
+  noted_effects out;
+  out.chain = {.epoch = 1, .replicas = {member{}}, .replicas_min = 2};
+  submissions calls;
+  calls.submit(1, "entry", out.now, out.step());
+  calls.expire({}, out.step());
+  CHECK(out.errors.at(1) == errc::timed_out);
+  CHECK_THAT(out.problem, Catch::Contains("replicas_min"));
+}
+
 TEST_CASE("at most waiting_max trims are open", "[log]") {
   noted_effects out;
   out.setup.config.waiting_max = 1;

@@ -87,7 +87,8 @@ void applier::note_verdict(std::uint64_t index, local_log& log) {
              ", the state of this machine differs from that of most replicas, so this node serves nothing. Nothing was "
              "erased. Check its data and its disk, that apply is deterministic, and that a changed digest has a new "
              "digest_version. Then start this node with an empty state machine: it loads a snapshot of another node. "
-             "To keep its state instead, stop it and remove the file 'machine/diverged' in its directory";
+             "If you have corrected its state or its digest instead, stop it and remove the file "
+             "'chain/machine/diverged' in the node's directory";
 }
 
 bool applier::should_load(const local_log& log) const noexcept {

@@ -177,13 +177,14 @@ void digest_check::explain() {
              ", the state of this machine differs from that at " + to_string(worst->at);
   if (is_refused_) problem_ += ", so this node serves nothing. Nothing was erased";
   if (worst->result == outcome::outvoted) {
-    problem_ += ", which a majority has outvoted. See the status of the log there";
+    problem_ += ", which a majority has outvoted. This node is not affected: see the status of the log there";
   } else if (worst->index == 0) {
     problem_ += ". Give all state machines the same initial data, or start them empty and submit that data as entries";
   } else {
     problem_ +=
         ". Check that apply is deterministic, and that a changed digest has a new digest_version. Then start the "
-        "wrong node with an empty state machine, and without its file 'machine/snapshot'. If it is gone for good or "
+        "wrong node with an empty state machine, and without its file 'chain/machine/snapshot'. If it is gone for good "
+        "or "
         "has a new id, "
         "restart the right one";
   }

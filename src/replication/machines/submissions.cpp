@@ -179,8 +179,12 @@ void submissions::expire(const std::string& problem, const log_step& step) {
   expire_in(placed_, {},
             problem.empty() ? "the entry is appended, but this node's machine has not reached it yet" : problem);
   expire_in(held_, errc::outcome_unknown, few_copies_problem);
-  expire_in(sent_, errc::outcome_unknown, delay_);
-  expire_in(waiting_, errc::timed_out, delay_.empty() ? problem : delay_);
+  const std::string silence = step.chain.epoch != 0 && step.chain.replicas.size() < step.chain.replicas_min
+                                  ? "the chain has fewer replicas than replicas_min: start another node"
+                                  : "the chain did not answer in time: see the status of the node";
+  expire_in(sent_, errc::outcome_unknown, delay_.empty() ? silence : delay_);
+  const std::string& known = delay_.empty() ? problem : delay_;
+  expire_in(waiting_, errc::timed_out, known.empty() ? silence : known);
   drop_answered();
 }
 
