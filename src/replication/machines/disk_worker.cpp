@@ -85,9 +85,13 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
 }
 
 /// Takes the state from the files. An unfinished `accept_received` is undone: at the next start, it would reset a
-/// journal that has continued.
+/// journal that has continued. But once the journal is reset, only that snapshot has the entries.
 void disk_worker::settle_names() {
-  if (has_file(folder_, snapshot_names::accepted)) folder_.rename(snapshot_names::accepted, snapshot_names::receiving);
+  if (has_file(folder_, snapshot_names::accepted)) {
+    const std::optional<snapshot_info> accepted = read_snapshot_info(folder_, snapshot_names::accepted);
+    const bool is_needed = accepted && accepted->at.index + 1 == journal_.first();
+    folder_.rename(snapshot_names::accepted, is_needed ? snapshot_names::unloaded : snapshot_names::receiving);
+  }
   const bool must_load = has_file(folder_, snapshot_names::unloaded);
   const std::optional<snapshot_info> found = read_snapshot_info(folder_, snapshot_name(must_load));
   if (found || must_load) folder_.sync(snapshot_name(must_load));

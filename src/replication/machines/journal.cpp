@@ -257,7 +257,12 @@ void journal::trim(std::uint64_t before, std::uint64_t kept_bytes) {
 }
 
 void journal::reset(const position& at) {
-  begin_segment(segments_.empty() ? 1 : segments_.back().generation + 1, at);
+  try {
+    begin_segment(segments_.empty() ? 1 : segments_.back().generation + 1, at);
+  } catch (const std::exception&) {
+    remove_leftovers();  // if the new generation has got its name, the next start would delete this one
+    throw;
+  }
   cursors_.clear();
   holes_ = {};
   if (std::exchange(patch_, std::nullopt)) leftovers_.emplace_back(journal_patch::unfinished_name);

@@ -454,7 +454,9 @@ std::uint64_t log_core::applied() const noexcept {
 /// After a crash, the machine or its snapshot may be ahead of the journal.
 position log_core::own_position() const noexcept {
   position own = log_.end();
-  own.index = std::max({own.index, applied(), log_.usable_snapshot().value_or(snapshot_info{}).at.index});
+  // A snapshot that is still being accepted is not of the journal's epoch.
+  const auto snapshot = log_.is_being_replaced() ? std::nullopt : log_.usable_snapshot();
+  own.index = std::max({own.index, applied(), snapshot.value_or(snapshot_info{}).at.index});
   return own;
 }
 

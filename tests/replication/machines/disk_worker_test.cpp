@@ -244,6 +244,20 @@ TEST_CASE("a crash or an error at any operation of a patch loses no intact entry
   }
 }
 
+TEST_CASE("an error while a snapshot replaces the journal leaves one of them", "[machines]") {
+  for (std::uint64_t count = 0; count < 12; ++count) {
+    sample_folder node{count};
+    node.fill(0, 12);
+    node.run(whole_snapshot(50));
+    node.folder.fail_after(count);
+    std::ignore = node.worker->run(disk::accept_received{});
+    node.folder.power_cut();
+    const stored_state found = node.reopen().stored;
+    CAPTURE(count);
+    REQUIRE((found.snapshot || found.first == 1));
+  }
+}
+
 TEST_CASE("a verdict outlasts a power cut, also on a full disk", "[machines]") {
   const bool is_full = GENERATE(false, true);
   sample_folder node;
