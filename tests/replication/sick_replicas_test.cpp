@@ -94,6 +94,22 @@ TEST_CASE("a disk that is a little slow is named, and keeps its place", "[replic
   CHECK_FALSE(chain.names_as_slow(2, 0));
 }
 
+TEST_CASE("a process that is mostly stopped is named, also if the beat is long", "[replication]") {
+  steady_chain chain;
+  chain.world.set_faults({.delay_min = 5ms, .delay_mean = 20ms});
+  chain.write_for(5s);
+  int named = 0;
+  for (int i = 0; i < 20; ++i) {
+    chain.world.pause(chain.host(1));
+    chain.write_for(900ms);
+    chain.world.resume(chain.host(1));
+    chain.write_for(100ms);
+    named += chain.names_as_slow(2, 1) ? 1 : 0;
+    CHECK_FALSE(chain.names_as_slow(2, 0));
+  }
+  CHECK(named >= 10);
+}
+
 TEST_CASE("disks that all become slow cost no replica", "[replication]") {
   const auto sync = GENERATE(250ms, 600ms, 2000ms);
   const std::size_t first = GENERATE(0U, 1U, 2U);

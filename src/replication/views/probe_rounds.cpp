@@ -108,7 +108,7 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   whom.times.next_round();
   // Behind records, a probe or its answer may wait long on a slow network. So only silence counts there.
   if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) whom.times.wait_anew(step.now);
-  judge(whom, step.now);
+  judge(whom, step);
   if (whom.stream == 0 || whom.times.open_since()) return;
   whom.times.asked(step.now);
   whom.allowance = transfer_time(feed != nullptr ? feed->in_flight : step.data.log().weight());
@@ -117,11 +117,28 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   step.send_encoded(whom.stream);
 }
 
-void probe_rounds::judge(peer& whom, time_point now) const {
+/// Load stretches the beat, and a member can then stall between two rounds. Returns the further rounds in which its
+/// last answer would have been behind that of a witness, had the beat been the shortest.
+std::uint32_t probe_rounds::unseen_strain(const peer& whom, const replica_config& config) const noexcept {
+  const duration shortest = std::max({config.beat_min, config.failed_after / 20, duration{1}});
+  if (beat_ <= shortest || own_.open_since()) return 0;
+  duration late{};
+  for (const peer& witness : peers_) {
+    if (&witness == &whom || witness.is_learner || witness.stream == 0) continue;
+    const duration usual = std::max({own_.longest(), witness.times.longest(), std::min(whom.times.shortest(), beat_)});
+    late = std::max(late, whom.waited - slower_max * usual - whom.allowance);
+  }
+  return static_cast<std::uint32_t>(std::min<duration::rep>(late / shortest - late / beat_, strain_to_name / 2));
+}
+
+void probe_rounds::judge(peer& whom, const replica_step& step) const {
+  const time_point now = step.now;
   const auto since = whom.times.open_since();
   const bool lags = since && whom.times.missed() > 0 && !own_.open_since() &&
                     now - *since > slower_max * own_.longest() + whom.allowance;
-  whom.strain = lags ? std::min(whom.strain + 1, strain_max) : std::max(whom.strain, 1U) - 1;
+  const std::uint32_t added = (lags ? 1 : 0) + unseen_strain(whom, step.config);
+  whom.waited = {};
+  whom.strain = added != 0 ? std::min(whom.strain + added, strain_max) : std::max(whom.strain, 1U) - 1;
   whom.is_slow = whom.strain >= (whom.is_slow ? 1 : strain_to_name);
   if (!whom.is_learner || !is_learner_behind(whom)) return;
   whom.is_late = true;
@@ -150,6 +167,7 @@ void probe_rounds::on_reply(std::uint64_t stream, const probe_reply& reply, time
     from->allowance = std::max(from->allowance, transfer_time(bytes));
     return;
   }
+  from->waited = now - from->times.open_since().value_or(now);
   from->times.answered(now);
   from->is_late = from->times.alive_at() < from->late_at;
   if (!from->is_late && !from->prompt_since) from->prompt_since = now;
@@ -233,7 +251,7 @@ void probe_rounds::hash(detail::state_hash& into, time_point now) const {
   own_.hash(into, now);
   for (const peer& each : peers_) {
     into.add_name(each.stream).add(each.is_late).add(each.prompt_since, now).add(each.strain).add(each.is_slow);
-    into.add(each.needs_padding);
+    into.add(each.needs_padding).add(each.waited.count());
     each.times.hash(into, now);
   }
   probation_.hash(into, now);

@@ -66,6 +66,7 @@ private:
     std::uint32_t strain = 0;    // rises in a round in which it is behind, and falls in others
     bool is_slow = false;        // the strain has lasted
     bool needs_padding = false;  // in its next probe
+    duration waited{};           // for an answer that came since the last round
   };
 
   [[nodiscard]] const peer* find(const replica_id& who) const noexcept;
@@ -73,7 +74,8 @@ private:
   void plan_padding(const ledger& data);
   void run_round(const probe_step& step);
   void probe(peer& whom, const probe_step& step);
-  void judge(peer& whom, time_point now) const;
+  void judge(peer& whom, const replica_step& step) const;
+  [[nodiscard]] std::uint32_t unseen_strain(const peer& whom, const replica_config& config) const noexcept;
   [[nodiscard]] bool is_learner_behind(const peer& learner) const noexcept;
   [[nodiscard]] bool is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept;
 
