@@ -137,7 +137,7 @@ bool core::take_rows(request_id request, const table_reply& reply, step& at) {
   const table_rows rows = decode_rows(reply.rows, settings_.id);
   if (halt_.empty()) {
     halt_ = reply.error ? table_guard::check_error(reply) : guard_.check(request, rows, reply.source, at);
-    if (halt_.empty() && copy_.awaits(request)) halt_ = table_guard::check_whole(rows, replicas_.stored());
+    if (halt_.empty() && copy_.awaits(request)) halt_ = guard_.check_whole(request, rows, replicas_.stored());
     if (!halt_.empty()) at.act(action::halt{});
     if (!halt_.empty()) at.log(log_level::error, halt_);
   }

@@ -27,6 +27,7 @@ struct guarded_node {
 table_rows table_after(std::uint64_t changes, std::uint64_t epoch) {
   table_rows rows{.cluster = {.id = 7, .count = 2, .copies = 3}, .changed = {1, changes}};
   rows.views[0].view.epoch = epoch;
+  rows.writes["changed"] = {rows.changed};
   return rows;
 }
 
@@ -40,12 +41,27 @@ TEST_CASE("an older answer stops a node only if its read was sent after the newe
   CHECK_THAT(node.check(3, table_after(10, 4)), Contains("the epoch 4 for chain 0, but this node has seen 5"));
 }
 
+TEST_CASE("later writes do not hide that the table went back in time", "[chains][guard]") {
+  guarded_node node;
+  table_rows rows = table_after(9, 5);
+  rows.writes["wanted/1"] = {{1, 9}};
+  REQUIRE(node.check(2, rows).empty());
+  SECTION("another write has got the version of the lost one") {
+    rows.writes["changed"].checksum = 1;
+  }
+  SECTION("other rows were written more often") {
+    rows = table_after(12, 6);
+    rows.writes["wanted/1"] = {{1, 4}};
+  }
+  CHECK_THAT(node.check(3, rows), Contains("went back in time"));
+}
+
 TEST_CASE("a node stops at a table that is older than its disk", "[chains][guard]") {
   guarded_node node;
   node.guard.note_epoch(0, 6, node.at);
   CHECK_THAT(node.check(3, table_after(1, 5)), Contains("went back in time"));
-  CHECK(table_guard::check_whole(table_after(1, 6), {0}).empty());
-  CHECK_THAT(table_guard::check_whole(table_after(1, 6), {0, 1}), Contains("it lacks chain 1"));
+  CHECK(node.guard.check_whole(3, table_after(1, 6), {0}).empty());
+  CHECK_THAT(node.guard.check_whole(3, table_after(1, 6), {0, 1}), Contains("it lacks chain 1"));
 }
 
 TEST_CASE("a node stops at a table that is not its own, and names the cause", "[chains][guard]") {

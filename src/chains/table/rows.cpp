@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
+#include "base/codec/crc32c.hpp"
 #include "base/codec/cursor.hpp"
 #include "replication/wire/message.hpp"
 
@@ -115,6 +116,7 @@ table_rows decode_rows(const std::vector<table_row>& rows, const node_id& self) 
   const std::string own_notice = notice_key(self);
   table_rows found;
   for (const table_row& each : rows) {
+    found.writes[each.key] = {each.version, detail::crc32c(each.value)};
     if (each.key == changed_key) found.changed = each.version;
     if (each.key == own_stamp) found.stamp = each.version;
     if (each.key == own_notice) found.notice = each.version;
@@ -176,7 +178,11 @@ bool table_update::is_full() const noexcept {
 table_write table_update::finish() const {
   table_write whole = write_;
   for (const std::string& each : touched_) whole.changes.push_back({each, bytes{}});
-  whole.changes.push_back({std::string{changed_key}, bytes{}});
+  std::uint32_t checksum = 0;
+  for (const table_write::change& each : write_.changes)
+    checksum = detail::crc32c(each.value.value_or(bytes{}), detail::crc32c(as_bytes(each.key), checksum));
+  whole.changes.push_back(
+      {std::string{changed_key}, encode_row([&](detail::writer& out, auto&) { out.put(checksum); })});
   return whole;
 }
 

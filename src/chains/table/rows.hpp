@@ -43,6 +43,12 @@ struct node_row {
   replication::version version{};
 };
 
+/// Identifies one write of a row. A table that went back in time may use a version again.
+struct row_write {
+  replication::version version{};
+  std::uint32_t checksum = 0;  ///< of the value
+};
+
 /// The rows of one read.
 struct table_rows {
   cluster_row cluster{};
@@ -50,9 +56,10 @@ struct table_rows {
   std::map<std::size_t, view_row> views{};
   std::map<std::size_t, wanted_row> wanted{};
   std::map<node_id, node_row> nodes{};
-  replication::version stamp{};   ///< of the node that has read them
-  replication::version notice{};  ///< likewise
-  std::string unreadable{};       ///< key of a row that cannot be decoded
+  replication::version stamp{};               ///< of the node that has read them
+  replication::version notice{};              ///< likewise
+  std::string unreadable{};                   ///< key of a row that cannot be decoded
+  std::map<std::string, row_write> writes{};  ///< of all rows, by key
 
   // These return an empty value for an absent row.
   [[nodiscard]] const replication::view& view_of(std::size_t chain) const noexcept;

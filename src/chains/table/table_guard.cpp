@@ -32,9 +32,8 @@ std::string table_guard::check(request_id request, const table_rows& rows, std::
   if (std::string other = find_other_table(request, rows.cluster, source, at); !other.empty()) return other;
   cluster_.raise(rows.cluster.id, at);
   if (mutant(chains_mutation::ignores_rollback)) return {};
-  if (changed_.is_missed_by(rows.changed, request))
+  if (lacks_write(request, rows, at))
     return lost_table("the table of views went back in time: it lacks a change that this node has read");
-  changed_.raise(rows.changed, at);
   for (const auto& [chain, row] : rows.views) {
     mark<std::uint64_t>& epoch = epochs_[chain];
     if (epoch.is_missed_by(row.view.epoch, request)) {
@@ -47,8 +46,23 @@ std::string table_guard::check(request_id request, const table_rows& rows, std::
   return {};
 }
 
+/// Checks each row, since a write after the loss raises the version of `changed` again.
+bool table_guard::lacks_write(request_id request, const table_rows& rows, const step& at) {
+  for (const auto& [key, found] : rows.writes) {
+    row_mark& known = rows_[key];
+    if (known.version.is_missed_by(found.version, request)) return true;
+    if (found.version == known.version.value && found.checksum != known.checksum) return true;
+    if (known.version.value < found.version) known = {{found.version, at.next_request}, found.checksum};
+  }
+  return false;
+}
+
 /// The data of a backup is there before the first view.
-std::string table_guard::check_whole(const table_rows& rows, const std::set<std::size_t>& stored) {
+std::string table_guard::check_whole(request_id request, const table_rows& rows, const std::set<std::size_t>& stored) {
+  // The planner erases the rows of lost nodes.
+  std::erase_if(rows_, [&](const auto& each) {
+    return !rows.writes.contains(each.first) && request >= each.second.version.binds_from;
+  });
   if (rows.cluster.id == 0 || rows.cluster.backup != 0) return {};
   for (const std::size_t chain : stored) {
     if (rows.views.contains(chain)) continue;

@@ -23,7 +23,8 @@ public:
   /// Returns why this node must stop, with the remedy. Empty if the rows can be used.
   [[nodiscard]] std::string check(request_id request, const table_rows& rows, std::uint64_t source, const step& at);
   /// Likewise, for all rows. `stored`: chains that have a directory at this node.
-  [[nodiscard]] static std::string check_whole(const table_rows& rows, const std::set<std::size_t>& stored);
+  [[nodiscard]] std::string check_whole(request_id request, const table_rows& rows,
+                                        const std::set<std::size_t>& stored);
   /// Likewise, for an error. A table outside may itself notice that it went back.
   [[nodiscard]] static std::string check_error(const table_reply& reply);
 
@@ -45,12 +46,18 @@ private:
     }
   };
 
+  struct row_mark {
+    mark<replication::version> version;
+    std::uint32_t checksum = 0;
+  };
+
+  [[nodiscard]] bool lacks_write(request_id request, const table_rows& rows, const step& at);
   [[nodiscard]] std::string find_other_table(request_id request, const cluster_row& found, std::uint64_t source,
                                              const step& at) const;
 
   mark<std::uint64_t> cluster_;
   std::uint64_t backup_;
-  mark<replication::version> changed_;
+  std::map<std::string, row_mark> rows_;
   std::map<std::size_t, mark<std::uint64_t>> epochs_;
 };
 
