@@ -92,11 +92,10 @@ auto async_cancel_drain(const node& at, const node_id& which, Token&& token) {
 }
 
 /// Begins a chain again that has lost all its replicas for good, with the copy of this node, or empty. All other data
-/// of that chain is lost. See `replication::view_change::restart`. First call `async_survey`, and check that
-/// `chain_status::fuller_copy` names no other node.
+/// of that chain is lost. See `replication::view_change::restart`.
 /// Signature: void(std::error_code).
-/// Errors: `errc::not_serving` (this node has no replica of the chain), `errc::chain_in_use`,
-/// `errc::timed_out`.
+/// Errors: `errc::not_serving` (this node has no replica of the chain), `errc::chain_in_use`, `errc::timed_out`,
+/// `errc::stale_epoch` (another running node may have more data; `async_survey` names it in `fuller_copy`).
 template <class Token>
 auto async_restart(const node& at, std::size_t chain, Token&& token) {
   return call_detail::initiate<void(std::error_code)>(at, std::forward<Token>(token), call_detail::start_restart,

@@ -215,7 +215,7 @@ void node_core::answer_queries(node_step& step) {
     // Programs ask without a payload who holds a copy. The other nodes need not answer.
     const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;
     if (asked.topic == node_config::copy_topic && settings_.has_register() && must_answer)
-      answer = bytes{copy_answers::answer_of(here)};
+      answer = bytes{copy_answers::answer_of(here, asked.payload.text())};
     if (answer) step.act(action::answer_query{std::move(asked), *std::move(answer)});
   }
 }

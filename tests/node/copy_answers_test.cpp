@@ -83,6 +83,9 @@ TEST_CASE("a node reports that it has no copy only if it serves none and has rea
   CHECK(copy_answers::answer_of(status_of(role::none, 0)) == "none 5");
   CHECK(copy_answers::answer_of(status_of(role::learner, 0)) == "none 5");
   CHECK(copy_answers::answer_of(status_of(role::none, 3)) == "0 3");
+  auto dropped = status_of(role::none, 3);
+  dropped.last_epoch = 4;
+  CHECK(copy_answers::answer_of(dropped, "version") == "0 3@4");
   CHECK(copy_answers::answer_of(status_of(role::head, 0)) == "0 0");
   replication::replica_status reading = status_of(role::none, 0);
   reading.disk_remark = "reading the data from disk: 40 %";

@@ -93,6 +93,7 @@ struct node_config {
   /// even an old one, answers with "<commit> <last>": the sequence numbers of its newest committed record and of its
   /// newest record. If the chain is lost, use the answers to find the most complete copy.
   /// If the chain has a replicated log, a third word follows: the name of `replica_status::machine`.
+  /// If the query's payload is "version", "<last>@<epoch>" also gives that record's epoch. A later epoch counts first.
   static constexpr std::string_view copy_topic = "artillery.copy";
 
   // --- identity ---

@@ -41,7 +41,7 @@ private:
 template <class Completion, class Finish>
 void begin_call(const call_detail::chains_at& at, const operator_calls::request& asked, Completion done,
                 Finish finish) {
-  if (at == nullptr) return done(errc::invalid_configuration, {});
+  if (at == nullptr) return finish(done, call_result{0, errc::invalid_configuration});
   const auto driver = std::static_pointer_cast<chains_driver>(at);
   net::dispatch_task(driver->strand(),
                      detail::task::of([driver, asked, finish, kept = std::make_shared<Completion>(std::move(done))] {
@@ -94,8 +94,13 @@ void call_detail::start_restart(const chains_at& at, std::size_t chain,
   if (at == nullptr) return done(errc::invalid_configuration);
   const auto own = at->replica_of(chain);
   if (own == nullptr) return done(errc::not_serving);
-  own->async_change(replication::view_change::restart(), restart_timeout,
-                    [done = std::move(done)](std::error_code error) mutable { done(error); });
+  const auto restart = [own, chain](detail::completion<void(std::error_code)>& ended, const call_result& survey) {
+    if (survey.error) return ended(survey.error);
+    if (survey.surveyed.chains.at(chain).fuller_copy) return ended(errc::stale_epoch);
+    own->async_change(replication::view_change::restart(), restart_timeout,
+                      [ended = std::move(ended)](std::error_code error) mutable { ended(error); });
+  };
+  begin_call(at, {operator_calls::kind::survey, clock::now() + survey_timeout}, std::move(done), restart);
 }
 
 }  // namespace artillery::chains

@@ -16,11 +16,12 @@ std::string no_copy_in(std::uint64_t epoch) {
 
 }  // namespace
 
-std::string copy_answers::answer_of(const replication::replica_status& here) {
+std::string copy_answers::answer_of(const replication::replica_status& here, std::string_view asked) {
   if (!here.disk_remark.empty()) return std::string{is_unknown};
   const bool is_serving = here.role != replication::role::none && here.role != replication::role::learner;
   if (here.last == 0 && !is_serving) return no_copy_in(here.view.epoch);
   return std::to_string(here.commit) + ' ' + std::to_string(here.last) +
+         (asked == "version" ? '@' + std::to_string(here.last_epoch) : "") +
          (here.machine ? ' ' + std::string{replication::to_string(*here.machine)} : "");
 }
 

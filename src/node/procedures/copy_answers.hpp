@@ -21,7 +21,7 @@ public:
   static constexpr std::string_view question = "epoch";
   /// Returns the answer of a node: "none" and the epoch of its newest view, or the newest committed record and the
   /// newest record that it holds. Older releases answer only if they hold a copy.
-  [[nodiscard]] static std::string answer_of(const replication::replica_status& here);
+  [[nodiscard]] static std::string answer_of(const replication::replica_status& here, std::string_view asked = {});
 
   /// `chain` is the view whose replicas are gone.
   copy_answers(const replication::view& chain, const chain_lives& lives);

@@ -1,7 +1,9 @@
 #include "commands/chain.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "artillery/node/types.hpp"
@@ -155,25 +157,27 @@ std::uint64_t extent_of(const std::string& answer) {
 struct kept_copy {
   std::string holder;
   std::uint64_t commit = 0;
-  bool has_log = false;   ///< a complete copy of the replicated log
-  bool is_later = false;  ///< than this agent's copy, even if it has fewer records
+  bool has_log = false;     ///< a complete copy of the replicated log
+  bool is_later = false;    ///< than this agent's copy, even if it has fewer records
+  std::uint64_t epoch = 0;  ///< of its last record; 0: not known
 };
 
-/// The most complete copy that another agent kept.
-kept_copy fullest_copy(const chain_options& options) {
+/// The copies that the other agents kept.
+std::vector<kept_copy> other_copies(const chain_options& options) {
   constexpr artillery::duration patience = std::chrono::seconds{2};
   control::client agent{options.common.socket_path()};
-  kept_copy fullest;
-  inquire(agent, {{"topic", artillery::node_config::copy_topic}}, {}, patience, [&](const json& line) {
-    const std::uint64_t commit = extent_of(field_text(line, "payload"));
-    const bool has_log = field_text(line, "payload").ends_with(" complete");
-    if (field_text(line, "event") != "answer" ||
-        std::pair{has_log, commit} <= std::pair{fullest.has_log, fullest.commit})
-      return;
+  std::vector<kept_copy> copies;
+  inquire(agent, {{"topic", artillery::node_config::copy_topic}}, "version", patience, [&](const json& line) {
+    if (field_text(line, "event") != "answer") return;
+    const std::string answer = field_text(line, "payload");
     const std::string name = field_text(line, "name");
-    fullest = {name.empty() ? field_text(line, "origin") : name, commit, has_log};
+    const std::size_t at = answer.find('@');
+    copies.push_back({.holder = name.empty() ? field_text(line, "origin") : name,
+                      .commit = extent_of(answer),
+                      .has_log = answer.ends_with(" complete"),
+                      .epoch = at == std::string::npos ? 0 : extent_of(answer.substr(at + 1))});
   });
-  return fullest;
+  return copies;
 }
 
 /// Which agents hold copies of the chain's data.
@@ -184,11 +188,19 @@ struct known_copies {
   bool lacks_log = false;  ///< the chain has a replicated log, which an agent never runs
 };
 
+/// The epoch counts first: a head that was dropped may have many records that were never committed.
 known_copies find_copies(const chain_options& options) {
-  kept_copy other = fullest_copy(options);  // first, since writes may go on
+  std::vector<kept_copy> others = other_copies(options);  // first, since writes may go on
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
-  return {here.value("last", std::uint64_t{0}), std::move(other), here.contains("state_machine")};
+  known_copies copies{here.value("last", std::uint64_t{0}), {}, here.contains("state_machine")};
+  const auto own_epoch = here.value("last_epoch", std::numeric_limits<std::uint64_t>::max());
+  const auto rank = [](const kept_copy& of) { return std::tuple{of.has_log, of.is_later ? of.epoch : 0, of.commit}; };
+  for (kept_copy& each : others) {
+    each.is_later = each.commit != 0 && each.epoch > own_epoch;
+    if (rank(each) > rank(copies.other)) copies.other = std::move(each);
+  }
+  return copies;
 }
 
 void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {

@@ -145,6 +145,7 @@ json replica_report(const artillery::replication::replica_status& replica) {
   using artillery::replication::tail_state;
   json made{{"epoch", replica.epoch},
             {"last", replica.last},
+            {"last_epoch", replica.last_epoch},
             {"commit", replica.commit},
             {"dirty_objects", replica.dirty_objects},
             {"objects_received", replica.objects_received},

@@ -88,6 +88,11 @@ json refusal_of_restart(std::error_code error, const artillery::node& node, std:
   const artillery::chains::status known = artillery::chains::status_of(node);
   if (error == errc::timed_out)
     return control::error_reply("timed_out", name + " was not restarted in time. " + known.remark);
+  if (error == errc::stale_epoch) {
+    return control::error_reply("stale_epoch",
+                                "another agent may have a more complete copy of " + name +
+                                    "; nothing was changed. Restart the chain at that agent, or stop it first");
+  }
   if (error != errc::not_serving) return control::error_reply(error);
   std::string names;
   for (const host_status& each : known.hosts) {
