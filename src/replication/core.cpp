@@ -941,7 +941,7 @@ void core::reach_learners(const replica_step& step) {
 void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step) {
   auto part = decode_checkpoint(frame, value_size_in_log_max(config_));
   if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, step);
-  act_on(catch_up_.on_checkpoint(*part, ledger_, persistence_, step), from, step);
+  act_on(catch_up_.on_checkpoint(*part, settings_.disks(), ledger_, persistence_, step), from, step);
 }
 
 void core::act_on(checkpoint_verdict verdict, const connection& from, const replica_step& step) {

@@ -107,6 +107,7 @@ enum class mutation : std::uint8_t {
   shorter_log_restarts,         ///< R14: the first replica of the view restarts the chain without comparing logs
   disk_continues_any_log,       ///< R4: the tail sends records from its disk without comparing the learner's last one
   erases_unshared_data,         ///< R15: a learner erases committed records that the chain lacks
+  erases_only_disk,             ///< R15: a learner erases its log although no replica has a disk
   restart_erases_engine,        ///< R15: a node that begins an empty chain clears an engine whose log was lost
   engine_cleared_early,         ///< R15: an engine is cleared before the log on disk has released it
   takes_foreign_position,       ///< a watch accepts a position of another history
@@ -166,6 +167,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::part_overwrites_record:
     case mutation::part_revives_erased:
     case mutation::records_before_sessions:
+    case mutation::erases_only_disk:
     case mutation::restart_erases_engine:
     case mutation::restarted_takes_part:
     case mutation::restarts_any_view:

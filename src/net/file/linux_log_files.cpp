@@ -57,6 +57,7 @@ public:
                             std::string& folder) override;
   std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder,
                                  const folder_filler& add_more) override;
+  std::error_code remove_folder(const std::string& folder) override;
   std::error_code create_beside(const std::string& name, std::span<const bytes> contents) override {
     return directory_.replace(name, contents);
   }
@@ -339,6 +340,15 @@ std::error_code linux_log_files::save_in_folder(std::span<const std::string> nam
   }
   ARTILLERY_FAIL_POINT("aside.sync", return last_file_error());
   return sync_file(path);
+}
+
+std::error_code linux_log_files::remove_folder(const std::string& folder) {
+  const std::string path = directory_.path() + "/" + folder;
+  std::error_code error;
+  std::filesystem::rename(path, path + ".new", error);
+  if (!error) error = sync_file(path + ".new");
+  if (!error) std::filesystem::remove_all(path + ".new", error);
+  return error;
 }
 
 std::optional<std::uint64_t> linux_log_files::free_space() {

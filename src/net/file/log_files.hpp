@@ -59,6 +59,8 @@ public:
   /// is only synced. After an error, the call can be repeated. `add_more` may be empty; it adds further files.
   [[nodiscard]] virtual std::error_code save_in_folder(std::span<const std::string> names, const std::string& folder,
                                                        const folder_filler& add_more) = 0;
+  /// Removes such a folder. It loses its name before it loses a file.
+  [[nodiscard]] virtual std::error_code remove_folder(const std::string& folder) = 0;
   /// Creates a file as `create` does, but `write`, `cut` and `sync` refer to the same file as before.
   [[nodiscard]] virtual std::error_code create_beside(const std::string& name, std::span<const bytes> contents) = 0;
 

@@ -82,6 +82,8 @@ struct kept_branches {
 /// before the next item is written.
 struct kept_aside {
   version committed;  ///< newest record that is known to be committed
+  /// Not 0: the chain has these records, but perhaps on no disk. The `kept_covered` with this number removes the files.
+  std::uint64_t cover = 0;
 };
 /// These records at the end of the log may have been acknowledged, and the chain lacks them. They must be saved before
 /// the next item is written.
@@ -89,10 +91,14 @@ struct kept_unconfirmed {
   version base;  ///< the record before them
   std::vector<record> records;
 };
+/// The log so far has all data of the logs that this process has saved with this `cover`. They can be removed.
+struct kept_covered {
+  std::uint64_t cover = 0;
+};
 
-using kept_item =
-    std::variant<kept_name, kept_epoch, kept_record, kept_nothing, kept_checkpoint, kept_part, kept_whole, kept_copy,
-                 kept_copied, kept_mark, kept_committed, kept_elsewhere, kept_branches, kept_aside, kept_unconfirmed>;
+using kept_item = std::variant<kept_name, kept_epoch, kept_record, kept_nothing, kept_checkpoint, kept_part, kept_whole,
+                               kept_copy, kept_copied, kept_mark, kept_committed, kept_elsewhere, kept_branches,
+                               kept_aside, kept_unconfirmed, kept_covered>;
 
 /// Weight of an item that can be large. Of the others, there are few.
 [[nodiscard]] inline std::size_t weight_of(const kept_item& what) noexcept {

@@ -58,6 +58,8 @@ void persistence::begin_epoch(const ledger& data, const replica_step& step) {
   last_at_adoption_ = data.log().last_seq();
   persist(kept_epoch{step.place.view().epoch}, step);
   disk_.epoch_begins();
+  if (cover_ != 0 && step.place.is_replica() && branches_ == covered_in_)
+    persist(kept_covered{std::exchange(cover_, 0)}, step);
 }
 
 void persistence::clear(const replica_step& step) {
@@ -222,12 +224,17 @@ bool persistence::is_in_chain(const branch_history& of_chain, const version& at_
          !of_chain.has_parted_from(branches_, data.known_committed());
 }
 
-void persistence::save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
-                                const replica_step& step) {
+void persistence::save_unshared(const branch_history& of_chain, const version& at_tail, bool is_chain_durable,
+                                const ledger& data, const replica_step& step) {
   if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return;
   if (!is_in_chain(of_chain, at_tail, data)) return set_aside(data, step);
   if (auto end = of_chain.left_out(data.log(), branches_, at_tail, step.place.view().epoch))
     persist(*std::move(end), step);
+  const bool has_data = data.log().last_seq() != 0 || data.is_only_in_engine();
+  if (is_chain_durable || !has_data || mutant(mutation::erases_only_disk)) return;
+  if (std::exchange(covered_in_, of_chain) != of_chain || cover_ == 0) cover_ = disk_.items() + 1;  // a new number
+  persist(kept_aside{data.known_committed(), cover_}, step);
+  aside_item_ = disk_.items();
 }
 
 void persistence::set_aside(const ledger& data, const replica_step& step) {
@@ -249,6 +256,7 @@ void persistence::hash(detail::state_hash& into, time_point now, hash_scope scop
   if (!scope.disks) return;
   into.add(last_at_adoption_);
   if (is_saving_engine()) into.add(aside_item_);
+  if (cover_ != 0) into.add(cover_);
   branches_.hash(into);
 }
 

@@ -94,8 +94,9 @@ public:
   /// R15: whether a chain with these branch points and this record at its tail has all committed data of this node.
   [[nodiscard]] bool is_in_chain(const branch_history& of_chain, const version& at_tail,
                                  const ledger& data) const noexcept;
-  /// R15: saves what the chain lacks, before the log is erased.
-  void save_unshared(const branch_history& of_chain, const version& at_tail, const ledger& data,
+  /// R15: saves what the chain lacks, before the log is erased. Unless the chain is durable, this may be its only disk.
+  /// The whole log is then saved until this node is a replica of the same history.
+  void save_unshared(const branch_history& of_chain, const version& at_tail, bool is_chain_durable, const ledger& data,
                      const replica_step& step);
   /// Saves all data of this node, and so raises an alarm.
   void set_aside(const ledger& data, const replica_step& step);
@@ -118,6 +119,8 @@ private:
   std::uint64_t copied_item_ = 0;  // ends a copy, and is not measured yet; 0: none
   std::uint64_t aside_item_ = 0;   // the last `kept_aside`; 0: none
   branch_history branches_;
+  std::uint64_t cover_ = 0;    // of the saved logs whose data the chain has, but perhaps on no disk; 0: there are none
+  branch_history covered_in_;  // that chain's history
   std::uint64_t last_at_adoption_ = 0;  // newest record held when this epoch was adopted
   std::uint64_t kept_epoch_ = 0;
 };

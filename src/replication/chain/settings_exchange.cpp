@@ -23,6 +23,7 @@ std::size_t value_size_in_log_max(const replica_config& config) noexcept {
 settings_exchange::settings_exchange(const replica_config& config, storage where)
     : value_size_max_{config.value_size_max},
       own_disk_{where == storage::memory ? disks_in_chain::none : disks_in_chain::some},
+      disks_{where != storage::memory},
       spread_{{config.value_size_max, config.self}, own_disk_, effects_max} {}
 
 void settings_exchange::begin_epoch() noexcept {
@@ -74,7 +75,8 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
                                   .effects_max = least.effects_max,
                                   .tags = std::move(tags),
                                   .space = speaks >= stream_version_with_space ? least.space : space_report{},
-                                  .older = speaks >= stream_version_with_log ? least.older : node_id{}});
+                                  .older = speaks >= stream_version_with_log ? least.older : node_id{},
+                                  .with_disk = disks_.bits(step.place)});
 }
 
 void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
@@ -101,6 +103,10 @@ void settings_exchange::receive(const connection& from, const peer_settings& ans
   if (from.outgoing()) {
     const bool is_successor = step.place.has_successor() && from.number == links.successor().number();
     if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max, answer.space, answer.older};
+    // A tail of an older release reports its disk only in `disks`.
+    const bool tail_has_disk = step.place.is_learner() && answer.disks == disks_in_chain::some;
+    const std::uint64_t of_tail = tail_has_disk ? std::uint64_t{1} << (step.place.view().replicas.size() - 1) : 0;
+    disks_.add(answer.with_disk | of_tail, step.place);
     return compare(answer, is_successor ? step.place.successor().id : step.place.tail().id, step);
   }
   const accepted_link* const peer = links.find(from.number);
@@ -108,6 +114,7 @@ void settings_exchange::receive(const connection& from, const peer_settings& ans
   if (learner_feed* const feed = feeds.find(peer->from); feed != nullptr && peer->role == link_role::learner) {
     feed->takes = answer.takes;
   }
+  if (peer->key == links.predecessor()) disks_.add(answer.with_disk, step.place);
   compare(answer, peer->from, step);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "replication/chain/known_disks.hpp"
 #include "replication/chain/link_table.hpp"
 #include "replication/chain/placement.hpp"
 #include "replication/replica_step.hpp"
@@ -30,6 +31,7 @@ public:
   /// steps, unless nothing was written yet: in the first one, the tail opens when all disks have what was written
   /// before.
   [[nodiscard]] storage_mode next_storage(const placement& place) const noexcept;
+  [[nodiscard]] const known_disks& disks() const noexcept { return disks_; }
 
   // --- sending ---
 
@@ -61,6 +63,7 @@ private:
 
   std::size_t value_size_max_;
   disks_in_chain own_disk_;
+  known_disks disks_;
   space_report own_space_;
   rear_report behind_;  // last report of the successor
   rear_report spread_;  // last sent to the predecessor and the clients

@@ -95,11 +95,14 @@ void put_item(encoded_items& out, const kept_elsewhere& /*item*/) {
   begin_item(out, item_kind::elsewhere);
 }
 
-// These two are orders to the writer. In the log, they only hold their places.
+// These are orders to the writer. In the log, they only hold their places.
 void put_item(encoded_items& out, const kept_aside& /*item*/) {
   begin_item(out, item_kind::mark);
 }
 void put_item(encoded_items& out, const kept_unconfirmed& /*item*/) {
+  begin_item(out, item_kind::mark);
+}
+void put_item(encoded_items& out, const kept_covered& /*item*/) {
   begin_item(out, item_kind::mark);
 }
 

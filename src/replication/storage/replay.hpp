@@ -66,6 +66,7 @@ private:
   void take(kept_branches&& known) noexcept { found_.branches = std::move(known.points); }
   void take(const kept_aside& /*saved*/) noexcept {}
   void take(const kept_unconfirmed& /*saved*/) noexcept {}
+  void take(const kept_covered& /*removed*/) noexcept {}
   void take(const kept_elsewhere& /*objects*/) noexcept {
     if (!skips_copy_) found_.in_engine = true;
   }

@@ -40,10 +40,11 @@ bool is_unconfirmed_name(std::string_view name) noexcept {
 }
 
 std::string aside_alarm(const std::string& path) {
-  return "this replica held committed writes that the chain does not have, or an engine whose log was damaged. It "
-         "saved its data in " +
+  return "this replica held committed writes that the chain does not have or has on no disk, or an engine whose log "
+         "was damaged. It saved its data in " +
          path + " before it took the chain's data. `artillery backup FILE --dir " + shell_word(path) +
-         "` makes a backup of these files. Remove the folder, or move it elsewhere, to end this alarm";
+         "` makes a backup of these files. Remove the folder, or move it elsewhere, to end this alarm. If only a disk "
+         "was missing, the folder is removed automatically when this process has joined the chain";
 }
 
 std::string unconfirmed_warning(const std::string& path) {

@@ -28,7 +28,7 @@ void catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persiste
   if (!of_tail.branches) return;
   const branch_history of_chain{*of_tail.branches};
   if (durable.disk().on_disk() && must_save_at_once(of_chain, of_tail.last, data, durable, step)) {
-    durable.save_unshared(of_chain, of_tail.last, data, step);
+    durable.save_unshared(of_chain, of_tail.last, step.place.view().storage == storage_mode::disk, data, step);
     forget_all(data, durable, step);
   }
   is_compared_ = step.config.is_one_of_many;
@@ -38,7 +38,7 @@ void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable,
   if (!data.is_whole()) forget_all(data, durable, step);
   offered_.emplace(of_tail.branches.value_or(std::vector<branch_point>{}));  // a tail of an older release sends none
   if (data.is_only_in_engine()) {  // the tail may send all records instead of a checkpoint
-    durable.save_unshared(*offered_, of_tail.last, data, step);
+    durable.save_unshared(*offered_, of_tail.last, /*is_chain_durable=*/false, data, step);
     forget_all(data, durable, step);
   }
   if (data.log().last_seq() == 0 && of_tail.branches) follow_tail(durable, step);
@@ -49,13 +49,14 @@ void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable,
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};
 }
 
-checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, ledger& data, persistence& durable,
-                                           const replica_step& step) {
+checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, const known_disks& disks, ledger& data,
+                                           persistence& durable, const replica_step& step) {
   const bool begins = part.what == checkpoint_part::stage::begin;
   if (begins != data.is_whole()) return checkpoint_verdict::malformed;
   ++parts_taken_;
   if (begins) {
-    durable.save_unshared(offered_ ? *offered_ : durable.branches(), part.base, data, step);
+    durable.save_unshared(offered_ ? *offered_ : durable.branches(), part.base, disks.is_chain_durable(step.place),
+                          data, step);
     data.clear(step);
     durable.clear(step);
     follow_tail(durable, step);

@@ -7,6 +7,7 @@
 #include "base/state_hash.hpp"
 #include "replication/chain/branch_history.hpp"
 #include "replication/chain/durability.hpp"
+#include "replication/chain/known_disks.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/links.hpp"
 #include "replication/chain/persistence.hpp"
@@ -35,8 +36,8 @@ public:
   /// The tail has admitted this node on a new stream.
   void begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step);
   /// Throws `store_failure`. Call `repeat_part` before the part is passed again.
-  [[nodiscard]] checkpoint_verdict on_checkpoint(checkpoint_part& part, ledger& data, persistence& durable,
-                                                 const replica_step& step);
+  [[nodiscard]] checkpoint_verdict on_checkpoint(checkpoint_part& part, const known_disks& disks, ledger& data,
+                                                 persistence& durable, const replica_step& step);
   void repeat_part() noexcept { --parts_taken_; }
   /// Takes committed records that arrive between the parts. They become a part of the checkpoint, and do not enter the
   /// log. Throws `store_failure`; the same records may then be passed again.

@@ -16,7 +16,8 @@ enum class field : std::uint64_t {
   effects_max = 7,
   tags = 8,
   space = 9,
-  older = 10
+  older = 10,
+  with_disk = 11
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -106,7 +107,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   const bool has_effects = message.effects_max != effects_of_older_max;
   const bool has_space = message.space != space_report{};
   const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U) +
-                               (message.older.is_none() ? 0U : 1U);
+                               (message.older.is_none() ? 0U : 1U) + (message.with_disk == 0 ? 0U : 1U);
   writer header = begin(out, frame_kind::settings, epoch);
   header.put_varint(fields);
   put_number(header, field::value_size_max, message.value_size_max);
@@ -128,6 +129,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
     header.put_varint(static_cast<std::uint64_t>(field::older))
         .put_varint(2 * sizeof(std::uint64_t))
         .put(message.older);
+  if (message.with_disk != 0) put_number(header, field::with_disk, message.with_disk);
   if (message.tags.empty()) return;
   header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
   for (const std::uint64_t each : message.tags) header.put(each);
@@ -155,6 +157,7 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::tags: result.tags = take_tags(value, is_sound); break;
       case field::space: result.space = take_space(value, is_sound); break;
       case field::older: result.older = take_older_node(value, is_sound); break;
+      case field::with_disk: result.with_disk = take_number(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }

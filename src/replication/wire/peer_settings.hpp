@@ -46,7 +46,8 @@ struct peer_settings {
   std::uint64_t effects_max = effects_of_older_max;  // that they all take in one record; 0: not known yet
   std::vector<std::uint64_t> tags{};                 // of the sender: see `routing::tag`
   space_report space{};                              // of the sender and all replicas behind it
-  node_id older{};  // one of them that runs an older release, if `effects_max` shows that
+  node_id older{};              // one of them that runs an older release, if `effects_max` shows that
+  std::uint64_t with_disk = 0;  // a bit for each replica of the view that is known to have a disk; the head is bit 0
 
   friend bool operator==(const peer_settings&, const peer_settings&) noexcept = default;
 };

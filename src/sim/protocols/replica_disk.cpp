@@ -73,7 +73,8 @@ std::uint64_t replica_disk::synced(time_point now) {
   bool deletes = false;
   for (; certain_ < ended; ++certain_) {
     const kept_item& what = items_[certain_].what;
-    deletes = deletes || std::holds_alternative<kept_nothing>(what) || std::holds_alternative<kept_copied>(what);
+    deletes = deletes || std::holds_alternative<kept_nothing>(what) || std::holds_alternative<kept_copied>(what) ||
+              std::holds_alternative<kept_covered>(what);
     save(certain_);
     capacity_.add(items_[certain_].what);
     settle(items_[certain_].what);
@@ -131,7 +132,13 @@ void replica_disk::crash() {
   if (engine() != nullptr) engine()->crash(random_);
   const std::size_t survive = certain_ + static_cast<std::size_t>(random_.below(items_.size() - certain_ + 1));
   items_.resize(survive);
-  for (std::size_t index = certain_; index < survive; ++index) save(index);
+  for (std::size_t index = certain_; index < survive; ++index) {
+    if (std::holds_alternative<kept_covered>(items_[index].what)) items_[index].what = kept_mark{};  // it needs a sync
+    save(index);
+  }
+  for (aside& each : asides_) {
+    if (each.cover != 0) each.cover = std::numeric_limits<std::uint64_t>::max();  // the next process leaves it alone
+  }
   drop_old_items();
   of_process_ = items_.size();
 }
@@ -166,6 +173,10 @@ void replica_disk::save(std::size_t index) {
   if (const auto* whole = std::get_if<kept_aside>(&what)) {
     asides_.push_back(content(index, false));
     asides_.back().committed = whole->committed;
+    asides_.back().cover = whole->cover;
+    what = kept_mark{};
+  } else if (const auto* covered = std::get_if<kept_covered>(&what)) {
+    std::erase_if(asides_, [covered](const aside& each) { return each.cover == covered->cover; });
     what = kept_mark{};
   } else if (auto* end = std::get_if<kept_unconfirmed>(&what)) {
     unconfirmed_.push_back(std::move(*end));
@@ -173,9 +184,8 @@ void replica_disk::save(std::size_t index) {
   }
 }
 
-void replica_disk::clear_saved() noexcept {
-  asides_.clear();
-  unconfirmed_.clear();
+std::size_t replica_disk::unshared_logs() const noexcept {
+  return static_cast<std::size_t>(std::ranges::count(asides_, 0U, &aside::cover));
 }
 
 std::vector<kept_item> replica_disk::first_items(std::size_t count) const {

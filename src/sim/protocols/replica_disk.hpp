@@ -30,6 +30,7 @@ public:
     replication::version committed;
     std::vector<replication::kept_item> items;
     simulated_engine::state engine;
+    std::uint64_t cover = 0;  ///< see `kept_aside`
 
     /// Like `replica_disk::read_back`, but with the objects of the engine.
     [[nodiscard]] replication::restored read_back(replication::store& into) const;
@@ -93,8 +94,8 @@ public:
   // --- what was saved beside the log, oldest first ---
   [[nodiscard]] const std::vector<aside>& asides() const noexcept { return asides_; }
   [[nodiscard]] const std::vector<replication::kept_unconfirmed>& unconfirmed() const noexcept { return unconfirmed_; }
-  /// An operator removes both.
-  void clear_saved() noexcept;
+  /// Number of saved logs with data that the chain lacked.
+  [[nodiscard]] std::size_t unshared_logs() const noexcept;
 
 private:
   struct kept {

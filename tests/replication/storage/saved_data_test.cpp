@@ -58,6 +58,16 @@ TEST_CASE("a log is saved with all its segments before it is erased", "[replicat
   CHECK(backup_of_log(path).last == version{5, 1});
 }
 
+TEST_CASE("only the saved logs that a new copy covers are removed", "[replication][storage]") {
+  const support::scratch_directory scratch;
+  const std::string path = scratch.file("chain");
+  live_with(path, {kept_record{put(1, "a", "1")}, kept_aside{{1, 1}}, kept_nothing{}, kept_record{put(1, "b", "2", 5)},
+                   kept_aside{{5, 1}, 1}, kept_nothing{}, kept_record{put(1, "b", "2", 5)}, kept_covered{1}});
+  CHECK(saved_in(path).logs == file_names{path + "/aside-1-1"});
+  CHECK_FALSE(std::filesystem::exists(path + "/aside-5-1.new"));
+  CHECK(backup_of_log(path).last == version{5, 1});
+}
+
 TEST_CASE("a saved log stays as it is if the replica crashes before it erases the log", "[replication][storage]") {
   const support::scratch_directory scratch;
   const std::string path = scratch.file("chain");

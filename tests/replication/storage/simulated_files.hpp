@@ -174,6 +174,10 @@ public:
     }
     return {};
   }
+  std::error_code remove_folder(const std::string& folder) override {
+    std::erase_if(disk_.files, [&](const auto& each) { return each.first.starts_with(folder + "/"); });
+    return {};
+  }
   std::error_code create_beside(const std::string& name, std::span<const artillery::bytes> contents) override {
     simulated_disk::file* const before = used_;
     const std::error_code error = create(name, contents);

@@ -41,7 +41,8 @@ bool is_of_recovery(artillery::replication::mutation which) {
   using enum artillery::replication::mutation;
   return which == shorter_log_restarts || which == erases_unshared_data || which == takes_foreign_position ||
          which == grace_outlasts_lock || which == holder_misses_loss || which == acks_with_few_copies ||
-         which == restart_erases_engine || which == engine_cleared_early || which == session_ignores_slew;
+         which == erases_only_disk || which == restart_erases_engine || which == engine_cleared_early ||
+         which == session_ignores_slew;
 }
 
 }  // namespace

@@ -240,7 +240,6 @@ void node_checks::on_renewal(const replication::version& token, std::uint64_t ep
 void node_checks::check_disks() {
   key_set missing = on_disk_;
   for (const machine& each : machines_) remove_durable_keys(each, chain_, missing);
-  for (const machine& each : machines_) remove_volatile_keys(each, chain_, missing);
   if (!missing.empty()) fail("the acknowledged write of " + *missing.begin() + " has vanished from the last disk");
 }
 
@@ -260,7 +259,7 @@ void node_checks::after_damage() {
 std::uint64_t node_checks::alarms() const {
   std::uint64_t count = 0;
   for (const machine& each : machines_) {
-    if (const auto log = each.directory.folder_of(chain_).log) count += log->asides().size();
+    if (const auto log = each.directory.folder_of(chain_).log) count += log->unshared_logs();
   }
   return count;
 }

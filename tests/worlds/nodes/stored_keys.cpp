@@ -65,12 +65,4 @@ void remove_lasting_keys(const machine& at, chain_choice chain, key_set& missing
   remove_saved_keys(at, chain, missing);
 }
 
-void remove_volatile_keys(const machine& at, chain_choice chain, key_set& missing) {
-  const replica_program* const running = running_replica(at, chain);
-  if (running == nullptr) return;
-  if (at.directory.folder_of(chain).log == nullptr ||
-      running->core().in_force().storage != replication::storage_mode::disk)
-    remove_keys(running->objects(), missing);
-}
-
 }  // namespace artillery::sim

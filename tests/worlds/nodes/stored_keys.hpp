@@ -16,7 +16,5 @@ using key_set = std::set<std::string, std::less<>>;
 void remove_durable_keys(const machine& at, chain_choice chain, key_set& missing);
 /// Likewise, but without the keys that its replica has already begun to delete.
 void remove_lasting_keys(const machine& at, chain_choice chain, key_set& missing);
-/// Removes the keys that its replica has in memory, if it has no disk or its chain does not wait for disks.
-void remove_volatile_keys(const machine& at, chain_choice chain, key_set& missing);
 
 }  // namespace artillery::sim

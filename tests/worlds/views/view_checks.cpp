@@ -44,7 +44,7 @@ replica_life& view_observer::look_at(host at, const replica_program& replica) {
   life.has_lost_copy = status.role == role::none;
   // No disk is damaged here, and a forced chain begins with a replica that has everything.
   const replica_disk* const disk = disk_of_(here.self());
-  if (!status.alarms.empty() || (disk != nullptr && !disk->asides().empty()))
+  if (!status.alarms.empty() || (disk != nullptr && disk->unshared_logs() != 0))
     blame("R15: " + life_text(here.self()) + " found committed data that the chain lacks");
   if (replica.copies_erased() > 0) blame("R2: " + life_text(here.self()) + " erased its copy and got no other");
   life.lease_until = replica.published().lease_until;

@@ -26,7 +26,8 @@ void log_queue::open(std::unique_ptr<net::log_files> files, std::string path, co
 void log_queue::keep(const kept_item& what) {
   const std::lock_guard guard{mutex_};
   if (has_failed_) return;
-  const bool is_order = std::holds_alternative<kept_aside>(what) || std::holds_alternative<kept_unconfirmed>(what);
+  const bool is_order = std::holds_alternative<kept_aside>(what) || std::holds_alternative<kept_unconfirmed>(what) ||
+                        std::holds_alternative<kept_covered>(what);
   if (waiting_.empty() || is_order || begins_segment(what) || waiting_.back().items.size() > group_size_max)
     waiting_.push_back({new_group(), {}, {}});
   waiting_group& last = waiting_.back();

@@ -118,10 +118,17 @@ log_writer::result log_writer::write(log_group& next, const group_summary& summa
 }
 
 log_writer::result log_writer::save(const kept_item& order, std::string& name) {
+  if (const auto* covered = std::get_if<kept_covered>(&order)) {
+    // A folder that cannot be removed keeps its alarm.
+    std::erase_if(covers_,
+                  [&](const auto& each) { return each.second == covered->cover && !files_.remove_folder(each.first); });
+    return {};
+  }
   const auto* aside = std::get_if<kept_aside>(&order);
   const std::error_code error =
       aside != nullptr ? save_log(files_, end_.needed.oldest(), end_.newest.number, aside->committed, objects_, name)
                        : save_unconfirmed(files_, end_.newest.chain, std::get<kept_unconfirmed>(order), name);
+  if (aside != nullptr && !error && !name.empty()) covers_[name] = aside->cover;
   return {error, is_used_up(error)};
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <system_error>
 
@@ -26,8 +27,8 @@ public:
     bool can_repeat = false;  // something is used up, such as disk space; the log is as it was before
   };
   [[nodiscard]] result write(log_group& next, const group_summary& summary);
-  /// Carries out a `kept_aside` or `kept_unconfirmed`. Sets `name` to the folder or file that has the data; it stays
-  /// empty if there is nothing to save.
+  /// Carries out a `kept_aside`, `kept_unconfirmed` or `kept_covered`. Sets `name` to the folder or file that has the
+  /// data; it stays empty if there is nothing to save.
   [[nodiscard]] result save(const kept_item& order, std::string& name);
 
   /// Call it when no group waits. Writes that the last group was synced, for a reader that finds it damaged.
@@ -45,6 +46,7 @@ private:
   [[nodiscard]] result append(log_group& next);
 
   net::log_files& files_;
+  std::map<std::string, std::uint64_t> covers_;  // `kept_aside::cover` of each folder that was saved
   engine_saver* objects_;
   std::uint16_t format_;
   log_end end_;
