@@ -1,4 +1,4 @@
-# Each example is at most 60 lines, uses public headers only, and is run by ctest.
+# Each example uses public headers only, and is run by ctest.
 if(ARTILLERY_LINKS_WITH_MOLD)
   add_link_options($<$<LINK_LANGUAGE:CXX>:-fuse-ld=mold>)  # the C compiler may be of another make
 endif()
@@ -37,7 +37,7 @@ artillery_example(hello LINKS node)
 # Without replication: `artillery/node/forward_seeds.hpp` needs only these two modules.
 artillery_example(find_members LINKS discovery membership)
 
-# A whole protocol with its tests, so its limit is 200 lines.
+# A whole protocol with its tests.
 artillery_example(lease_election LINKS sim_driver)
 add_test(NAME "example: lease_election finds and shrinks its planted bug" COMMAND example_lease_election bug)
 add_test(NAME "example: lease_election on real sockets"
@@ -56,7 +56,7 @@ endif()
 if(artillery_has_lmdb)
   artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
 endif()
-if(artillery_has_sqlite)  # its limit is 165 lines; tests/system/sqlite runs it under faults
+if(artillery_has_sqlite)  # tests/system/sqlite runs it under faults
   artillery_example(sqlite LINKS node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
   set_tests_properties("example: sqlite" PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)(failed|refused) ")
 endif()

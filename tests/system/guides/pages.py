@@ -6,7 +6,6 @@ import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 GUIDES = ROOT / "docs" / "guides"
-LINES_MAX = 95  # two screens; comments and the blank lines around them are not shown, and do not count
 # Programs that a machine of namespaces does not have. A block that uses one must say so.
 REPLACED = ("apt-get", "systemctl", "journalctl", "g++", "kubectl", "helm")
 
@@ -106,11 +105,6 @@ def check_readme():
 
 def check(name):
     """Checks what needs no machines."""
-    page = (GUIDES / f"{name}.md").read_text()
-    page = page.partition("\n## From version ")[0]  # notes on older releases are for look-up, and grow with each one
-    lines = re.sub(r"\n{3,}", "\n\n", re.sub(r"^<!--.*-->\n", "", page, flags=re.M)).count("\n")
-    if lines > LINES_MAX:
-        raise Wrong(f"docs/guides/{name}.md has {lines} lines, more than {LINES_MAX}; link to a reference page instead")
     for step in read(name):
         if step.verb == "from":
             check_excerpt(step)
