@@ -96,7 +96,7 @@ TEST_CASE("a disk that is a little slow is named, and keeps its place", "[replic
 
 TEST_CASE("a process that is mostly stopped is named, also if the beat is long", "[replication]") {
   steady_chain chain;
-  chain.world.set_faults({.delay_min = 5ms, .delay_mean = 20ms});
+  chain.on_question = [](std::size_t, const auto&) { return 100ms; };  // slow renewals stretch the beat
   chain.write_for(5s);
   int named = 0;
   for (int i = 0; i < 20; ++i) {
