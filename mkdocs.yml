@@ -19,7 +19,8 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
-      - When to take something else: reference/alternatives.md
+      - concepts.md
+      - When not to use artillery: reference/alternatives.md
       - Limitations: reference/limitations.md
       - Benchmark results: source/bench/RESULTS.md
   - Guides:
