@@ -11,7 +11,7 @@
 #include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
-#include "replication/chain/slow_notices.hpp"
+#include "replication/interface/slowness.hpp"
 
 namespace artillery::chains {
 

@@ -6,7 +6,6 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication/slots.hpp"
 #include "node/node_facts.hpp"
-#include "replication/views/epoch_layout.hpp"
 
 // Derives the configuration of each core from that of the node.
 
@@ -18,12 +17,6 @@ inline constexpr std::uint64_t chain_of_nodes = 1;
 /// Returns the number of the chain that these nodes form: the only one, or the root of many.
 [[nodiscard]] inline std::uint64_t own_chain_of(const node_config& node) noexcept {
   return node.chains.count == 0 ? chain_of_nodes : replication::root_chain;
-}
-
-/// Returns the incarnation of a replica that starts at this time, in microseconds since 1970. With `drawn`, two nodes
-/// that start in the same microsecond most likely still differ.
-[[nodiscard]] constexpr std::uint64_t incarnation_at(std::uint64_t time_of_day, std::uint64_t drawn) noexcept {
-  return time_of_day << replication::incarnation_drawn_bits | drawn >> (64U - replication::incarnation_drawn_bits);
 }
 
 /// With many chains, the options for objects apply to these, and not to the root. Returns the options of the root.

@@ -8,13 +8,14 @@
 
 namespace artillery::detail {
 
-/// Mistakes in the rules of a node, as mutants. `./dev sim nodes` must find each of them.
+/// Mistakes in the rules of a node, as mutants. `./dev sim nodes` or a test must find each of them.
 enum class node_mutation : std::uint8_t {
   none,
   spares_found_again,       ///< a node that does not vote founds a chain, though its directory was part of another one
   voters_need_replica,      ///< a node learns the voters of its chain only from a replica that serves
   founds_beside_data,       ///< nodes found an empty chain while a member with other settings holds data
   forgets_absent_data,      ///< they do so while that member restarts
+  leaves_with_last_copy,    ///< a node leaves without checking what the others hold
   ignores_other_folder,     ///< a node starts with an `expect` that hides the data in its directory
   client_leaves_lone_node,  ///< a client changes from a lone node to a shared chain that runs beside it
   refuses_older_copy,       ///< no chain can be forced with a copy that a later view has dropped

@@ -8,16 +8,17 @@ artillery_library(replication
     chain/log_attachment.cpp chain/node_calls.cpp chain/series_write.cpp chain/tail_answers.cpp
     client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
+    interface/epochs.cpp interface/slowness.cpp log_format/batch.cpp
     machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
     machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
-    machines/batch.cpp machines/backup_source.cpp machines/log_backup.cpp
+    machines/backup_source.cpp machines/log_backup.cpp
     machines/digest_check.cpp machines/history_id.cpp machines/initial_digest.cpp machines/journal_patch.cpp
     machines/journal_repair.cpp
     machines/disk_worker.cpp machines/file_format.cpp machines/journal.cpp machines/journal_segment.cpp
     machines/machine_worker.cpp machines/snapshot_file.cpp machines/state_machine.cpp
     machines/io/check_state_machine.cpp machines/io/folder_files.cpp machines/io/temporary_files.cpp
-    machines/io/user_files.cpp
+    machines/io/stored_files.cpp machines/io/user_files.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
     model/evaluation.cpp model/key_range.cpp model/lifetimes.cpp model/lock_holder.cpp model/lock_waiter.cpp
     model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp model/reserved.cpp
@@ -44,10 +45,11 @@ artillery_library(replication
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
-    io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/embedding.cpp io/engine_writer.cpp io/read_front.cpp
+    io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/engine_writer.cpp io/read_front.cpp
     io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp
     machines/io/chain_requests.cpp machines/io/log_driver.cpp machines/io/log_port.cpp machines/io/log_threads.cpp
-    machines/io/log_inbox.cpp machines/io/replicated_log.cpp storage/io/log_owner.cpp
+    machines/io/log_inbox.cpp machines/io/replicated_log.cpp
+    interface/io/backups.cpp interface/io/directories.cpp interface/io/embedding.cpp
     register/io/quorum_authority.cpp register/io/quorum_driver.cpp register/io/voter_directory.cpp
     register/io/voter_writer.cpp
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
@@ -59,9 +61,9 @@ set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_I
 artillery_optional_parts(replication
   PARTS
     "^machines/(disk_worker|journal[.]|journal_patch|journal_segment|io/folder_files)"  # the files of a replicated log, which backups need, too
+    "^(interface/io/backups|machines/io/stored_files|storage/io/(backup_reader|backup_restore|stored_log))"
     "^machines/"
-    "^storage/io/(backup_reader|backup_restore|stored_log)"
     "^(client/io/(download|lock|session|upload|watch)|model/(lock_holder|lock_waiter|session_keeper))"
     "^store/check_"
   # Every replica passes on the entries of a log, and makes backups.
-  EXCEPT "^machines/(batch|file_format|io/log_port|log_backup|snapshot_file)")
+  EXCEPT "^machines/(file_format|io/log_port|log_backup|snapshot_file)")

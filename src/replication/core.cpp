@@ -6,8 +6,8 @@
 
 #include "base/assert.hpp"
 #include "base/codec/wire.hpp"
+#include "base/deadline.hpp"
 #include "replication/chain/series_write.hpp"
-#include "replication/deadline.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
 #include "replication/store/store_failure.hpp"
@@ -582,21 +582,23 @@ void core::poll_view(const replica_step& step) {
 
 std::optional<time_point> core::next_deadline() const {
   const auto writes_at = held_.next_deadline() ? held_.next_deadline() : writes_.expiry_due_at(ledger_, place_);
-  auto next = earlier_of(reads_.next_deadline(place_, config_), watches_.next_deadline(), writes_at,
+  auto next =
+      detail::earlier_of(reads_.next_deadline(place_, config_), watches_.next_deadline(), writes_at,
                          persistence_.next_deadline(ledger_.commit()), links_.next_deadline(place_, has_tail_link()),
                          feeds_.next_deadline(), pipeline_.next_deadline(ledger_, links_, place_, config_));
-  if (!untaken_.frames.empty()) next = earlier_of(next, untaken_.again_at);
-  next = earlier_of(next, space_.next_deadline(), attached_.next_deadline(), calls_.next_deadline(),
-                    callers_.next_deadline());
+  if (!untaken_.frames.empty()) next = detail::earlier_of(next, untaken_.again_at);
+  next = detail::earlier_of(next, space_.next_deadline(), attached_.next_deadline(), calls_.next_deadline(),
+                            callers_.next_deadline());
   if (!place_.is_managed()) return next;
-  next = earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
+  next = detail::earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())
-    next = earlier_of(next, links_.cut_off_at(authority_.lease().until(), place_, config_));
-  return earlier_of(next, authority_.next_deadline(place_, config_),
-                    tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
-                    reconfiguration_.next_deadline(place_), health_.lapse_told_at(authority_.lease(), place_, config_),
-                    restart_.stands_alone_at(authority_, place_),
-                    restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
+    next = detail::earlier_of(next, links_.cut_off_at(authority_.lease().until(), place_, config_));
+  return detail::earlier_of(next, authority_.next_deadline(place_, config_),
+                            tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
+                            reconfiguration_.next_deadline(place_),
+                            health_.lapse_told_at(authority_.lease(), place_, config_),
+                            restart_.stands_alone_at(authority_, place_),
+                            restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
 }
 
 // --- adopting a view (R2) ---

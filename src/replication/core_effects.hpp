@@ -11,7 +11,7 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
 #include "replication/chain/durability.hpp"
-#include "replication/machines/window.hpp"
+#include "replication/log_format/window.hpp"
 #include "replication/model/query.hpp"
 #include "replication/storage/log_batch.hpp"
 #include "replication/store/direct_store.hpp"

@@ -130,7 +130,6 @@ enum class mutation : std::uint8_t {
   refuses_larger_records,       ///< a replica refuses records with values above its own limit
   long_frames_are_silence,      ///< a peer counts as silent while a long frame is on its way
   absence_uncounted,            ///< an answer that an object is absent does not say how much of the log it reflects
-  leaves_with_last_copy,        ///< a node leaves without checking what the others hold
   holder_misses_loss,           ///< the holder of a lock no longer observes its object once a watch has failed
   grace_outlasts_lock,          ///< a holder that cannot renew its session begins to stop when the lock expires
   session_ignores_slew,         ///< a client counts on its session for nearly the whole time to live
@@ -160,7 +159,6 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::grace_outlasts_lock:
     case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
-    case mutation::leaves_with_last_copy:
     case mutation::new_head_ignores_slew:
     case mutation::newcomer_jumps_queue:
     case mutation::opens_with_held:

@@ -4,6 +4,7 @@
 #include "fuzz/file_in_memory.hpp"
 #include "fuzz/stored_groups.hpp"
 #include "fuzz/targets.hpp"
+#include "replication/machines/io/stored_files.hpp"
 #include "replication/machines/log_backup.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
@@ -36,10 +37,13 @@ void read_backup_groups(bytes_view data, bool has_log) {
   check(!reader.open(), "the header is valid");
   replication::memory_store store{1};
   replication::replay into{store};
-  const replication::disk_problem problem = reader.read([&](std::vector<replication::kept_item> items) {
-    for (replication::kept_item& each : items) into.add(std::move(each));
-    return replication::disk_problem{};
-  });
+  replication::machines::backup_importer groups;
+  const replication::disk_problem problem = reader.read(
+      [&](std::vector<replication::kept_item> items) {
+        for (replication::kept_item& each : items) into.add(std::move(each));
+        return replication::disk_problem{};
+      },
+      groups);
   if (!problem) check(into.finish().has_value(), "a backup without a problem can be restored");
 }
 

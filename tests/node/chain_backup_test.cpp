@@ -2,8 +2,8 @@
 #include <string>
 
 #include "catch.hpp"
-#include "node/backup_mark.hpp"
 #include "node/bootstrapping_nodes.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/views/epoch_layout.hpp"
 
 using namespace tests;
@@ -65,7 +65,7 @@ TEST_CASE("a restored node does not join a chain that exists, until that chain i
 
 TEST_CASE("the mark of a backup tells two backups apart, and where a new chain's epochs begin", "[node][bootstrap]") {
   const std::uint64_t restored = replication::first_epoch_of(5, 0);
-  CHECK(backup_mark(0, 100) == 0);
-  CHECK(backup_mark(restored, 100) != backup_mark(restored, 101));
-  CHECK(first_epoch_of_mark(backup_mark(restored, 100)) == restored);
+  CHECK(replication::backup_mark(0, 100) == 0);
+  CHECK(replication::backup_mark(restored, 100) != replication::backup_mark(restored, 101));
+  CHECK(replication::first_epoch_of_mark(replication::backup_mark(restored, 100)) == restored);
 }

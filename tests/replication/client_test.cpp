@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
+#include "base/deadline.hpp"
 #include "catch.hpp"
-#include "replication/deadline.hpp"
 #include "replication/simulated_chain.hpp"
 
 using namespace artillery;
@@ -195,9 +195,9 @@ TEST_CASE("a replica rejects reads as busy while its pending replies to that cli
 
 TEST_CASE("a timeout that would overflow the clock means no deadline", "[replication][client]") {
   constexpr time_point now{1h};
-  CHECK(deadline_after(now, 1s) == now + 1s);
-  CHECK_FALSE(deadline_after(now, duration::max()));
-  CHECK_FALSE(deadline_after(now, time_point::max() - now));
+  CHECK(artillery::detail::deadline_after(now, 1s) == now + 1s);
+  CHECK_FALSE(artillery::detail::deadline_after(now, duration::max()));
+  CHECK_FALSE(artillery::detail::deadline_after(now, time_point::max() - now));
 }
 
 TEST_CASE("a replica closes the connection of a dead client after a timeout, but keeps that of an idle one",

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "base/deadline.hpp"
 #include "catch.hpp"
 #include "replication/chain/slow_notices.hpp"
 #include "replication/chain/sync_meter.hpp"
-#include "replication/deadline.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -24,7 +24,9 @@ struct metered_disk {
   std::uint64_t waiting = 100;
   std::vector<std::string> lines;
 
-  [[nodiscard]] auto deadline() const { return earlier_of(meter.next_deadline(), notices.next_deadline()); }
+  [[nodiscard]] auto deadline() const {
+    return artillery::detail::earlier_of(meter.next_deadline(), notices.next_deadline());
+  }
   void pass(duration span) {
     const time_point end = now + span;
     while (deadline() && *deadline() <= end) {

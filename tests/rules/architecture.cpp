@@ -148,6 +148,35 @@ void check_rooms(const context& at) {
   }
 }
 
+/// Returns why the file at `path` must not include this private header of replication. Empty if it may.
+std::string_view objection_to_layer(std::string_view path, std::string_view header) {
+  if (header.starts_with("replication/interface/")) return {};
+  if (path.starts_with("src/node/")) return "node uses only public headers and replication/interface/; extend those";
+  if (path.starts_with("src/replication/interface/")) {
+    // These two define the types in the signatures of the interface.
+    const bool has_types =
+        equals_any(header, {"replication/client/io/chain_access.hpp", "replication/storage/disk_problem.hpp"});
+    return has_types || path.ends_with(".cpp") ? "" : "an interface exposes no internals; include it in the .cpp file";
+  }
+  // The drivers in io/ include machines/, so model/ and storage/ could reach it through them.
+  if (starts_with_any(path, {"src/replication/model/", "src/replication/storage/", "src/replication/log_format/"}) &&
+      header.starts_with("replication/io/"))
+    return "the replica's driver is a higher layer; let it pass in what is needed";
+  const bool is_below_machines = path.starts_with("src/replication/") &&
+                                 !starts_with_any(path, {"src/replication/machines/", "src/replication/io/"});
+  if (is_below_machines && header.starts_with("replication/machines/"))
+    return "machines/ is a higher layer; use log_format/ or storage/log_groups.hpp";
+  return {};
+}
+
+void check_layers(const context& at) {
+  for (const inclusion& used : at.text.inclusions) {
+    if (!used.header.starts_with("replication/")) continue;
+    const std::string_view why = objection_to_layer(at.path(), used.header);
+    if (!why.empty()) at.report(used.line, "layers", "includes " + used.header + ": " + std::string{why});
+  }
+}
+
 void check_umbrella(const context& at) {
   if (at.path() == umbrella || starts_with_any(at.path(), {"tests/system/consumer/", "tests/system/released/"})) return;
   ban_headers(at, "umbrella", {"artillery/artillery.hpp"}, "the umbrella is for users; include what is used");
@@ -503,9 +532,9 @@ std::vector<violation> check_without_exemptions(const source_file& file) {
   std::vector<violation> found;
   source_text text = read_source(file.text);
   context at{file, text, found};
-  for (auto rule :
-       {check_rooms, check_umbrella, check_asio, check_coroutines, check_cereal, check_entropy, check_pure,
-        check_polite, check_atomics, check_globals, check_names_of_files, check_length, check_finished, check_sleeps}) {
+  for (auto rule : {check_rooms, check_layers, check_umbrella, check_asio, check_coroutines, check_cereal,
+                    check_entropy, check_pure, check_polite, check_atomics, check_globals, check_names_of_files,
+                    check_length, check_finished, check_sleeps}) {
     rule(at);
   }
   return found;

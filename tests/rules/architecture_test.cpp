@@ -82,6 +82,33 @@ TEST_CASE("a module that includes another module is reported", "[rules]") {
   });
 }
 
+TEST_CASE("a node that includes internals of replication is reported, also through an interface", "[rules]") {
+  require_broken({
+      {"src/node/core.cpp", "#include \"replication/views/epoch_layout.hpp\"", "layers"},
+      {"src/node/io/node.cpp", "#include \"replication/io/replica_driver.hpp\"", "layers"},
+      {"src/replication/interface/epochs.hpp", "#include \"replication/views/epoch_layout.hpp\"", "layers"},
+  });
+  require_lawful({
+      {"src/node/core.cpp", "#include \"replication/interface/epochs.hpp\"", ""},
+      {"src/node/core.cpp", "#include \"artillery/replication/view.hpp\"", ""},
+      {"src/replication/interface/epochs.cpp", "#include \"replication/views/epoch_layout.hpp\"", ""},
+  });
+}
+
+TEST_CASE("a lower layer of replication that includes the replicated log is reported", "[rules]") {
+  require_broken({
+      {"src/replication/model/request.hpp", "#include \"replication/machines/disk_worker.hpp\"", "layers"},
+      {"src/replication/storage/io/stored_log.cpp", "#include \"replication/machines/disk_worker.hpp\"", "layers"},
+      {"src/replication/storage/io/stored_log.cpp", "#include \"replication/io/replica_driver.hpp\"", "layers"},
+      {"src/replication/log_format/window.hpp", "#include \"replication/machines/disk_worker.hpp\"", "layers"},
+  });
+  require_lawful({
+      {"src/replication/model/request.hpp", "#include \"replication/log_format/window.hpp\"", ""},
+      {"src/replication/machines/io/stored_files.hpp", "#include \"replication/storage/log_groups.hpp\"", ""},
+      {"src/replication/io/replica_driver.cpp", "#include \"replication/machines/io/folder_files.hpp\"", ""},
+  });
+}
+
 TEST_CASE("a simulator that includes the net module, or product code that includes the simulator, is reported",
           "[rules]") {
   require_broken({

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "catch.hpp"
+#include "node/mutant.hpp"
 #include "node/procedures/departure.hpp"
 #include "replication/reads/local_read.hpp"
 #include "replication/simulated_healing_chain.hpp"
@@ -137,7 +138,7 @@ std::string read_after_a_rolling_restart() {
 TEST_CASE("mutant: a node that leaves with the last copy loses the data in a rolling restart",
           "[sim][views][mutants]") {
   CHECK(read_after_a_rolling_restart() == "1");
-  const planting mistake{mutation::leaves_with_last_copy};
+  const planting mistake{artillery::detail::node_mutation::leaves_with_last_copy};
   CHECK(read_after_a_rolling_restart() == "lost");
 }
 

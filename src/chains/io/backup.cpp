@@ -8,6 +8,7 @@
 #include "node/io/chains_module.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/restored_data.hpp"
+#include "replication/machines/io/stored_files.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "replication/storage/io/backup_restore.hpp"
 
@@ -50,12 +51,15 @@ disk_problem reopen(backup_reader& file, const backup_source& source) {
 disk_problem read_whole(backup_source& source, share_filter* for_filter, const backup_progress& on_progress) {
   backup_reader file{source.path, on_progress};
   if (disk_problem problem = reopen(file, source)) return problem;
-  disk_problem problem = file.read([for_filter](const std::vector<replication::kept_item>& items) {
-    for (const replication::kept_item& each : items) {
-      if (for_filter != nullptr) for_filter->study(each);
-    }
-    return disk_problem{};
-  });
+  replication::machines::backup_importer groups;
+  disk_problem problem = file.read(
+      [for_filter](const std::vector<replication::kept_item>& items) {
+        for (const replication::kept_item& each : items) {
+          if (for_filter != nullptr) for_filter->study(each);
+        }
+        return disk_problem{};
+      },
+      groups);
   source.info = file.info();
   return problem;
 }
@@ -69,8 +73,10 @@ disk_problem restore_chain(std::vector<backup_source>& files, replication::chain
   }
   backup_reader file{source.path, on_progress};
   if (disk_problem problem = reopen(file, source)) return problem;
-  disk_problem problem = replication::restore_log(file, path, {share.number(), node}, detail::draw_incarnation(),
-                                                  [&filter](replication::kept_item& each) { filter.narrow(each); });
+  replication::machines::backup_importer groups{path};
+  disk_problem problem =
+      replication::restore_log(file, path, {share.number(), node}, detail::draw_incarnation(), groups,
+                               [&filter](replication::kept_item& each) { filter.narrow(each); });
   source.info = file.info();
   if (problem || source.info.log_index == 0) return problem;
   return {errc::invalid_argument, source.path +

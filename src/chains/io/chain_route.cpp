@@ -7,7 +7,7 @@
 
 #include "chains/routing/slot_rules.hpp"
 #include "net/driver.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::chains {
 

@@ -7,7 +7,7 @@
 
 #include "chains/configs.hpp"
 #include "node/node_step.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::chains {
 

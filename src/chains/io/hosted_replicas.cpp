@@ -9,7 +9,7 @@
 #include "chains/configs.hpp"
 #include "net/detached_calls.hpp"
 #include "net/file/durable_file.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::chains {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "artillery/error.hpp"
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 
 namespace artillery::chains {
 
@@ -21,7 +21,7 @@ constexpr duration departure_interval = std::chrono::milliseconds{50};
 void departure::begin(call_id call, const leave_options& how, time_point now) {
   calls_.push_back(call);
   if (!since_) since_ = alone_until_ = now;
-  until_ = std::max(until_, replication::deadline_after(now, how.timeout()).value_or(time_point::max()));
+  until_ = std::max(until_, detail::deadline_after(now, how.timeout()).value_or(time_point::max()));
   is_forced_ = is_forced_ || how.force();
 }
 

@@ -7,6 +7,8 @@
 #include "chains/mutant.hpp"
 #include "chains/placement/planner.hpp"
 #include "node/module_configs.hpp"
+#include "replication/interface/epochs.hpp"
+#include "replication/views/epoch_layout.hpp"
 #include "replication/views/next_view.hpp"
 
 namespace artillery::chains {
@@ -69,7 +71,7 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
 
 void replica_host::start(std::size_t chain, const table_rows& table, step& at) {
   const bool is_founder = is_replica(table.view_of(chain), {at.settings.id, founding_incarnation});
-  const std::uint64_t drawn = detail::incarnation_at(at.facts.time_of_day, random_.next());
+  const std::uint64_t drawn = replication::incarnation_at(at.facts.time_of_day, random_.next());
   const bool is_new = stored_.erase(chain) == 0;
   replicas_[chain] = {};
   const bool begins = is_founder && replication::begins_empty_chain(table.view_of(chain));

@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "base/state_hash.hpp"
-#include "replication/views/epoch_layout.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::chains {
 

@@ -2,8 +2,8 @@
 
 #include "artillery/error.hpp"
 #include "chains/mutant.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/model/request.hpp"
-#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::chains {
 

@@ -50,6 +50,9 @@ namespace artillery::net {
 /// Returns whether the disk is full, or this user's quota on it.
 [[nodiscard]] bool is_disk_full(std::error_code error) noexcept;
 
+/// Returns what to do about a disk error. Empty if the error explains itself.
+[[nodiscard]] std::string_view remedy_for_disk(std::error_code error) noexcept;
+
 /// Returns whether the file system of this path is only in memory: nothing in it survives a restart of the machine.
 [[nodiscard]] bool is_in_memory(const std::string& path) noexcept;
 

@@ -6,6 +6,7 @@
 #include <sys/vfs.h>
 
 #include <array>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <vector>
@@ -225,6 +226,24 @@ std::error_code make_directories(const std::string& path) {
   ARTILLERY_FAIL_POINT("directory.sync", return last_file_error());
   for (auto each = made.rbegin(); each != made.rend() && !error; ++each) error = sync_file(each->string());
   return error;
+}
+
+std::string_view remedy_for_disk(std::error_code error) noexcept {
+  using std::errc;
+  if (is_disk_full(error)) return "free space there (df), or inodes (df -i), or raise this user's quota";
+  if (error == errc::too_many_files_open) return "this process is out of file descriptors: raise its limit (ulimit -n)";
+  if (error == errc::too_many_files_open_in_system) return "this machine is out of file descriptors: raise fs.file-max";
+  if (error == errc::permission_denied || error == errc::operation_not_permitted)
+    return "give this process the right to write there, also to the files in it: a start as another user, such as "
+           "root, leaves files that belong to that user (chown -R)";
+  if (error == errc::read_only_file_system) return "mount it so that it can be written to";
+  if (error == errc::not_a_directory || error == errc::file_exists)
+    return "name a directory, not a file, and not a symbolic link to something that does not exist";
+  if (error == std::error_code{ESTALE, std::system_category()})
+    return "the file was removed or replaced while it was in use: stop a node before you change its directory";
+  if (error == errc::io_error) return "check the disk";
+  if (error == errc::file_too_large) return "raise this process's limit on the size of files (ulimit -f)";
+  return {};
 }
 
 }  // namespace artillery::net

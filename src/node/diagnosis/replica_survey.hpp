@@ -9,7 +9,7 @@
 
 #include "node/diagnosis/replica_answer.hpp"
 #include "node/node_step.hpp"
-#include "replication/chain/slow_periods.hpp"
+#include "replication/interface/slowness.hpp"
 
 namespace artillery::detail {
 

@@ -4,8 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "replication/chain/slow_notices.hpp"
-#include "replication/chain/sync_meter.hpp"
+#include "replication/interface/slowness.hpp"
 
 namespace artillery::detail {
 
@@ -24,7 +23,7 @@ std::vector<replica_figures> with_own_disk(std::vector<replica_figures> rows, co
 }  // namespace
 
 bool has_slow_syncs(const replica_figures& of) {
-  return of.disk.sync_time >= replication::sync_meter::slow_sync;
+  return of.disk.sync_time >= replication::slow_sync;
 }
 
 std::string explain_slow_machine(const replica_figures& of, const chain_lives& lives) {

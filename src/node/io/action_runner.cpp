@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "node/module_configs.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::detail {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "net/driver.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::detail {
 

@@ -15,7 +15,7 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication.hpp"
 #include "net/strand.hpp"
-#include "replication/client/io/object_access.hpp"
+#include "replication/interface/io/object_access.hpp"
 
 // Reads and writes that wait for a chain or are in progress.
 

@@ -9,7 +9,7 @@
 #include "artillery/node.hpp"
 #include "net/strand.hpp"
 #include "node/io/strand_handlers.hpp"
-#include "replication/client/io/object_access.hpp"
+#include "replication/interface/io/object_access.hpp"
 
 // All that a node knows of the component `chains`. A program with one chain links none of its code.
 

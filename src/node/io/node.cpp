@@ -13,7 +13,7 @@
 #include "node/module_configs.hpp"
 #include "node/procedures/key_changes.hpp"
 #include "node/root_tags.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery {
 

@@ -15,10 +15,7 @@
 #include "base/entropy.hpp"
 #include "net/file/durable_file.hpp"
 #include "node/chain_tags.hpp"
-#include "replication/register/io/voter_directory.hpp"
-#include "replication/register/voter_state.hpp"
-#include "replication/storage/io/chain_disk.hpp"
-#include "replication/storage/io/log_owner.hpp"
+#include "replication/interface/io/directories.hpp"
 
 namespace artillery::detail {
 
@@ -53,7 +50,7 @@ node_id draw_node_id() {
 }
 
 std::string explain_disk_error(std::error_code error) {
-  const std::string remedy{replication::remedy_for_disk(error)};
+  const std::string remedy{net::remedy_for_disk(error)};
   return error.message() + (remedy.empty() ? "" : "; " + remedy);
 }
 
@@ -136,16 +133,14 @@ bool node_directory::read_id(const std::string& file) {
 /// The vote contains the id, too. Commit 27cdf93 synced only the vote, so a power failure could destroy the file with
 /// the id. Returns false if there is no vote, or none that can be read.
 bool node_directory::read_id_from_vote() {
-  std::vector<std::byte> content;
-  const std::error_code error = net::read_file(register_path() + "/voter", replication::voter_file_size_max, content);
-  if (error == std::errc::no_such_file_or_directory) return false;
-  const replication::decoded_voter vote = replication::decode_voter(content);
-  if (error || vote.fault != replication::voter_fault::none) {
+  const replication::stored_vote vote = replication::read_stored_vote(register_path());
+  if (!vote.exists) return false;
+  if (!vote.owner) {
     problem_ = "directory " + path_ + ": the node's id is lost, and its vote in 'register' cannot be read; put the " +
                "file 'node' back as it was, or give another directory";
     return false;
   }
-  id_ = vote.state.self.node;
+  id_ = *vote.owner;
   return true;
 }
 
@@ -202,24 +197,19 @@ joined_chain node_directory::joined() const {
 }
 
 directory_contents node_directory::contents() const {
-  std::vector<std::byte> vote;
-  const bool has_vote = !net::read_file(register_path() + "/voter", replication::voter_file_size_max, vote) &&
-                        replication::decode_voter(vote).state.is_founded();
+  const bool has_vote = replication::read_stored_vote(register_path()).is_founded;
   return {.has_lone_data = replication::may_have_writes(path_ + "/alone"),
           .has_shared_data = replication::may_have_writes(path_ + "/chain"),
           .was_in_chain = has_vote || joined().genesis != 0};
 }
 
 bool node_directory::has_damaged_log() const {
-  return replication::chain_disk::has_set_aside(path_ + "/chain");
+  return replication::has_log_set_aside(path_ + "/chain");
 }
 
 bool node_directory::lacks_log() const {
   for (const char* folder : log_folders) {
-    std::error_code error;
-    for (fs::directory_iterator file{path_ + folder, error}; file != fs::directory_iterator{}; file.increment(error)) {
-      if (file->path().filename().string().starts_with("log-")) return false;
-    }
+    if (replication::has_log_files(path_ + folder)) return false;
   }
   return is_id_kept_;
 }

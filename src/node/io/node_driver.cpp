@@ -15,7 +15,7 @@
 #include "node/diagnosis/replica_metrics.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::detail {
 

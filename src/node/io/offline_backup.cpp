@@ -6,7 +6,7 @@
 
 #include "artillery/node/backup.hpp"
 #include "net/file/locked_directory.hpp"
-#include "replication/storage/io/stored_log.hpp"
+#include "replication/interface/io/backups.hpp"
 
 namespace artillery {
 namespace {
@@ -63,23 +63,12 @@ std::string cannot_write_backup(const std::string& path, std::error_code error) 
 directory_backup back_up_directory(const std::string& directory,
                                    const std::function<std::error_code(const bytes& piece)>& to,
                                    const replication::backup_progress& on_progress) {
-  directory_backup result;
-  replication::stored_log log;
   net::locked_directory lock;
-  replication::disk_problem problem;
-  if (const auto error = lock.open_to_read(directory)) problem = replication::cannot_back_up(directory, error);
-  if (!problem) problem = find_log(directory, result.log);
-  if (!problem) problem = log.read(result.log, on_progress);
-  if (problem) {
-    result.error = problem.code;
-    result.explanation = std::move(problem.explanation);
-    return result;
-  }
-  result.committed = log.committed();
-  result.error = log.back_up(to, result.info);
-  if (result.error) result.explanation = "the backup cannot be written: " + result.error.message();
-  if (!result.info.problem.empty()) result.explanation = result.info.problem;
-  return result;
+  std::string log;
+  replication::stored_backup made{replication::lock_for_backup(directory, lock)};
+  if (!made.problem) made.problem = find_log(directory, log);
+  if (!made.problem) made = replication::back_up_replica(log, to, on_progress);
+  return {made.problem.code, std::move(made.problem.explanation), std::move(made.info), made.committed, std::move(log)};
 }
 
 directory_backup back_up_directory(const std::string& directory, const std::string& path,

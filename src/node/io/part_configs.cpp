@@ -9,6 +9,7 @@
 #include "artillery/node.hpp"
 #include "base/entropy.hpp"
 #include "node/io/node_directory.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::detail {
 
@@ -33,7 +34,7 @@ std::uint64_t time_of_day() {
 }
 
 std::uint64_t draw_incarnation() {
-  return incarnation_at(time_of_day(), entropy());
+  return replication::incarnation_at(time_of_day(), entropy());
 }
 
 replication::quorum_config quorum_config_of(const node_config& node, std::string directory) {

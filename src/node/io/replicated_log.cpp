@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "artillery/node.hpp"
+#include "artillery/replication/replicated_log.hpp"
 #include "node/io/node_driver.hpp"
-#include "replication/machines/io/log_host.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery {
 namespace {

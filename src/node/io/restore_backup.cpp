@@ -7,8 +7,7 @@
 #include "node/io/part_configs.hpp"
 #include "node/io/restored_data.hpp"
 #include "node/module_configs.hpp"
-#include "replication/storage/io/backup_reader.hpp"
-#include "replication/storage/io/backup_restore.hpp"
+#include "replication/interface/io/backups.hpp"
 
 namespace artillery {
 namespace {
@@ -25,7 +24,7 @@ replication::disk_problem refusal_of_part(std::uint64_t chain, const std::string
 
 replication::backup_result restore_backup(const std::string& path, const std::string& directory,
                                           const replication::backup_progress& on_progress) {
-  replication::backup_reader backup{path, on_progress};
+  replication::backup_restorer backup{path, on_progress};
   const auto result = [&backup](replication::disk_problem problem) {
     return replication::backup_result{problem.code, std::move(problem.explanation), backup.info()};
   };
@@ -34,8 +33,7 @@ replication::backup_result restore_backup(const std::string& path, const std::st
   if (replication::disk_problem problem = refusal_of_part(backup.info().chain, path)) return result(std::move(problem));
   return result(
       detail::restore_folder(directory, detail::restored_name, [&](const std::string& work, const node_id& node) {
-        return replication::restore_log(backup, work + detail::restored_name, {detail::chain_of_nodes, node},
-                                        detail::draw_incarnation());
+        return backup.restore(work + detail::restored_name, detail::chain_of_nodes, {node, detail::draw_incarnation()});
       }));
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "artillery/node/types.hpp"
-#include "replication/storage/disk_problem.hpp"
+#include "replication/interface/io/backups.hpp"
 
 // The data of a backup, between `restore_backup` and the founding of a chain.
 

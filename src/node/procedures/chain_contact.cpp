@@ -8,8 +8,7 @@
 #include "node/chain_role.hpp"
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
-#include "replication/client/chain_range.hpp"
-#include "replication/views/epoch_layout.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::detail {
 

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "replication/mutant.hpp"
+#include "node/mutant.hpp"
 
 namespace artillery::detail {
 
 departure::step departure::next(const departure_facts& now_seen, time_point now) {
-  if (replication::mutant(replication::mutation::leaves_with_last_copy)) return step::go;
+  if (mutant(node_mutation::leaves_with_last_copy)) return step::go;
   if (!now_seen.has_copy) return step::go;
   if (now_seen.replicas.empty()) {
     asked_at_.reset();

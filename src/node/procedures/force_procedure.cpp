@@ -9,7 +9,7 @@
 #include "node/diagnosis/log_copies.hpp"
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
-#include "replication/views/epoch_layout.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::detail {
 

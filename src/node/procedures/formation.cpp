@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "node/backup_mark.hpp"
 #include "node/chain_role.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/module_configs.hpp"
 #include "node/mutant.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::detail {
 
@@ -38,7 +38,7 @@ bootstrap_config bootstrap_config_of(const node_step& step, std::uint64_t stored
   config.uses_leases = step.settings.leases != replication::lease_mode::none;
   config.name = facts.self.name;
   config.chains = step.settings.chains;
-  config.restored = backup_mark(facts.replica.restored, facts.replica.last);
+  config.restored = replication::backup_mark(facts.replica.restored, facts.replica.last);
   if (step.settings.has_register()) config.earlier = find_earlier_chain(facts, stored_genesis);
   return config;
 }
@@ -113,7 +113,7 @@ void formation::found(node_step& step) {
   if (source != founders.end()) replicas = {source->replica};
   replication::view first = first_view_of(step.settings, std::move(replicas));
   if (source != founders.end()) {
-    first.epoch = first_epoch_of_mark(source->restored);
+    first.epoch = replication::first_epoch_of_mark(source->restored);
     first.storage = replication::storage_mode::disk;
   }
   step.act(action::found_register{{ticket::owner::formation}, std::move(voters), std::move(first), last_start});

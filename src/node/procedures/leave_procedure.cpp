@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include "base/deadline.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/log_copies.hpp"
-#include "replication/deadline.hpp"
 
 namespace artillery::detail {
 
@@ -35,7 +35,7 @@ void leave_procedure::begin(call_id call, std::string reason, const leave_option
   if (!request_) request_ = request{};
   request_->calls.push_back(call);
   if (request_->reason.empty()) request_->reason = std::move(reason);
-  const time_point until = replication::deadline_after(now, how.timeout()).value_or(time_point::max());
+  const time_point until = deadline_after(now, how.timeout()).value_or(time_point::max());
   request_->until = std::max(request_->until, until);
   request_->is_forced = request_->is_forced || how.force();
 }

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/deadline.hpp"
 #include "node/diagnosis/log_copies.hpp"
-#include "replication/deadline.hpp"
 
 namespace artillery::detail {
 
@@ -26,7 +26,7 @@ std::optional<replication::voter_address> voter_of(const node_id& who, const nod
 }  // namespace
 
 void replace_procedure::begin(const replace_call& call, time_point now) {
-  replacements_.push_back({call, replication::deadline_after(now, call.timeout).value_or(time_point::max())});
+  replacements_.push_back({call, deadline_after(now, call.timeout).value_or(time_point::max())});
 }
 
 void replace_procedure::on_reply(const node_reply& reply) {

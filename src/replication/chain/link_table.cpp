@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
@@ -195,7 +195,7 @@ std::vector<std::uint64_t> link_table::ask_silent_clients(const replica_step& st
 
 std::optional<time_point> link_table::down_since(const placement& place) const {
   if (!place.has_successor()) return predecessor_gone_since_;
-  return earlier_of(predecessor_gone_since_, successor_.down_since(), to_tail_.down_since());
+  return detail::earlier_of(predecessor_gone_since_, successor_.down_since(), to_tail_.down_since());
 }
 
 std::optional<time_point> link_table::cut_off_at(time_point lease_until, const placement& place,
@@ -208,10 +208,10 @@ std::optional<time_point> link_table::cut_off_at(time_point lease_until, const p
 std::optional<time_point> link_table::next_deadline(const placement& place, bool has_tail_link) const {
   std::optional<time_point> next;
   if (place.has_successor()) next = successor_.next_deadline(true);
-  if (has_tail_link) next = earlier_of(next, to_tail_.next_deadline(true));
-  if (predecessor_ != 0) next = earlier_of(next, predecessor_silent_at(), asks_predecessor_at());
-  if (clients_ > 0) next = earlier_of(next, clients_asked_at_);
-  if (!ungreeted_.empty()) next = earlier_of(next, ungreeted_.front().since + silence_max_);
+  if (has_tail_link) next = detail::earlier_of(next, to_tail_.next_deadline(true));
+  if (predecessor_ != 0) next = detail::earlier_of(next, predecessor_silent_at(), asks_predecessor_at());
+  if (clients_ > 0) next = detail::earlier_of(next, clients_asked_at_);
+  if (!ungreeted_.empty()) next = detail::earlier_of(next, ungreeted_.front().since + silence_max_);
   return next;
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -97,7 +97,7 @@ void outgoing_calls::expire(const replica_step& step) {
 
 std::optional<time_point> outgoing_calls::next_deadline() const noexcept {
   std::optional<time_point> next;
-  for (const auto& each : streams_) next = earlier_of(next, each.second.ends_at);
+  for (const auto& each : streams_) next = detail::earlier_of(next, each.second.ends_at);
   return next;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/deadline.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/branch_history.hpp"
 #include "replication/chain/disk_copy.hpp"
@@ -12,7 +13,6 @@
 #include "replication/chain/durability.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/placement.hpp"
-#include "replication/deadline.hpp"
 #include "replication/replica_step.hpp"
 
 namespace artillery::replication {
@@ -105,7 +105,7 @@ public:
 
   void expire(std::uint64_t commit, const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(std::uint64_t commit) const noexcept {
-    return earlier_of(disk_copy_.waits_until(), disk_.commit_note_at(commit), space_.next_deadline());
+    return detail::earlier_of(disk_copy_.waits_until(), disk_.commit_note_at(commit), space_.next_deadline());
   }
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 

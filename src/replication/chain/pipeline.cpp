@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 #include "replication/model/appends.hpp"
 #include "replication/mutant.hpp"
 
@@ -176,8 +176,8 @@ bool pipeline::send_commit_to_head(std::uint64_t commit, link_table& links, cons
 std::optional<time_point> pipeline::stops_at(const ledger& data, const link_table& links, const placement& place,
                                              const replica_config& config) const {
   std::optional<time_point> since = links.predecessor_gone_since();
-  if (place.has_successor()) since = earlier_of(since, links.successor().down_since());
-  if (!data.log().empty()) since = earlier_of(since, std::max(data.log().front().arrived, progress_at_));
+  if (place.has_successor()) since = detail::earlier_of(since, links.successor().down_since());
+  if (!data.log().empty()) since = detail::earlier_of(since, std::max(data.log().front().arrived, progress_at_));
   if (!since) return std::nullopt;
   return *since + config.stopped_after;
 }

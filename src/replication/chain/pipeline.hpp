@@ -4,12 +4,12 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/deadline.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/ack_pacing.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
 #include "replication/chain/placement.hpp"
-#include "replication/deadline.hpp"
 #include "replication/replica_step.hpp"
 #include "replication/wire/peer_settings.hpp"
 
@@ -64,8 +64,8 @@ public:
   [[nodiscard]] bool is_stopped() const noexcept { return stopped_; }
   [[nodiscard]] std::optional<time_point> next_deadline(const ledger& data, const link_table& links,
                                                         const placement& place, const replica_config& config) const {
-    return earlier_of(place.is_replica() && !stopped_ ? stops_at(data, links, place, config) : std::nullopt,
-                      pacing_.next_deadline());
+    return detail::earlier_of(place.is_replica() && !stopped_ ? stops_at(data, links, place, config) : std::nullopt,
+                              pacing_.next_deadline());
   }
   void hash(detail::state_hash& into, time_point now, const ledger& data, hash_scope scope) const;
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "artillery/replication/types.hpp"
-#include "replication/chain/slow_periods.hpp"
+#include "replication/interface/slowness.hpp"
 
 namespace artillery::replication {
 
@@ -34,11 +34,5 @@ private:
   std::optional<time_point> slows_writes_since_;
   time_point due_at_{};
 };
-
-/// Says that the tail slows the writers for this learner, and what to do.
-[[nodiscard]] std::string describe_slowed_writes(std::string_view learner);
-
-/// Says how slow a disk is, and what to do. The text follows the words "the disk".
-[[nodiscard]] std::string describe_slow_disk(const disk_figures& disk);
 
 }  // namespace artillery::replication

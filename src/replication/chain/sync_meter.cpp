@@ -1,4 +1,5 @@
 #include "replication/chain/sync_meter.hpp"
+#include "replication/interface/slowness.hpp"
 
 #include <algorithm>
 

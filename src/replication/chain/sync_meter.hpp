@@ -13,9 +13,7 @@ namespace artillery::replication {
 /// process does not count as time of the disk.
 class sync_meter {
 public:
-  /// A sync is slow after this time, plus the time that its bytes take at 16 MiB/s.
-  static constexpr duration slow_sync = std::chrono::milliseconds{200};
-  /// Likewise for `disk_figures::is_stalled`.
+  /// Like `slow_sync`, for `disk_figures::is_stalled`.
   static constexpr duration stalled_sync = std::chrono::seconds{1};
   /// The disk is slow when slow syncs add up to this time. Each second with fast syncs takes a quarter of a second off.
   static constexpr duration slow_in_all = std::chrono::seconds{3};

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/client/chain_range.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {

@@ -7,6 +7,7 @@
 
 #include "base/entropy.hpp"
 #include "net/detached_calls.hpp"
+#include "replication/machines/log_backup.hpp"
 
 namespace artillery::replication {
 namespace {

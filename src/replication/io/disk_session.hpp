@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "artillery/logging.hpp"
+#include "base/deadline.hpp"
 #include "net/strand.hpp"
 #include "replication/chain/disk_watch.hpp"
 #include "replication/chain/sync_meter.hpp"
 #include "replication/chain/write_gathering.hpp"
-#include "replication/deadline.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/saved_data.hpp"
 
@@ -67,8 +67,8 @@ public:
 
   // --- health ---
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    return earlier_of(watch_.next_deadline(), meter_.next_deadline(), gathering_.next_deadline(),
-                      alarms_.next_deadline());
+    return detail::earlier_of(watch_.next_deadline(), meter_.next_deadline(), gathering_.next_deadline(),
+                              alarms_.next_deadline());
   }
   /// Returns true if the disk begins to hang. It then keeps all writes of the chain waiting, and reports no error.
   [[nodiscard]] bool expire(time_point now);

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <variant>
 
+#include "base/deadline.hpp"
 #include "base/entropy.hpp"
 #include "net/detached_calls.hpp"
 #include "net/shortage.hpp"
-#include "replication/deadline.hpp"
 #include "replication/io/trim_heap.hpp"
 #include "replication/machines/io/folder_files.hpp"
 #include "replication/metrics.hpp"
@@ -259,8 +259,9 @@ void replica_driver::core_expire(time_point now) {
 std::optional<time_point> replica_driver::core_deadline() const {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return std::nullopt;
-  return earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(), disk_.next_deadline(),
-                    store_.next_freeing(), trims_.next_deadline(), slow_.next_deadline(), barriers_.next_deadline());
+  return detail::earlier_of(core_.next_deadline(), store_.next_deadline(), engine_.next_deadline(),
+                            disk_.next_deadline(), store_.next_freeing(), trims_.next_deadline(), slow_.next_deadline(),
+                            barriers_.next_deadline());
 }
 
 /// Called before each step, and once before all frames of a read. Readers on other threads see the result at once.
@@ -435,7 +436,7 @@ void replica_driver::change_here(request_id number, const view_change& what, dur
                                  detail::completion<change_signature> done) {
   if (!running()) return done(errc::not_running);
   changes_.add(number, std::move(done));
-  step([&](core& c, const step_context& at) { c.change(number, what, deadline_after(at.now, timeout), at); });
+  step([&](core& c, const step_context& at) { c.change(number, what, detail::deadline_after(at.now, timeout), at); });
 }
 
 void replica_driver::cancel_change(request_id number) {
@@ -519,7 +520,7 @@ void replica_driver::take_reads() {
   reads_.take([this](const std::vector<pending_reads::call>& calls) {
     step([&calls](core& c, const step_context& at) {
       for (const pending_reads::call& call : calls) {
-        const auto deadline = deadline_after(at.now, call.timeout);
+        const auto deadline = detail::deadline_after(at.now, call.timeout);
         if (call.asked) {
           c.query(call.number, call.asked, call.level, call.after, deadline, at);
         } else {
@@ -857,7 +858,7 @@ void replica_driver::engine_barrier(duration timeout, detail::completion<void(st
     if (own.is_over_) return done(errc::not_running);
     if (own.barriers_.size() >= own.config_.waiting_reads_max) return done(errc::would_overflow);
     own.barrier_calls_.add(number, std::move(done));
-    own.barriers_.add(number, deadline_after(clock::now(), timeout));
+    own.barriers_.add(number, detail::deadline_after(clock::now(), timeout));
     own.step([](core& /*c*/, const step_context& /*at*/) {});  // the flush follows
   });
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/failure.hpp"
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 #include "replication/machines/files.hpp"
 
 // The header and the errors of both journals and snapshots: see docs/internals/storage-format.md.

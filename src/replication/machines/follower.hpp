@@ -6,7 +6,7 @@
 #include <optional>
 #include <system_error>
 
-#include "replication/client/chain_range.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/machines/log_effects.hpp"
 
 namespace artillery::replication::machines {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 
 namespace artillery::replication::machines {
 

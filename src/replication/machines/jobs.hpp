@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 #include "replication/machines/history_id.hpp"
 
 // Work that blocks. The core describes it, and `disk_worker` and `machine_worker` do it on other threads.

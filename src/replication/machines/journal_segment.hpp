@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 #include "replication/machines/files.hpp"
 
 namespace artillery::replication::machines {

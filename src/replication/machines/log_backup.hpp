@@ -7,29 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "replication/log_format/backup_groups.hpp"
 #include "replication/machines/jobs.hpp"
 #include "replication/machines/snapshot_file.hpp"
-#include "replication/machines/window.hpp"
 
 // The groups of a backup that hold what lies before the window (docs/internals/storage-format.md, "A backup").
 
 namespace artillery::replication::machines {
-
-/// The window among the objects of a backup.
-struct backup_window {
-  window_bounds bounds{};
-  bytes epoch_starts{};
-
-  /// Whether the log needs no files.
-  [[nodiscard]] bool is_whole() const noexcept { return bounds.first <= bounds.kept_from; }
-};
-
-struct backup_group {
-  std::error_code error{};
-  std::string problem{};
-  bytes content{};
-  bool is_last = false;
-};
 
 /// Checks that the groups and the window make one log without gaps.
 class log_import {

@@ -12,8 +12,8 @@
 #include "artillery/logging.hpp"
 #include "artillery/replication/log_types.hpp"
 #include "artillery/replication/view.hpp"
+#include "replication/log_format/window.hpp"
 #include "replication/machines/jobs.hpp"
-#include "replication/machines/window.hpp"
 
 // What the log's core needs from its driver, and what it passes back.
 
@@ -30,13 +30,6 @@ struct chain_facts {
   std::size_t replicas_min = 1;
   bool waits_for_disks = false;
   std::size_t replicas_wanted = 1;
-};
-
-struct append_outcome {
-  /// Unless it is `errc::outcome_unknown`, nothing was appended. `errc::busy` and `errc::timed_out` are tried again.
-  std::error_code error{};
-  std::string problem{};
-  std::uint64_t first = 0;  ///< index of the first entry
 };
 
 /// Receives the effects. The driver answers each one of the first group exactly once, in a later step.

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/codec/crc32c.hpp"
-#include "replication/machines/log_effects.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/look_up.hpp"
 #include "replication/model/model_fields.hpp"

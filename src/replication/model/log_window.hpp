@@ -5,7 +5,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "replication/machines/window.hpp"
+#include "replication/log_format/window.hpp"
 #include "replication/model/query.hpp"
 #include "replication/model/request.hpp"
 #include "replication/wire/record.hpp"
@@ -14,9 +14,6 @@
 
 namespace artillery::replication {
 
-namespace machines {
-struct append_outcome;
-}
 struct head_state;
 struct look_up_context;
 struct looked_up;

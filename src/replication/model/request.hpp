@@ -13,7 +13,7 @@
 #include "artillery/replication/command.hpp"
 #include "artillery/replication/transaction.hpp"
 #include "artillery/replication/types.hpp"
-#include "replication/machines/window.hpp"
+#include "replication/log_format/window.hpp"
 
 // Writes that the head evaluates to any number of effects and to an outcome (docs/internals/wire-format.md,
 // "Requests").

@@ -4,8 +4,8 @@
 #include <chrono>
 
 #include "artillery/error.hpp"
+#include "base/deadline.hpp"
 #include "replication/chain/placement.hpp"
-#include "replication/deadline.hpp"
 
 namespace artillery::replication {
 
@@ -55,7 +55,7 @@ engine_barriers::outcomes engine_barriers::take_refused(const view& chain, const
 
 std::optional<time_point> engine_barriers::next_deadline() const noexcept {
   std::optional<time_point> next;
-  for (const call& each : calls_) next = earlier_of(next, each.deadline, reads_at_);
+  for (const call& each : calls_) next = detail::earlier_of(next, each.deadline, reads_at_);
   return next;
 }
 

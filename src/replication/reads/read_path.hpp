@@ -5,9 +5,9 @@
 #include <map>
 #include <optional>
 
+#include "base/deadline.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/placement.hpp"
-#include "replication/deadline.hpp"
 #include "replication/reads/backup_stream.hpp"
 #include "replication/reads/epoch_checks.hpp"
 #include "replication/reads/held_back_reads.hpp"
@@ -77,9 +77,10 @@ public:
   void forget(std::uint64_t stream);
   void expire(const replica_step& step);
   [[nodiscard]] std::optional<time_point> next_deadline(const placement& place, const replica_config& config) const {
-    const auto next = earlier_of(queries_.next_deadline(), held_back_.next_deadline(), unleased_.next_deadline());
+    const auto next =
+        detail::earlier_of(queries_.next_deadline(), held_back_.next_deadline(), unleased_.next_deadline());
     const auto asked = epoch_checks_.asked_at();
-    return asked && place.is_managed() ? earlier_of(next, *asked + config.authority_timeout) : next;
+    return asked && place.is_managed() ? detail::earlier_of(next, *asked + config.authority_timeout) : next;
   }
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 

@@ -9,7 +9,7 @@
 
 #include "artillery/bytes.hpp"
 #include "artillery/replication/types.hpp"
-#include "replication/machines/log_backup.hpp"
+#include "replication/log_format/backup_groups.hpp"
 #include "replication/storage/segment.hpp"
 
 // The file of a backup: a header, groups of items as in a replica's log, and a summary

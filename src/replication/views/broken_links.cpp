@@ -1,6 +1,6 @@
 #include "replication/views/broken_links.hpp"
 
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 #include "replication/views/repair.hpp"
 
 namespace artillery::replication {
@@ -42,7 +42,7 @@ std::optional<replica_id> broken_links::lost_neighbour(const health_monitor& hea
 std::optional<time_point> broken_links::next_deadline() const noexcept {
   std::optional<time_point> next;
   for (const auto& each : {above_, below_}) {
-    if (each && !each->has_asked) next = earlier_of(next, each->limit);
+    if (each && !each->has_asked) next = detail::earlier_of(next, each->limit);
   }
   return next;
 }

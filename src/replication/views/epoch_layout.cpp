@@ -16,11 +16,6 @@ std::uint64_t hashed_epoch(std::uint64_t undrawn, std::uint64_t time, const std:
   return time_part | hash.value() >> (64U - epoch_drawn_bits);
 }
 
-/// Whether a chain that is founded with `undrawn` gets epochs above those of its backup, if it begins at `time`.
-bool can_be_timed(std::uint64_t undrawn, std::uint64_t time) noexcept {
-  return undrawn < incarnation_time_end && generation_of(timed_epoch(time, 0, 0)) + 1 >= generation_of(undrawn);
-}
-
 }  // namespace
 
 bool begins_empty_chain(const view& chosen) noexcept {
@@ -48,19 +43,6 @@ std::uint64_t incarnation_of_restored(std::uint64_t drawn, std::uint64_t backup_
   if (generation_of(backup_epoch) + 1 >= generation_of(incarnation_time_end)) return drawn;
   const std::uint64_t time = std::max(time_of_incarnation(drawn), backup_epoch + epoch_gap);
   return time << incarnation_drawn_bits | (drawn & ((std::uint64_t{1} << incarnation_drawn_bits) - 1));
-}
-
-std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation,
-                                std::uint64_t drawn) noexcept {
-  if (!is_epoch_of_restored(stored)) {
-    // With a gap at each start, the epochs of a node that restarts often would run ahead of a correct clock.
-    constexpr std::uint64_t minute = 60'000'000;
-    constexpr std::uint64_t step_max = 1024;
-    if (stored > time + minute) return timed_epoch(time, stored, drawn);
-    return std::max(timed_epoch(time, 0, drawn), stored + 1 + drawn % step_max);
-  }
-  const std::uint64_t later = std::max(time, time_of_incarnation(incarnation));
-  return can_be_timed(stored + 1, later) ? timed_epoch(later, 0, drawn) : first_epoch_of(generation_of(stored), drawn);
 }
 
 }  // namespace artillery::replication

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "artillery/replication/view.hpp"
+#include "replication/interface/epochs.hpp"
 
 // An epoch grows by one with each view of a chain. The first epoch has one of two forms (docs/internals/register.md,
 // "Epochs").
@@ -50,9 +51,6 @@ inline constexpr std::uint64_t epoch_max = 0x1f'ffff'ffff'ffff;  ///< 2^53 - 1
 /// The epochs of the new chain are above it, unless they are timed.
 [[nodiscard]] constexpr std::uint64_t epoch_of_restored(std::uint64_t generation) noexcept {
   return first_epoch_of(generation, 0) - 1;
-}
-[[nodiscard]] constexpr bool is_epoch_of_restored(std::uint64_t epoch) noexcept {
-  return epoch != 0 && epoch == epoch_of_restored(generation_of(epoch));
 }
 
 /// Returns the first epoch of a chain that replaces no other. Chains that are founded one after another get different
@@ -111,17 +109,13 @@ inline constexpr unsigned incarnation_drawn_bits = 12;
 /// No incarnation holds this time, in 2112, or a later one.
 inline constexpr std::uint64_t incarnation_time_end = std::uint64_t{1} << (64U - incarnation_drawn_bits);
 
-[[nodiscard]] constexpr std::uint64_t time_of_incarnation(std::uint64_t incarnation) noexcept {
-  return incarnation >> incarnation_drawn_bits;
-}
-
 /// Returns the incarnation for a replica that is restored from a backup: `drawn`, or a later one if the clock is behind
 /// the backup's highest epoch. A chain that begins at the time of the result has higher epochs than the backup.
 [[nodiscard]] std::uint64_t incarnation_of_restored(std::uint64_t drawn, std::uint64_t backup_epoch) noexcept;
 
-/// Returns the epoch with which a node that is a chain of its own begins at `time`. `stored` and `incarnation` are on
-/// the disk of its replica; `stored` is 0 if there is none, and may be that of `epoch_of_restored`.
-[[nodiscard]] std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation,
-                                              std::uint64_t drawn) noexcept;
+/// Whether a chain that is founded with `undrawn` gets epochs above those of its backup, if it begins at `time`.
+[[nodiscard]] constexpr bool can_be_timed(std::uint64_t undrawn, std::uint64_t time) noexcept {
+  return undrawn < incarnation_time_end && generation_of(timed_epoch(time, 0, 0)) + 1 >= generation_of(undrawn);
+}
 
 }  // namespace artillery::replication

@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
+#include "base/deadline.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
-#include "replication/deadline.hpp"
 #include "replication/replica_step.hpp"
 #include "replication/views/learner_feed.hpp"
 
@@ -83,8 +83,8 @@ public:
   [[nodiscard]] std::optional<time_point> next_deadline() const {
     std::optional<time_point> next;
     for (const learner_feed& feed : feeds_) {
-      if (feed.is_to_be_reached()) next = earlier_of(next, feed.path.next_deadline(true));
-      next = earlier_of(next, feed.throttle.next_deadline());
+      if (feed.is_to_be_reached()) next = detail::earlier_of(next, feed.path.next_deadline(true));
+      next = detail::earlier_of(next, feed.throttle.next_deadline());
     }
     return next;
   }

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 #include "replication/mutant.hpp"
 #include "replication/views/next_view.hpp"
 
@@ -174,7 +174,7 @@ bool reconfiguration::may_end_first_epoch(const link_table& links, const replica
 std::optional<time_point> reconfiguration::next_deadline(const placement& place) const {
   std::optional<time_point> next;
   if (place.is_replica() && (place.follows_views() || mutant(mutation::deadline_stays))) next = next_look_;
-  for (const asked_change& each : changes_) next = earlier_of(next, each.deadline);
+  for (const asked_change& each : changes_) next = detail::earlier_of(next, each.deadline);
   return next;
 }
 

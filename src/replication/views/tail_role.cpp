@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "replication/deadline.hpp"
+#include "base/deadline.hpp"
 #include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
@@ -97,8 +97,9 @@ std::optional<time_point> tail_role::next_deadline(bool may_open, const authorit
                                                    const placement& place) const {
   std::optional<time_point> next;
   if (is_gated(place) && !awaited_.empty()) next = authority.quiet_at();
-  if (is_gated(place) && !opening_.is_frozen() && may_open) next = earlier_of(next, opening_.opens_at());
-  if (opening_.is_frozen() && !authority.is_proposing()) next = earlier_of(next, opening_.frozen_at() + freeze_max_);
+  if (is_gated(place) && !opening_.is_frozen() && may_open) next = detail::earlier_of(next, opening_.opens_at());
+  if (opening_.is_frozen() && !authority.is_proposing())
+    next = detail::earlier_of(next, opening_.frozen_at() + freeze_max_);
   return next;
 }
 

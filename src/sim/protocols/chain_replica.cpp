@@ -444,7 +444,7 @@ std::optional<time_point> replica_program::next_deadline() const {
   for (const auto& other : {adopt_at_, read_at_, measured_at_, flush_at_, local_reads_.next_deadline()}) {
     if (other) next = next ? std::min(*next, *other) : other;
   }
-  if (!log_reads_.empty()) next = earlier_of(next, log_reads_.begin()->first);
+  if (!log_reads_.empty()) next = detail::earlier_of(next, log_reads_.begin()->first);
   for (const copied_part& part : copies_) next = next ? std::min(*next, part.ends) : part.ends;
   if (const auto due = doubtful_ ? doubtful_->next_settling() : std::nullopt) next = next ? std::min(*next, *due) : due;
   const auto ends = callers_.disk ? callers_.disk->next_end() : std::nullopt;

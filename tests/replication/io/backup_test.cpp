@@ -9,6 +9,7 @@
 #include "catch.hpp"
 #include "loopback_chain.hpp"
 #include "replication/io/backup_job.hpp"
+#include "replication/machines/io/stored_files.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "support/scratch_directory.hpp"
 
@@ -25,15 +26,18 @@ std::map<std::string, std::uint64_t> content_of(const std::string& path) {
   backup_reader file{path, {}};
   REQUIRE_FALSE(file.open());
   std::vector<record> records;
-  REQUIRE_FALSE(file.read([&](const std::vector<kept_item>& items) {
-    for (const kept_item& each : items) {
-      if (const auto* next = std::get_if<kept_record>(&each)) records.push_back(next->record);
-      const auto* part = std::get_if<kept_part>(&each);
-      for (const object& one : part == nullptr ? std::vector<object>{} : part->objects)
-        objects[std::string{one.key.text()}] = one.newest.version.seq;
-    }
-    return disk_problem{};
-  }));
+  machines::backup_importer groups;
+  REQUIRE_FALSE(file.read(
+      [&](const std::vector<kept_item>& items) {
+        for (const kept_item& each : items) {
+          if (const auto* next = std::get_if<kept_record>(&each)) records.push_back(next->record);
+          const auto* part = std::get_if<kept_part>(&each);
+          for (const object& one : part == nullptr ? std::vector<object>{} : part->objects)
+            objects[std::string{one.key.text()}] = one.newest.version.seq;
+        }
+        return disk_problem{};
+      },
+      groups));
   for (const record& next : records) {
     for (const object_effect& effect : next.effects) {
       const std::string key{effect.key.text()};

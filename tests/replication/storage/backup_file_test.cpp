@@ -11,6 +11,7 @@
 #include "artillery/replication/backup.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "catch.hpp"
+#include "replication/machines/io/stored_files.hpp"
 #include "replication/storage/backup_codec.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "replication/storage/io/backup_restore.hpp"
@@ -121,7 +122,8 @@ TEST_CASE("a restored log has everything from the backup, and a marker and an in
   constexpr chain_disk::meaning meant{1, {1, 2}};
   backup_reader from{on_disk.path(), {}};
   REQUIRE_FALSE(from.open());
-  REQUIRE_FALSE(restore_log(from, on_disk.directory(), meant, 99));
+  machines::backup_importer groups{on_disk.directory()};
+  REQUIRE_FALSE(restore_log(from, on_disk.directory(), meant, 99, groups));
 
   memory_store objects{1};
   chain_disk log{{}};

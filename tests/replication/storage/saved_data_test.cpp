@@ -7,6 +7,7 @@
 
 #include "artillery/replication/backup.hpp"
 #include "catch.hpp"
+#include "replication/machines/io/stored_files.hpp"
 #include "replication/storage/disk_process.hpp"
 #include "replication/storage/io/saved_data.hpp"
 #include "replication/storage/io/stored_log.hpp"
@@ -39,7 +40,7 @@ backup_info backup_of_log(const std::string& path) {
   INFO(problem.explanation);
   REQUIRE_FALSE(problem);
   backup_info info;
-  REQUIRE_FALSE(log.back_up([](const bytes&) { return std::error_code{}; }, info));
+  REQUIRE_FALSE(log.back_up(machines::export_stored_files, [](const bytes&) { return std::error_code{}; }, info));
   return info;
 }
 

@@ -78,7 +78,9 @@ std::vector<room> rooms_with_mutants() {
           one, artillery::discovery::mutation_names,
           [](auto which) { return !artillery::discovery::concerns_relays(which); }, any);
     } else if (one.name == "nodes") {
-      add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, any);
+      add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, [](auto which) {
+        return which != artillery::detail::node_mutation::leaves_with_last_copy;
+      });
       add_mutants<replication::machines::log_mutation>(one, replication::machines::log_mutation_names, any, any);
       add_mutants<replication::mutation>(one, replication::mutation_names, is_of_recovery, any);
       add_mutants<replication::register_mutation>(

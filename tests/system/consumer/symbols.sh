@@ -24,7 +24,7 @@ all=$(functions T "${libraries[@]}")
 
 providers=(discovery::make_{mdns,dns,directory}_provider discovery::mdns_core:: discovery::periodic_provider::)
 log=(replication::replicated_log:: replication::machines::{log_core,journal}::)
-stored_backups=(replication::{backup_reader::,restore_log,stored_log::})
+stored_backups=(replication::{backup_reader::,backup_restorer::,machines::backup_importer::,restore_log,stored_log::})
 calls=(replication::{client_session,download,lock_waiter,upload,watch}::)
 checks=(replication::check_{state_machine,store})
 components=(sim::)

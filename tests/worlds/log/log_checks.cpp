@@ -4,7 +4,7 @@
 #include <ranges>
 
 #include "artillery/error.hpp"
-#include "replication/client/chain_range.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::sim {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "replication/machines/window.hpp"
+#include "replication/log_format/window.hpp"
 #include "worlds/log/copy_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 

@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "node/chain_lives.hpp"
-#include "replication/client/chain_range.hpp"
+#include "replication/interface/epochs.hpp"
 #include "worlds/nodes/node_load.hpp"
 #include "worlds/nodes/node_process.hpp"
 

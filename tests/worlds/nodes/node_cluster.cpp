@@ -7,6 +7,8 @@
 #include <variant>
 
 #include "node/module_configs.hpp"
+#include "replication/interface/epochs.hpp"
+#include "replication/views/epoch_layout.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
@@ -168,7 +170,7 @@ void node_cluster::put_back(machine& at, const simulated_directory& older) {
 void node_cluster::restore(machine& at, const replica_disk& source) {
   const auto time_of_day =
       std::chrono::floor<std::chrono::microseconds>(world_.wall_clock(at.index).time_since_epoch());
-  const auto incarnation = detail::incarnation_at(static_cast<std::uint64_t>(time_of_day.count()), random_.next());
+  const auto incarnation = replication::incarnation_at(static_cast<std::uint64_t>(time_of_day.count()), random_.next());
   simulated_directory made;
   made.log = at.new_log({}, nullptr, incarnation, random_.next(), std::chrono::milliseconds{1});
   for (const replication::kept_item& each : restored_items(source, incarnation)) made.log->write(each, {});

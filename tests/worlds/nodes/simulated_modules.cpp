@@ -6,6 +6,7 @@
 
 #include "node/module_configs.hpp"
 #include "node/root_tags.hpp"
+#include "replication/interface/epochs.hpp"
 
 namespace artillery::sim {
 
@@ -51,7 +52,7 @@ void simulated_modules::start_replica() {
   const bool restarts = has_log && log != nullptr && log->was_used() && log->is_readable();
   if (has_log && !restarts && log != nullptr && log->was_used()) machine_.directory.has_damaged_log = true;
   const std::uint64_t incarnation =
-      restarts ? log->incarnation() : detail::incarnation_at(time_of_day(), random_.next());
+      restarts ? log->incarnation() : replication::incarnation_at(time_of_day(), random_.next());
   if (has_log && !restarts) log = machine_.new_log({}, log.get(), incarnation, random_.next(), log_sync_max);
   const endpoint at = machine_.at(machine::port::replica);
   replica_callers callers;

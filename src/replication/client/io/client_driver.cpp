@@ -4,8 +4,8 @@
 #include <asio/post.hpp>
 #include <utility>
 
+#include "base/deadline.hpp"
 #include "base/entropy.hpp"
-#include "replication/deadline.hpp"
 #include "replication/metrics.hpp"
 
 namespace artillery::replication {
@@ -251,25 +251,25 @@ void client_driver::begin(call& asked, time_point now) {
   if (auto* reading = std::get_if<read_call>(&asked.what)) {
     reads_.add(asked.number, std::move(reading->done));
     core_.read(asked.number, reading->key, reading->level, reading->where, reading->after,
-               deadline_after(now, asked.timeout), now, sink_);
+               detail::deadline_after(now, asked.timeout), now, sink_);
     return;
   }
   if (auto* querying = std::get_if<query_call>(&asked.what)) {
     queries_.add(asked.number, std::move(querying->done));
     if (querying->early) receivers_.insert({asked.number, std::move(querying->early)});
     core_.query(asked.number, *querying->asked, querying->level, querying->where, querying->after,
-                deadline_after(now, asked.timeout), now, sink_);
+                detail::deadline_after(now, asked.timeout), now, sink_);
     return;
   }
   if (auto* planning = std::get_if<plan_call>(&asked.what)) {
     plans_.add(asked.number, std::move(planning->done));
-    core_.execute(asked.number, std::move(planning->plan), planning->ack, deadline_after(now, asked.timeout), now,
-                  sink_);
+    core_.execute(asked.number, std::move(planning->plan), planning->ack, detail::deadline_after(now, asked.timeout),
+                  now, sink_);
     return;
   }
   auto& writing = std::get<write_call>(asked.what);
   writes_.add(asked.number, std::move(writing.done));
-  core_.write(asked.number, writing.what, deadline_after(now, asked.timeout), now, sink_, writing.ack);
+  core_.write(asked.number, writing.what, detail::deadline_after(now, asked.timeout), now, sink_, writing.ack);
 }
 
 void client_driver::cancel(request_id number) {

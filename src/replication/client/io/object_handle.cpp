@@ -1,6 +1,6 @@
 #include "artillery/replication/object_handle.hpp"
 
-#include "replication/client/io/object_access.hpp"
+#include "replication/interface/io/object_access.hpp"
 
 namespace artillery::replication {
 

@@ -7,9 +7,9 @@
 #include <variant>
 
 #include "artillery/replication/backup.hpp"
+#include "base/deadline.hpp"
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
-#include "replication/deadline.hpp"
 #include "replication/io/replica_driver.hpp"
 #include "replication/machines/io/folder_files.hpp"
 
@@ -136,7 +136,7 @@ void log_driver::take_step(time_point now) {
   chain_->set_copy(core_.facts());
   if (const auto answer = core_.backup().take_answer()) port_->answer_backup(*answer);
   chain_->expire(now);
-  wakes_at_ = earlier_of(core_.next_deadline(), chain_->next_deadline());
+  wakes_at_ = detail::earlier_of(core_.next_deadline(), chain_->next_deadline());
 }
 
 void log_driver::follow(const machines::host_state& host) {
@@ -191,7 +191,7 @@ void log_driver::put(machines::log_call asked) {
 }
 
 void log_driver::begin(machines::log_call& asked, const machines::log_context& at) {
-  const auto deadline = deadline_after(at.now, asked.timeout);
+  const auto deadline = detail::deadline_after(at.now, asked.timeout);
   if (auto* submit = std::get_if<machines::submit_call>(&asked.what)) {
     submits_.add(asked.number, std::move(submit->done));
     core_.submit(asked.number, std::move(submit->entry), deadline, at);

@@ -10,10 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "artillery/replication/replicated_log.hpp"
 #include "net/driver.hpp"
+#include "replication/interface/io/embedding.hpp"
 #include "replication/machines/io/chain_requests.hpp"
 #include "replication/machines/io/log_calls.hpp"
-#include "replication/machines/io/log_host.hpp"
 #include "replication/machines/io/log_threads.hpp"
 #include "replication/machines/io/shared_position.hpp"
 #include "replication/machines/log_core.hpp"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 
 namespace artillery::replication::machines {
 

@@ -232,7 +232,7 @@ voter_problem quorum_driver::listen() {
   net::datagram_options socket;
   socket.bind = where_to_bind();
   if (const auto error = open_datagrams(0, socket)) {
-    const std::string remedy{remedy_for_disk(error)};
+    const std::string remedy{net::remedy_for_disk(error)};
     return {error, "cannot listen at " + to_string(socket.bind) + ": " + error.message() +
                        (remedy.empty() ? "" : "; " + remedy)};
   }
@@ -271,7 +271,7 @@ voter_problem quorum_driver::take_directory() {
 void quorum_driver::disk_changed(std::error_code error) {
   if (!running()) return;
   if (!error) return log(log_level::warning, "the voter of this node can write to " + options.directory + " again");
-  const std::string remedy{remedy_for_disk(error)};
+  const std::string remedy{net::remedy_for_disk(error)};
   handle(quorum_alarm{quorum_alarm::reason::disk_failed, options.node,
                       "the voter of this node cannot write to " + options.directory + ": " + error.message() +
                           (remedy.empty() ? "" : "; " + remedy) +

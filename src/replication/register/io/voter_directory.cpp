@@ -13,10 +13,8 @@ namespace artillery::replication {
 
 namespace {
 
-constexpr const char* voter_file_name = "voter";
-
 voter_problem told(const std::string& what, std::error_code error) {
-  const std::string remedy{remedy_for_disk(error)};
+  const std::string remedy{net::remedy_for_disk(error)};
   return {error, what + ": " + error.message() + (remedy.empty() ? "" : "; " + remedy) + "; nothing was changed"};
 }
 
@@ -46,24 +44,6 @@ std::string name_of_former(std::uint64_t genesis) {
 }
 
 }  // namespace
-
-std::string_view remedy_for_disk(std::error_code error) noexcept {
-  using std::errc;
-  if (net::is_disk_full(error)) return "free space there (df), or inodes (df -i), or raise this user's quota";
-  if (error == errc::too_many_files_open) return "this process is out of file descriptors: raise its limit (ulimit -n)";
-  if (error == errc::too_many_files_open_in_system) return "this machine is out of file descriptors: raise fs.file-max";
-  if (error == errc::permission_denied || error == errc::operation_not_permitted)
-    return "give this process the right to write there, also to the files in it: a start as another user, such as "
-           "root, leaves files that belong to that user (chown -R)";
-  if (error == errc::read_only_file_system) return "mount it so that it can be written to";
-  if (error == errc::not_a_directory || error == errc::file_exists)
-    return "name a directory, not a file, and not a symbolic link to something that does not exist";
-  if (error == std::error_code{ESTALE, std::system_category()})
-    return "the file was removed or replaced while it was in use: stop a node before you change its directory";
-  if (error == errc::io_error) return "check the disk";
-  if (error == errc::file_too_large) return "raise this process's limit on the size of files (ulimit -f)";
-  return {};
-}
 
 voter_problem voter_directory::open(const std::string& path, const meaning& meant) {
   voter_directory opened;

@@ -13,6 +13,8 @@
 
 namespace artillery::replication {
 
+inline constexpr const char* voter_file_name = "voter";
+
 /// Why a voter's directory was not opened, and what the user can do.
 struct voter_problem {
   std::error_code code;
@@ -20,9 +22,6 @@ struct voter_problem {
 
   explicit operator bool() const noexcept { return static_cast<bool>(code); }
 };
-
-/// Returns what to do about a disk error of a voter. Empty if the error explains itself.
-[[nodiscard]] std::string_view remedy_for_disk(std::error_code error) noexcept;
 
 /// Keeps a voter's durable state: the file `voter`, in a directory that is locked against other processes.
 class voter_directory {

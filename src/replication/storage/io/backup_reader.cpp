@@ -116,7 +116,7 @@ bool backup_reader::follows(const kept_item& next) {
   return has_begun_ && (has_ended_ || std::holds_alternative<kept_part>(next));
 }
 
-disk_problem backup_reader::read_group(bool& is_last) {
+disk_problem backup_reader::read_group(log_group_sink& groups, bool& is_last) {
   group_at_ = info_.bytes;
   read_.clear();
   if (disk_problem problem = fill(group_header_size)) return problem;
@@ -127,12 +127,9 @@ disk_problem backup_reader::read_group(bool& is_last) {
   const auto group = group_at(read_, 0, mark_);
   if (!group) return damaged();
   ++position_;
-  if (has_ended_ && has_log_ && !log_) log_.emplace(finder_.window());
-  if (log_ && !log_->has_ended()) {
-    auto jobs = log_->take(bytes::copy(group->items));
-    if (!jobs) return damaged();
-    jobs_ = *std::move(jobs);
-    return {};
+  if (has_ended_ && has_log_) {
+    if (!std::exchange(has_log_begun_, true)) groups.begin(finder_.window());
+    if (!groups.has_ended()) return groups.take(bytes::copy(group->items)) ? disk_problem{} : damaged();
   }
   is_last = has_ended_;
   if (is_last) {
@@ -158,26 +155,17 @@ disk_problem backup_reader::read_group(bool& is_last) {
 }
 
 disk_problem backup_reader::read(const std::function<disk_problem(std::vector<kept_item>)>& take,
-                                 const std::function<disk_problem(const machines::disk_job&)>& run) {
+                                 log_group_sink& groups) {
   for (bool is_last = false; !is_last;) {
-    if (disk_problem problem = read_group(is_last)) return problem;
+    if (disk_problem problem = read_group(groups, is_last)) return problem;
     if (on_progress_) on_progress_(info_.bytes, size_);
     if (is_last) break;
     if (disk_problem problem = take(std::exchange(items_, {}))) return problem;
-    for (const machines::disk_job& each : std::exchange(jobs_, {})) {
-      if (disk_problem problem = run ? run(each) : disk_problem{}) return problem;
-    }
+    if (disk_problem problem = groups.flush()) return problem;
   }
   std::byte more{};
   group_at_ = info_.bytes;
   return ::read(file_, &more, 1) == 0 ? disk_problem{} : damaged();
-}
-
-backup_result check_backup(const std::string& path, const backup_progress& on_progress) {
-  backup_reader file{path, on_progress};
-  disk_problem problem = file.open();
-  if (!problem) problem = file.read([](const std::vector<kept_item>&) { return disk_problem{}; });
-  return {problem.code, std::move(problem.explanation), file.info()};
 }
 
 }  // namespace artillery::replication

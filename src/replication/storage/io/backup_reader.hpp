@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +9,7 @@
 #include "replication/chain/durability.hpp"
 #include "replication/storage/backup_codec.hpp"
 #include "replication/storage/disk_problem.hpp"
+#include "replication/storage/log_groups.hpp"
 
 namespace artillery::replication {
 
@@ -26,9 +26,9 @@ public:
   /// Opens the file, and reads what it says about itself at its beginning.
   [[nodiscard]] disk_problem open();
   /// Reads the rest. Passes the items of each group to `take` after the group was checked. If `take` returns an error,
-  /// the reader stops and returns it. Likewise, `run` gets the jobs that write the files of a replicated log.
+  /// the reader stops and returns it. Likewise, `groups` gets the replicated log.
   [[nodiscard]] disk_problem read(const std::function<disk_problem(std::vector<kept_item>)>& take,
-                                  const std::function<disk_problem(const machines::disk_job&)>& run = {});
+                                  log_group_sink& groups);
 
   [[nodiscard]] const backup_info& info() const noexcept { return info_; }
   /// Random number that tells this backup from all others.
@@ -38,7 +38,7 @@ public:
 
 private:
   [[nodiscard]] disk_problem fill(std::size_t size);
-  [[nodiscard]] disk_problem read_group(bool& is_last);
+  [[nodiscard]] disk_problem read_group(log_group_sink& groups, bool& is_last);
   [[nodiscard]] bool follows(const kept_item& next);
   [[nodiscard]] disk_problem damaged() const;
   [[nodiscard]] disk_problem incomplete(std::uint64_t size) const;
@@ -57,9 +57,8 @@ private:
   bool has_begun_ = false;  // the copy
   bool has_ended_ = false;
   bool has_log_ = false;
+  bool has_log_begun_ = false;
   window_finder finder_;
-  std::optional<machines::log_import> log_;
-  std::vector<machines::disk_job> jobs_;
 };
 
 }  // namespace artillery::replication

@@ -7,8 +7,6 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
-#include "replication/machines/disk_worker.hpp"
-#include "replication/machines/io/folder_files.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "replication/views/epoch_layout.hpp"
 
@@ -65,7 +63,8 @@ private:
 }  // namespace
 
 disk_problem restore_log(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
-                         std::uint64_t incarnation, const std::function<void(kept_item&)>& narrow) {
+                         std::uint64_t incarnation, log_group_sink& groups,
+                         const std::function<void(kept_item&)>& narrow) {
   constexpr std::uint64_t waiting_max = std::uint64_t{32} << 20U;
   restored_log log;
   if (disk_problem problem = log.open(path, meant)) return problem;
@@ -77,16 +76,7 @@ disk_problem restore_log(backup_reader& from, const std::string& path, const cha
     }
     return log.flush(waiting_max);
   };
-  const auto folder = machines::folder_files(machines::machine_folder_in(path));
-  machines::disk_worker worker{*folder, {}};
-  bool is_open = false;
-  const auto run = [&](const machines::disk_job& job) {
-    machines::disk_result result;
-    if (!std::exchange(is_open, true)) result = worker.run(machines::disk::open{});
-    if (!result.error) result = worker.run(job);
-    return disk_problem{result.error, result.problem};
-  };
-  if (disk_problem problem = from.read(keep, run)) return problem;
+  if (disk_problem problem = from.read(keep, groups)) return problem;
   const std::uint64_t generation = generation_of(from.epoch()) + 1;
   if (generation > epoch_generation_max)
     return {errc::invalid_argument, "this chain was restored or forced too often: its versions are used up"};

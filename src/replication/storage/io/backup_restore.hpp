@@ -10,12 +10,15 @@
 namespace artillery::replication {
 
 class backup_reader;
+class log_group_sink;
 
 /// Writes the content of a backup as the log of a replica that has not run yet, to the directory at `path`. No chain
 /// exists yet: the replica's status says so (`replica_status::restored`). Returns when the log is on disk. The log is
 /// useless if there is an error. The replica gets a later incarnation than `incarnation` if the time in that is behind
 /// the epochs of the backup (`incarnation_of_restored`). `narrow` may remove objects from each item.
+/// `groups` must write the replicated log to the same directory.
 [[nodiscard]] disk_problem restore_log(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
-                                       std::uint64_t incarnation, const std::function<void(kept_item&)>& narrow = {});
+                                       std::uint64_t incarnation, log_group_sink& groups,
+                                       const std::function<void(kept_item&)>& narrow = {});
 
 }  // namespace artillery::replication

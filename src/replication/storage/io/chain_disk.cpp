@@ -15,7 +15,7 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
-#include "replication/register/io/voter_directory.hpp"
+#include "net/file/durable_file.hpp"
 #include "replication/storage/io/interrupted_copy.hpp"
 #include "replication/storage/io/log_queue.hpp"
 #include "replication/storage/io/log_reader.hpp"
@@ -34,7 +34,7 @@ disk_problem cannot_open(const std::string& path, std::error_code error) {
                                         " is in use by another process; nothing was changed. Stop that process, or "
                                         "give this one its own directory"};
   }
-  std::string_view remedy = remedy_for_disk(error);
+  std::string_view remedy = net::remedy_for_disk(error);
   if (error == std::errc::no_such_file_or_directory)
     remedy = "create the directory that it is in; if it is a symbolic link, mount or create its target";
   return {error, "the replica's directory " + path + " cannot be opened: " + error.message() +

@@ -3,7 +3,6 @@
 #include <exception>
 
 #include "net/file/durable_file.hpp"
-#include "replication/register/io/voter_directory.hpp"
 
 namespace artillery::replication {
 
@@ -181,7 +180,7 @@ void log_queue::fail(std::error_code error) {
 }
 
 disk_problem log_queue::describe(std::error_code error, const std::string& what) const {
-  const std::string_view remedy = remedy_for_disk(error);
+  const std::string_view remedy = net::remedy_for_disk(error);
   if (current_ && current_->order) {
     std::string text = "this replica cannot save data that the chain may lack in " + path_ + ": " + error.message();
     if (engine_ && !engine_->failure().empty()) text += " (" + engine_->failure() + ")";

@@ -1,4 +1,5 @@
 #include "replication/storage/io/log_reader.hpp"
+#include "net/file/durable_file.hpp"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -8,8 +9,6 @@
 #include <limits>
 #include <memory>
 #include <utility>
-
-#include "replication/register/io/voter_directory.hpp"
 
 namespace artillery::replication {
 
@@ -42,7 +41,7 @@ disk_problem log_reader::read_at(std::uint64_t number, std::uint64_t offset, std
   if (error == std::errc::io_error) error = files_.read(segment_name(number), offset, into, count);
   if (!error) return {};
   if (error == std::errc::io_error) return describe(log_fault::damaged, place(number));
-  const std::string_view remedy = remedy_for_disk(error);
+  const std::string_view remedy = net::remedy_for_disk(error);
   return {error, "the replica's log " + place(number) + " cannot be read: " + error.message() +
                      (remedy.empty() ? "" : "; " + std::string{remedy}) + "; nothing was changed"};
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <limits>
 #include <map>
 #include <memory>
@@ -13,9 +12,6 @@
 #include "artillery/error.hpp"
 #include "base/entropy.hpp"
 #include "net/file/log_files.hpp"
-#include "replication/machines/disk_worker.hpp"
-#include "replication/machines/io/folder_files.hpp"
-#include "replication/machines/read_only_files.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/storage/backup_codec.hpp"
 #include "replication/storage/io/log_reader.hpp"
@@ -64,38 +60,6 @@ std::uint64_t count_objects(const store& objects, const std::vector<record>& rec
     if (objects.fetch(key).value) --count;
   }
   return count;
-}
-
-/// The files of a replicated log stay in place when the replica's log is set aside.
-std::string machine_folder_of_log(const std::string& path) {
-  const std::filesystem::path folder = (std::filesystem::path{path} / "").parent_path();
-  return machines::machine_folder_in(folder.filename().string().starts_with("aside-") ? path + "/.." : path);
-}
-
-/// Passes the groups of the replicated log in the directory at `path` to `take`, until that returns false. Returns the
-/// last group, which may be an error.
-machines::backup_group export_stored_files(const std::string& path, const machines::backup_window& window,
-                                           const std::function<bool(const bytes&)>& take) {
-  const std::string folder = machine_folder_of_log(path);
-  const auto content = machines::folder_files(folder);
-  machines::read_only_files unchanged{*content};
-  machines::disk_worker worker{unchanged, {}};
-  machines::disk_result opened;
-  if (!window.is_whole()) {
-    std::error_code ignored;
-    if (!std::filesystem::exists(folder, ignored)) return machines::refuse_backup("there is no folder " + folder);
-    opened = worker.run(machines::disk::open{});
-    if (opened.error) return {opened.error, opened.problem};
-    if (opened.stored.outvoted_at != 0) return machines::refuse_backup("its state differs from that of most replicas");
-    if (opened.stored.first == 1 && opened.stored.last.index + 1 >= window.bounds.first) opened.stored.snapshot.reset();
-    if (window.bounds.has_machines && opened.stored.first > 1 && !opened.stored.snapshot)
-      return machines::refuse_backup(folder + " has no snapshot, as is usual for a machine on disk");
-  }
-  for (machines::log_export groups{opened.stored, window};;) {
-    const auto job = groups.next_job();
-    machines::backup_group next = groups.next_group(job ? worker.run(*job) : machines::disk_result{});
-    if (next.error || !take(next.content) || next.is_last) return next;
-  }
 }
 
 }  // namespace
@@ -198,7 +162,7 @@ std::error_code stored_log::pass_objects(const item_sink& to) const {
   return error || next.objects.empty() ? error : to(std::move(next));
 }
 
-std::error_code stored_log::back_up(const writer& to, backup_info& info) const {
+std::error_code stored_log::back_up(const log_group_source& groups, const writer& to, backup_info& info) const {
   info.chain = chain_;
   info.begun_at = std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
   info.objects = count_;
@@ -223,7 +187,7 @@ std::error_code stored_log::back_up(const writer& to, backup_info& info) const {
   for (const record& each : data_.records) add(kept_record{each});
   add(kept_copied{});
   if (has_log && !error) {
-    const machines::backup_group last = export_stored_files(path_, out.window(), [&](const bytes& group) {
+    const machines::backup_group last = groups(path_, out.window(), [&](const bytes& group) {
       out.add_log_group(group);
       pass_on();
       return !error;

@@ -11,6 +11,7 @@
 #include "net/file/log_files.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/storage/disk_problem.hpp"
+#include "replication/storage/log_groups.hpp"
 
 namespace artillery::replication {
 
@@ -29,7 +30,7 @@ public:
   }
   /// Passes the pieces of a backup with all records to `to`, and describes it in `info`. Returns the first error of
   /// `to`, or that of the replicated log, with `backup_info::problem`.
-  [[nodiscard]] std::error_code back_up(const writer& to, backup_info& info) const;
+  [[nodiscard]] std::error_code back_up(const log_group_source& groups, const writer& to, backup_info& info) const;
 
 private:
   using item_sink = std::function<std::error_code(const kept_item&)>;

@@ -1,12 +1,16 @@
 #pragma once
 
+#include <asio/any_io_executor.hpp>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <system_error>
 
+#include "artillery/keys.hpp"
+#include "artillery/logging.hpp"
 #include "artillery/replication.hpp"
 #include "replication/client/io/chain_access.hpp"
 
@@ -16,6 +20,27 @@
 namespace artillery::net {
 class driver_base;
 }
+
+namespace artillery::replication {
+
+class log_driver;
+class state_machine;
+struct log_config;
+
+/// The replica or node at which a log runs.
+struct log_host {
+  asio::any_io_executor executor;
+  log_sink log{};
+  const replica* own = nullptr;
+  std::shared_ptr<chain_access> calls{};  ///< of a node; without it, the log makes a client
+  std::string problem{};                  ///< why there is no replica
+};
+
+/// `machine` may be null. Only a program that calls this links the replicated log.
+[[nodiscard]] std::shared_ptr<log_driver> make_log_driver(const log_host& host, state_machine* machine,
+                                                          const log_config& config);
+
+}  // namespace artillery::replication
 
 namespace artillery::replication::embedding {
 
@@ -57,5 +82,10 @@ using write_heir =
     std::function<void(replication::write, duration, detail::completion<write_signature>, std::error_code)>;
 /// Call this before the client runs.
 void leave_writes_to(const client& through, write_heir heir);
+
+// --- a voter ---
+
+/// Returns why the certificate in `keys` does not allow this node to vote. Empty if it does, or if there is none.
+[[nodiscard]] std::string objection_to_voting(cluster_keys* keys, const std::string& cluster);
 
 }  // namespace artillery::replication::embedding

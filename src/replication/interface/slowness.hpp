@@ -2,12 +2,20 @@
 
 #include <chrono>
 #include <map>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "artillery/clock.hpp"
 #include "artillery/node_id.hpp"
+#include "artillery/replication/figures.hpp"
+
+// The threshold, periods and texts that a replica and its node share when they report slow replicas.
 
 namespace artillery::replication {
+
+/// A sync is slow after this time, plus the time that its bytes take at 16 MiB/s.
+inline constexpr duration slow_sync = std::chrono::milliseconds{200};
 
 /// The periods in which nodes are slow. A node that is slow by turns has one long period, and so is logged once.
 class slow_periods {
@@ -32,5 +40,11 @@ public:
 private:
   std::map<node_id, time_point> slow_at_;
 };
+
+/// Says that the tail slows the writers for this learner, and what to do.
+[[nodiscard]] std::string describe_slowed_writes(std::string_view learner);
+
+/// Says how slow a disk is, and what to do. The text follows the words "the disk".
+[[nodiscard]] std::string describe_slow_disk(const disk_figures& disk);
 
 }  // namespace artillery::replication

@@ -4,7 +4,7 @@
 
 #include "artillery/clock.hpp"
 
-namespace artillery::replication {
+namespace artillery::detail {
 
 /// Returns the moment `timeout` from now. Returns nothing if the clock cannot represent it: it never comes.
 [[nodiscard]] constexpr std::optional<time_point> deadline_after(time_point now, duration timeout) noexcept {
@@ -23,4 +23,4 @@ template <class... Moments>
   return first;
 }
 
-}  // namespace artillery::replication
+}  // namespace artillery::detail

@@ -1,4 +1,4 @@
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,11 @@
-#include "replication/io/embedding.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 #include <utility>
 
 #include "artillery/replication/backup.hpp"
 #include "replication/client/io/client_driver.hpp"
 #include "replication/io/replica_driver.hpp"
+#include "replication/register/io/voter_role.hpp"
 
 namespace artillery::replication::embedding {
 
@@ -69,6 +70,10 @@ void set_shortcut(const client& through, const endpoint& at, const replica& own)
 
 void leave_writes_to(const client& through, write_heir heir) {
   client_driver::of(through)->leave_writes_to(std::move(heir));
+}
+
+std::string objection_to_voting(cluster_keys* keys, const std::string& cluster) {
+  return replication::objection_to_voting(keys, cluster);
 }
 
 }  // namespace artillery::replication::embedding

@@ -1,4 +1,4 @@
-#include "replication/storage/io/log_owner.hpp"
+#include "replication/interface/io/directories.hpp"
 
 #include <array>
 #include <atomic>
@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
+#include "net/file/durable_file.hpp"
 #include "net/file/log_files.hpp"
+#include "replication/register/io/voter_directory.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/segment.hpp"
@@ -41,6 +43,28 @@ bool may_have_writes(const std::string& path) {
     if (reads.last().seq != 0 || objects.size() != 0) has_write = true;
   };
   return reader.read(reads, look) || has_write;
+}
+
+bool has_log_files(const std::string& path) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator file{path, error}, end; file != end; file.increment(error)) {
+    if (file->path().filename().string().starts_with("log-")) return true;
+  }
+  return false;
+}
+
+bool has_log_set_aside(const std::string& path) {
+  return chain_disk::has_set_aside(path);
+}
+
+stored_vote read_stored_vote(const std::string& path) {
+  std::vector<std::byte> content;
+  if (const auto error = net::read_file(path + "/" + voter_file_name, voter_file_size_max, content))
+    return {.exists = error != std::errc::no_such_file_or_directory};
+  const decoded_voter decoded = decode_voter(content);
+  stored_vote found{.exists = true, .is_founded = decoded.state.is_founded()};
+  if (decoded.fault == voter_fault::none) found.owner = decoded.state.self.node;
+  return found;
 }
 
 }  // namespace artillery::replication

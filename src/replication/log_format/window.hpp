@@ -3,9 +3,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <system_error>
 #include <vector>
 
-#include "replication/machines/batch.hpp"
+#include "replication/log_format/batch.hpp"
 
 // The part of the log that the chain holds: its newest batches, as reserved objects. One write and one query are all
 // that the log needs of the chain.
@@ -35,6 +37,13 @@ struct log_append {
   std::uint64_t stored = 0;
   std::uint64_t stored_in = 0;
   std::uint64_t kept_weight = 0;  ///< a batch is erased only if the window is heavier than this
+};
+
+struct append_outcome {
+  /// Unless it is `errc::outcome_unknown`, nothing was appended. `errc::busy` and `errc::timed_out` are tried again.
+  std::error_code error{};
+  std::string problem{};
+  std::uint64_t first = 0;  ///< index of the first entry
 };
 
 /// The query. It is a strong read.

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "replication/machines/disk_worker.hpp"
+#include "replication/machines/log_backup.hpp"
+#include "replication/storage/log_groups.hpp"
+
+// Converts between a backup and the files of a replicated log that does not run.
+
+namespace artillery::replication::machines {
+
+/// Checks the replicated log of one backup, and optionally writes its files.
+class backup_importer final : public log_group_sink {
+public:
+  /// Only checks.
+  backup_importer() = default;
+  /// Also writes the files into the directory of a new replica. Creates nothing for a backup without a replicated log.
+  explicit backup_importer(const std::string& directory);
+
+  void begin(backup_window window) override;
+  [[nodiscard]] bool take(const bytes& group) override;
+  [[nodiscard]] bool has_ended() const noexcept override { return checked_ && checked_->has_ended(); }
+  [[nodiscard]] disk_problem flush() override;
+
+private:
+  std::optional<log_import> checked_;
+  std::vector<disk_job> jobs_;
+  std::unique_ptr<files> folder_;
+  std::unique_ptr<disk_worker> worker_;  // null if it only checks
+  bool is_open_ = false;
+};
+
+/// The `log_group_source` for real files. It changes none of them.
+[[nodiscard]] backup_group export_stored_files(const std::string& path, const backup_window& window,
+                                               const std::function<bool(const bytes&)>& take);
+
+}  // namespace artillery::replication::machines
