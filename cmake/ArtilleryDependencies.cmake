@@ -58,13 +58,13 @@ if(ARTILLERY_ROCKSDB)
     WITHOUT "the component rocksdb_store is left out")
 endif()
 
-if(ARTILLERY_ETCD OR ARTILLERY_TOOLS OR ARTILLERY_TESTS OR ARTILLERY_EXAMPLES)
+if(ARTILLERY_ADMIN OR ARTILLERY_ETCD OR ARTILLERY_TOOLS OR ARTILLERY_TESTS OR ARTILLERY_EXAMPLES)
   artillery_find_library(json TARGET nlohmann_json::nlohmann_json PACKAGE nlohmann_json PKG_CONFIG nlohmann_json)
   artillery_check_dependency(json TITLE nlohmann-json TARGET nlohmann_json::nlohmann_json VERSIONS 3.10 3.12
     DEBIAN nlohmann-json3-dev
     PROBE "#include <nlohmann/json.hpp>\nint main() {}"
-    SOURCES tools/artillery/byte_json.cpp tools/artillery/control/message.cpp
-    WITHOUT "the component etcd, the artillery command, and all tests and examples that use JSON, are left out")
+    SOURCES src/admin/text/byte_json.cpp src/admin/control/message.cpp
+    WITHOUT "the components admin and etcd, the artillery command, and all tests and examples that use JSON, are left out")
 endif()
 
 if(ARTILLERY_ETCD AND artillery_has_json)
@@ -83,14 +83,6 @@ if(ARTILLERY_TOOLS OR ARTILLERY_TESTS)
     PROBE "#include <CLI/App.hpp>\nint main() {}"
     SOURCES tools/artillery/commands/agent.cpp tools/artillery/command_line/help_format.cpp
     WITHOUT "the artillery command and the simulator's command are left out")
-endif()
-
-if(ARTILLERY_TOOLS AND ARTILLERY_HTTP)
-  artillery_find_library(httplib TARGET httplib::httplib PACKAGE httplib PKG_CONFIG cpp-httplib)
-  artillery_check_dependency(httplib TITLE cpp-httplib TARGET httplib::httplib VERSIONS 0.11 0.43 DEBIAN libcpp-httplib-dev
-    PROBE "#include <httplib.h>\nint main() { return httplib::Request{}.has_header(\"Host\"); }"
-    SOURCES tools/artillery/http/syntax.cpp
-    WITHOUT "artillery agent --http is left out")
 endif()
 
 if(ARTILLERY_TOOLS AND ARTILLERY_URING)

@@ -14,6 +14,7 @@ endforeach()
 set_property(GLOBAL PROPERTY ARTILLERY_COMPONENT_artillery_LINKS ${rooms})
 
 # Optional modules, which artillery::artillery does not link.
+add_subdirectory(admin)
 add_subdirectory(discovery_dht)
 add_subdirectory(etcd)
 add_subdirectory(rocksdb_store)

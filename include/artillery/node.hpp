@@ -36,6 +36,7 @@ namespace detail {
 
 class node_impl;
 struct node_access;
+struct node_embedding;
 using done_signature = void(std::error_code);
 using event_signature = void(std::error_code, node_event);
 using query_signature = void(std::error_code, std::uint64_t);
@@ -599,7 +600,10 @@ protected:
 private:
   friend class replication::replicated_log;
   friend struct detail::node_access;
+  friend struct detail::node_embedding;
   friend void disregard_other_keys(node& at);
+
+  explicit node(std::shared_ptr<detail::node_impl> impl) noexcept;
 
   template <class Signature>
   using completion = detail::completion<Signature>;

@@ -43,9 +43,9 @@ target_compile_definitions(${program} PRIVATE "FUZZ_INPUTS=\"${CMAKE_CURRENT_SOU
 
 # The command and the histories use JSON.
 if(artillery_has_json)
-  set(command "${PROJECT_SOURCE_DIR}/tools/artillery")
+  set(admin "${PROJECT_SOURCE_DIR}/src/admin")
   set(histories "${PROJECT_SOURCE_DIR}/tests/histories")
-  target_sources(${program} PRIVATE control_message.cpp "${command}/control/message.cpp" "${command}/byte_json.cpp"
+  target_sources(${program} PRIVATE control_message.cpp "${admin}/control/message.cpp" "${admin}/text/byte_json.cpp"
     history_file.cpp "${histories}/history_reader.cpp" "${histories}/history_writer.cpp")
   # Reader and writer use the name `json` for different types.
   set_source_files_properties("${histories}/history_writer.cpp" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

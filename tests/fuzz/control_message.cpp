@@ -1,4 +1,4 @@
-#include "control/message.hpp"
+#include "admin/control/message.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,7 @@
 namespace fuzz {
 namespace {
 
-namespace control = tool::control;
+namespace control = artillery::admin::control;
 
 struct received {
   std::vector<std::string> messages;

@@ -61,8 +61,9 @@ std::string_view room_of(std::string_view path) {
   bool is_public = path.starts_with("artillery/");
   if (is_public) path.remove_prefix(std::string_view{"artillery/"}.size());
   std::string_view first = path.substr(0, path.find_first_of("/."));
-  bool is_room = equals_any(first, {"base", "net", "discovery", "discovery_dht", "membership", "replication",
-                                    "rocksdb_store", "tls", "node", "chains", "etcd", "sim", "sim_driver", "c"});
+  bool is_room =
+      equals_any(first, {"base", "net", "discovery", "discovery_dht", "membership", "replication", "rocksdb_store",
+                         "tls", "node", "chains", "etcd", "sim", "sim_driver", "c", "admin"});
   if (is_room && (is_public || path.find('/') != std::string_view::npos)) return first;
   return is_public ? std::string_view{"base"} : std::string_view{};
 }
@@ -122,8 +123,9 @@ void ban_headers(const context& at, std::string_view rule, std::initializer_list
 /// Whether a module of src/ (with its public headers) may include another module.
 bool may_include(std::string_view from, std::string_view room) {
   if (room == from || room == "base") return true;
-  if (from == "c") return equals_any(room, {"membership", "replication", "node", "chains", "tls"});
-  if (room == "c" || room == "sim_driver" || room == "etcd") return false;
+  if (from == "c") return equals_any(room, {"membership", "replication", "node", "chains", "tls", "admin"});
+  if (from == "admin") return equals_any(room, {"net", "discovery", "membership", "replication", "node", "chains"});
+  if (room == "c" || room == "admin" || room == "sim_driver" || room == "etcd") return false;
   if (from == "etcd") return room == "chains";
   if (room == "chains") return from == "sim";  // so a program with one chain links none of its code
   if (from == "sim_driver") return room == "net" || room == "sim";
@@ -185,22 +187,31 @@ void check_umbrella(const context& at) {
 // ---- rules 2 and 7: who may use Asio, cereal and coroutines ---------------------------------------------------------
 
 bool is_class_header(std::string_view path) {
-  return equals_any(
-      path,
-      {"include/artillery/asio_endpoint.hpp", "include/artillery/discovery.hpp",
-       "include/artillery/discovery/provider.hpp", "include/artillery/discovery/periodic_provider.hpp",
-       "include/artillery/membership.hpp", "include/artillery/membership/subscription.hpp",
-       "include/artillery/membership/shared_state.hpp", "include/artillery/replication.hpp",
-       "include/artillery/replication/client_session.hpp", "include/artillery/replication/large_values.hpp",
-       "include/artillery/replication/object_operations.hpp", "include/artillery/replication/watch.hpp",
-       "include/artillery/replication/quorum_authority.hpp", "include/artillery/replication/replicated_log.hpp",
-       "include/artillery/replication/object_handle.hpp", "include/artillery/node.hpp", "include/artillery/chains.hpp",
-       "include/artillery/chains/watch_all.hpp", "include/artillery/sim/driver.hpp"});
+  return equals_any(path, {"include/artillery/asio_endpoint.hpp",
+                           "include/artillery/discovery.hpp",
+                           "include/artillery/discovery/provider.hpp",
+                           "include/artillery/discovery/periodic_provider.hpp",
+                           "include/artillery/membership.hpp",
+                           "include/artillery/membership/subscription.hpp",
+                           "include/artillery/membership/shared_state.hpp",
+                           "include/artillery/replication.hpp",
+                           "include/artillery/replication/client_session.hpp",
+                           "include/artillery/replication/large_values.hpp",
+                           "include/artillery/replication/object_operations.hpp",
+                           "include/artillery/replication/watch.hpp",
+                           "include/artillery/replication/quorum_authority.hpp",
+                           "include/artillery/replication/replicated_log.hpp",
+                           "include/artillery/replication/object_handle.hpp",
+                           "include/artillery/node.hpp",
+                           "include/artillery/chains.hpp",
+                           "include/artillery/chains/watch_all.hpp",
+                           "include/artillery/sim/driver.hpp",
+                           "include/artillery/admin.hpp"});
 }
 
 bool may_include_asio(std::string_view path) {
-  return starts_with_any(path, {"src/net/", "src/sim_driver/", "include/artillery/detail/"}) || is_class_header(path) ||
-         is_binding(path);
+  return starts_with_any(path, {"src/net/", "src/admin/", "src/sim_driver/", "include/artillery/detail/"}) ||
+         is_class_header(path) || is_binding(path);
 }
 
 void check_asio(const context& at) {

@@ -6,7 +6,6 @@ endif()
 artillery_test(tool_tests
   SOURCES command_line_test.cpp config_test.cpp control_message_test.cpp control_socket_test.cpp line_writer_test.cpp notation_test.cpp
     disk_thread_test.cpp output_test.cpp redis_runs_test.cpp redis_test.cpp send_batch_test.cpp workload_test.cpp
-    "${PROJECT_SOURCE_DIR}/tools/artillery/agent/disk_thread.cpp"
     "${PROJECT_SOURCE_DIR}/tools/artillery/agent/events/line_writer.cpp"
   LINKS artillery_command artillery_send_batch
   LABELS tool)
@@ -59,7 +58,7 @@ if(ARTILLERY_PYTHON)
 endif()
 
 # The agent's option --http.
-if(artillery_has_httplib AND ARTILLERY_PYTHON)
+if(ARTILLERY_PYTHON)
   foreach(subject IN ITEMS requests health majority viewers counts figures prometheus)
     add_test(NAME "tool: HTTP, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/http_test.py" ${subject} $<TARGET_FILE:artillery>
@@ -81,7 +80,7 @@ if(ARTILLERY_PYTHON AND TARGET artillery_tls AND NOT ARTILLERY_SANITIZE)
   set(confined "tool: every feature of the agent works under the filter of the systemd unit")
   add_test(NAME "${confined}"
     COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/confinement_test.py" $<TARGET_FILE:artillery>
-      $<BOOL:${artillery_has_httplib}> $<TARGET_EXISTS:artillery_discovery_dht>
+      1 $<TARGET_EXISTS:artillery_discovery_dht>
       $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>)
   set_tests_properties("${confined}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "tool;system")
 endif()
@@ -101,7 +100,7 @@ if(ARTILLERY_PYTHON)
   foreach(subject IN ITEMS objects operation backups lost_chain cloned_directory bad_input one_chain engine unreachable_etcd etcd)
     add_test(NAME "tool: many chains, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/chains_test.py" ${subject} $<TARGET_FILE:artillery>
-        $<BOOL:${artillery_has_httplib}> $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>
+        1 $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>
         "${PROJECT_SOURCE_DIR}/build/storage-peers/usr/bin/etcd")
     set_tests_properties("tool: many chains, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS tool)
   endforeach()

@@ -1,4 +1,4 @@
-#include "control/message.hpp"
+#include "control/protocol.hpp"
 
 #include <optional>
 #include <string>

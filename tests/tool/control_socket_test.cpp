@@ -13,10 +13,11 @@
 #include <string>
 #include <vector>
 
+#include "admin/control/listener.hpp"
+#include "admin/open_error.hpp"
 #include "catch.hpp"
 #include "control/client.hpp"
-#include "control/listener.hpp"
-#include "control/peer.hpp"
+#include "control/protocol.hpp"
 #include "control/socket_path.hpp"
 #include "exit_code.hpp"
 #include "support/scratch_directory.hpp"
@@ -31,6 +32,8 @@ std::optional<tool::failure> failure_of(Action action) {
     action();
   } catch (const tool::failure& failed) {
     return failed;
+  } catch (const artillery::admin::open_error& failed) {
+    return tool::failure{tool::exit_code::failed, failed.what()};
   }
   return std::nullopt;
 }
@@ -106,7 +109,7 @@ TEST_CASE("a listener does not replace a socket on which another program listens
 }
 
 TEST_CASE("a socket path that is too long is rejected with the allowed length", "[tool][control]") {
-  const auto failed = failure_of([] { listener open{"/tmp/" + std::string(120, 'x')}; });
+  const auto failed = failure_of([] { tool::control::require_bindable("/tmp/" + std::string(120, 'x')); });
   REQUIRE(failed);
   CHECK(failed->code() == tool::exit_code::wrong_use);
   CHECK_THAT(failed->what(), Catch::Contains("--socket"));

@@ -1,4 +1,4 @@
-#include "agent/disk_thread.hpp"
+#include "admin/disk_thread.hpp"
 
 #include <asio/io_context.hpp>
 #include <chrono>
@@ -14,7 +14,7 @@ TEST_CASE("the changes of a file run in order, and all end before the agent does
   asio::io_context io;
   std::string seen;
   {
-    tool::agent::disk_thread writer{io.get_executor(), [&] { seen += "abandoned "; }, std::chrono::minutes{1}};
+    artillery::admin::disk_thread writer{io.get_executor(), [&] { seen += "abandoned "; }, std::chrono::minutes{1}};
     const auto note = [&](const std::exception_ptr& thrown) { seen += thrown ? "failed " : "done "; };
     writer.run([&] { seen += "1 "; }, note);
     writer.run([] { throw std::runtime_error{"refused"}; }, note);
@@ -30,7 +30,7 @@ TEST_CASE("a change that hangs is abandoned at the end, together with those behi
   bool is_abandoned = false;
   {
     asio::io_context io;
-    tool::agent::disk_thread writer{io.get_executor(), [&] { is_abandoned = true; }, std::chrono::milliseconds{1}};
+    artillery::admin::disk_thread writer{io.get_executor(), [&] { is_abandoned = true; }, std::chrono::milliseconds{1}};
     const auto count = [calls](const auto&... /*thrown*/) { ++*calls; };
     writer.run([works = disk.get_future().share()] { works.wait(); }, count);
     writer.run(count, count);

@@ -53,15 +53,11 @@ add_library(artillery_command STATIC
   bench/summary.cpp
   bench/target.cpp
   bench/workload.cpp
-  byte_json.cpp
   config/event_script.cpp
   config/settings.cpp
   config/suggestion.cpp
   control/arrival.cpp
   control/client.cpp
-  control/listener.cpp
-  control/lock_release.cpp
-  control/message.cpp
   control/reply.cpp
   control/socket_path.cpp
   network/authority.cpp
@@ -69,10 +65,7 @@ add_library(artillery_command STATIC
   network/key_support.cpp
   network/local_address.cpp
   network/providers.cpp
-  notation.cpp
-  output/backup_json.cpp
   output/chains_text.cpp
-  output/discovery_json.cpp
   output/event_text.cpp
   output/member_text.cpp
   output/print.cpp
@@ -114,7 +107,7 @@ add_library(artillery_command STATIC
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(artillery_command
-  PUBLIC artillery_chains artillery_node artillery_support CLI11::CLI11 nlohmann_json::nlohmann_json
+  PUBLIC artillery_admin artillery_chains artillery_node artillery_support CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE artillery_warnings)
 # Only one file depends on each optional component, so that adding a component compiles little again.
 set_source_files_properties(agent/engine.cpp network/authority.cpp network/key_support.cpp network/providers.cpp
@@ -155,42 +148,16 @@ artillery_program(artillery
     agent/config_check.cpp
     agent/configuration.cpp
     agent/data_layout.cpp
-    agent/disk_thread.cpp
     agent/engine.cpp
     agent/event_loops.cpp
     agent/events/agent_log.cpp
-    agent/events/chains_report.cpp
-    agent/events/event_report.cpp
-    agent/events/feed.cpp
     agent/events/line_printer.cpp
     agent/events/line_writer.cpp
-    agent/events/report.cpp
-    agent/events/state_times.cpp
     agent/own_tags.cpp
     agent/reloader.cpp
     agent/script_process.cpp
     agent/script_runner.cpp
     agent/tag_file.cpp
-    control/server/agent_request.cpp
-    control/server/backup_request.cpp
-    control/server/chain_request.cpp
-    control/server/changes_request.cpp
-    control/server/control_server.cpp
-    control/server/dispatcher.cpp
-    control/server/key_request.cpp
-    control/server/lock_request.cpp
-    control/server/long_request.cpp
-    control/server/member_lookup.cpp
-    control/server/member_request.cpp
-    control/server/object_replies.cpp
-    control/server/object_request.cpp
-    control/server/owners_request.cpp
-    control/server/question.cpp
-    control/server/request_fields.cpp
-    control/server/session.cpp
-    control/server/state_request.cpp
-    control/server/table_request.cpp
-    control/server/talk_request.cpp
     main.cpp
     redis/server/client_turns.cpp
     redis/server/redis_server.cpp
@@ -202,8 +169,7 @@ if(TARGET artillery_rocksdb_store)
   target_link_libraries(artillery PRIVATE artillery_rocksdb_store)
   set_source_files_properties(agent/engine.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_ROCKSDB)
 endif()
-add_subdirectory(http)
-target_link_libraries(artillery PRIVATE artillery_http artillery_send_batch)
+target_link_libraries(artillery PRIVATE artillery_send_batch)
 
 # A library of its own, since liburing's header defines many macros.
 add_library(artillery_send_batch STATIC redis/server/send_batch.cpp)

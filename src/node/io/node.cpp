@@ -9,6 +9,7 @@
 #include "base/metrics.hpp"
 #include "membership/io/embedding.hpp"
 #include "node/io/node_driver.hpp"
+#include "node/io/node_embedding.hpp"
 #include "node/keys_tag.hpp"
 #include "node/module_configs.hpp"
 #include "node/procedures/key_changes.hpp"
@@ -58,13 +59,44 @@ cluster_keys& needed_keys(const node_config& config) {
 }  // namespace
 
 node::node(asio::any_io_executor executor, node_config config, std::vector<asio::any_io_executor> clients_on)
-    : impl_{std::make_shared<detail::node_impl>(std::move(executor), std::move(config), std::move(clients_on))} {
+    : node{std::make_shared<detail::node_impl>(std::move(executor), std::move(config), std::move(clients_on))} {}
+
+node::node(std::shared_ptr<detail::node_impl> impl) noexcept : impl_{std::move(impl)} {
   access_ = impl_->modules().objects;
 }
 
 node::node(node&& other) noexcept = default;
-node& node::operator=(node&& other) noexcept = default;
-node::~node() = default;
+
+node& node::operator=(node&& other) noexcept {
+  node replaced{std::move(other)};
+  access_.swap(replaced.access_);
+  impl_.swap(replaced.impl_);
+  return *this;
+}
+
+node::~node() {
+  if (impl_ != nullptr) impl_->observers().notify(&detail::node_observer::on_destroyed);
+}
+
+node detail::node_embedding::share(const node& at) {
+  return node{at.impl_};
+}
+
+void detail::node_embedding::unshare(node& shared) noexcept {
+  shared.impl_.reset();
+}
+
+detail::node_observers& detail::node_embedding::observers_of(const node& at) noexcept {
+  return at.impl_->observers();
+}
+
+const node_config& detail::node_embedding::config_of(const node& at) noexcept {
+  return at.impl_->modules().given;
+}
+
+membership::tag_map detail::node_embedding::tags_of(const node& at) {
+  return at.impl_->tags();
+}
 
 node::executor_type node::get_executor() const noexcept {
   return impl_->modules().executor;
@@ -329,22 +361,29 @@ void node::start_survey(detail::node_impl& impl, completion<detail::done_signatu
 // --- keys ---
 
 void node::use_key(std::uint8_t id, key_change how) {
-  cluster_keys& keys = needed_keys(impl_->modules().config);
+  detail::node_embedding::use_key(needed_keys(impl_->modules().config), members(), self().id, id, how);
+}
+
+void detail::node_embedding::use_key(cluster_keys& keys, const std::vector<membership::member>& all,
+                                     const node_id& self, std::uint8_t id, key_change how) {
   const member_keys here = detail::keys_here(keys);
-  const std::vector<membership::member> all = members();
   // Without the key, `use` fails, and says so.
   if (how == key_change::checked && here.has(id)) {
-    auto lost = detail::cut_off_by_use(all, self().id, id);
+    auto lost = detail::cut_off_by_use(all, self, id);
     if (!lost.empty()) throw members_cut_off{std::move(lost)};
   }
   keys.use(detail::decision_for(id, here.choice, all));
 }
 
 void node::retire_key(std::uint8_t id, key_change how) {
-  cluster_keys& keys = needed_keys(impl_->modules().config);
+  detail::node_embedding::retire_key(needed_keys(impl_->modules().config), members(), self().id, id, how);
+}
+
+void detail::node_embedding::retire_key(cluster_keys& keys, const std::vector<membership::member>& all,
+                                        const node_id& self, std::uint8_t id, key_change how) {
   const std::uint8_t used = keys.choice().id;
   if (how == key_change::checked && id != used) {
-    auto lost = detail::cut_off_by_retirement(members(), self().id, id, used);
+    auto lost = detail::cut_off_by_retirement(all, self, id, used);
     if (!lost.empty()) throw members_cut_off{std::move(lost)};
   }
   keys.retire(id);

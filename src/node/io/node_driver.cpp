@@ -29,6 +29,16 @@ std::size_t payload_size_in(const node_event& what) {
   return of_membership == nullptr ? 0 : membership::payload_size_of(*of_membership);
 }
 
+/// Lets the observers receive the log messages, too.
+node_config observed_by(std::shared_ptr<node_observers> all, node_config config) {
+  config.log = [all = std::move(all), sink = std::move(config.log)](log_level level, std::string_view component,
+                                                                    std::string_view message) {
+    all->notify(&node_observer::on_log, level, component, message);
+    if (sink) sink(level, component, message);
+  };
+  return config;
+}
+
 }  // namespace
 
 node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
@@ -41,7 +51,7 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
              .replica_ended = [this] { on_change(); },
              .ended = [this](std::error_code why) { stop(why); },
              .stopped = [this] { end_run(); }}},
-      modules_{executor, on_strand_.strand(), std::move(config), std::move(clients_on)},
+      modules_{executor, on_strand_.strand(), observed_by(observers_, std::move(config)), std::move(clients_on)},
       runner_{modules_, life_, on_strand_,
               [this](node_reply reply) {
                 core_->on_reply(std::move(reply));
@@ -106,13 +116,13 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
     snapshot_.membership = membership_at;
     snapshot_.replication = facts.replica_at;
   }
-  events_.push(node_started{config.id, membership_at, facts.replica_at});
+  publish(node_started{config.id, membership_at, facts.replica_at});
   modules_.log(log_level::info, "up: membership at " + to_string(membership_at) +
                                     (config.expect == 0 ? "" : ", replication at " + to_string(facts.replica_at)));
   if (modules_.beacon) {
     modules_.beacon->announce(service_of(config, config.advertise.is_any() ? membership_at : facts.self.at));
     modules_.beacon->browse(node_service_type);
-    if (first_discovery) events_.push(node_event{std::move(*first_discovery)});
+    if (first_discovery) publish(node_event{std::move(*first_discovery)});
     pull_discovery();
   }
   if (config.keys) watch_keys();
@@ -135,7 +145,7 @@ void node_impl::start_chains() {
                           .cluster = &*modules_.cluster,
                           .is_root_head = is_root_head,
                           .set_tag = set_tag,
-                          .report = [this](node_event what) { events_.push(std::move(what)); },
+                          .report = [this](node_event what) { publish(std::move(what)); },
                           .failed = [this](std::error_code why) { stop(why); }});
 }
 
@@ -162,6 +172,7 @@ void node_impl::stop(std::error_code why) {
 void node_impl::end_run() {
   runner_.await_files();
   if (modules_.directory) modules_.directory->release();
+  observers_->end();
   run_done_(stopped_by_);
 }
 
@@ -208,7 +219,7 @@ void node_impl::pull_discovery() {
     const auto* found = std::get_if<discovery::found>(&what);
     const std::string shared = found == nullptr ? "" : explain_shared_address(found->what, modules_.cluster->self());
     if (!shared.empty()) modules_.log(log_level::warning, shared);
-    events_.push(node_event{std::move(what)});
+    publish(node_event{std::move(what)});
     pull_discovery();
   }));
 }
@@ -240,6 +251,11 @@ void node_impl::pull_replication() {
     }
     pull_replication();
   }));
+}
+
+void node_impl::publish(node_event what) {
+  observers_->notify(&node_observer::on_event, what);
+  events_.push(std::move(what));
 }
 
 // --- the core ---
@@ -282,9 +298,12 @@ void node_impl::update() {
 void node_impl::carry_out(node_output output) {
   for (node_action& each : output.actions) runner_.run(std::move(each));
   for (const auto& [level, message] : output.logs) modules_.log(level, message);
-  for (node_event& each : output.events) events_.push(std::move(each));
+  for (node_event& each : output.events) publish(std::move(each));
   for (call_result& each : output.results) {
-    if (leaves_.erase(each.call) != 0 && each.error && leaves_.empty() && modules_.chains) modules_.chains->stay();
+    if (leaves_.erase(each.call) != 0 && each.error && leaves_.empty()) {
+      if (modules_.chains) modules_.chains->stay();
+      observers_->notify(&node_observer::on_leaving, false);
+    }
     plain_calls_.complete(each.call, each.error);
     force_calls_.complete(each.call, each.error, std::move(each.forced));
     stop_checks_.complete(each.call, each.error, std::move(each.stop_remark));
@@ -302,7 +321,16 @@ void node_impl::next_event(completion<event_signature> waiting) {
   });
 }
 
+membership::tag_map node_impl::tags() const {
+  const std::lock_guard lock{mutex_};
+  return tags_;
+}
+
 void node_impl::set_tags(membership::tag_map tags) {
+  {
+    const std::lock_guard lock{mutex_};
+    tags_ = tags;
+  }
   net::submit(shared_from_this(), [tags = std::move(tags)](node_impl& self) mutable {
     if (self.modules_.replica != nullptr) self.modules_.replica->set_tags(tags);
     if (self.core_) {
@@ -322,9 +350,11 @@ void node_impl::leave(std::string reason, const leave_options& how, done when_ov
                 if (!self.is_up()) return when_over(errc::not_running);
                 if (reason.size() > membership::leave_reason_size_max) return when_over(errc::too_large);
                 self.plain_calls_.add(call, std::move(when_over));
+                self.observers_->notify(&node_observer::on_leaving, true);
                 if (self.modules_.chains == nullptr) return self.leave_cluster(call, std::move(reason), how);
                 self.modules_.chains->leave(how, [&self, call, reason, how](std::error_code error) {
                   if (!error) return self.leave_cluster(call, reason, how);
+                  self.observers_->notify(&node_observer::on_leaving, false);
                   self.plain_calls_.complete(call, error);
                 });
               });

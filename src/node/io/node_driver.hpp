@@ -16,6 +16,7 @@
 #include "node/io/action_runner.hpp"
 #include "node/io/node_life.hpp"
 #include "node/io/node_modules.hpp"
+#include "node/io/node_observers.hpp"
 #include "node/io/strand_handlers.hpp"
 
 namespace artillery::detail {
@@ -35,10 +36,12 @@ public:
   [[nodiscard]] const net::strand& executor() const noexcept { return on_strand_.strand(); }
   [[nodiscard]] node_modules& modules() noexcept { return modules_; }
   [[nodiscard]] const node_modules& modules() const noexcept { return modules_; }
+  [[nodiscard]] node_observers& observers() const noexcept { return *observers_; }
 
   void run(done when_over);
   void next_event(completion<event_signature> waiting);
   void set_tags(membership::tag_map tags);
+  [[nodiscard]] membership::tag_map tags() const;
   void leave(std::string reason, const leave_options& how, done when_over);
   void replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over);
   void force_chain(const force_options& how, completion<force_signature> when_over);
@@ -81,6 +84,7 @@ private:
   void pull_discovery();
   void pull_membership();
   void pull_replication();
+  void publish(node_event what);
   void on_change();
   void update_soon();
   void update();
@@ -89,6 +93,7 @@ private:
   [[nodiscard]] bool is_up() const noexcept { return phase_ == phase::running && core_; }
   [[nodiscard]] snapshot snapshot_now() const;
 
+  const std::shared_ptr<node_observers> observers_ = std::make_shared<node_observers>();
   strand_handlers on_strand_;
   node_life life_;  ///< outlives the modules
   node_modules modules_;
@@ -112,7 +117,8 @@ private:
   const std::shared_ptr<key_listener> key_listener_ = std::make_shared<key_listener>();
 
   mutable std::mutex mutex_;
-  snapshot snapshot_;  ///< guarded by mutex_
+  snapshot snapshot_;                               ///< guarded by mutex_
+  membership::tag_map tags_ = modules_.given.tags;  ///< the last ones that the user has set; guarded by mutex_
 };
 
 }  // namespace artillery::detail

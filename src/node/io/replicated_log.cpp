@@ -6,6 +6,7 @@
 #include "artillery/replication/replicated_log.hpp"
 #include "node/io/node_driver.hpp"
 #include "replication/interface/io/embedding.hpp"
+#include "replication/interface/io/log_figures.hpp"
 
 namespace artillery {
 namespace {
@@ -20,12 +21,27 @@ replication::log_host host_of_node(const detail::node_modules& modules) {
           "a replicated_log needs one chain with its own voters: leave `node_config::chains` unset"};
 }
 
+detail::node_observers::log_source source_of(const std::weak_ptr<replication::log_driver>& log) {
+  const auto status = [log] {
+    const auto alive = log.lock();
+    return alive ? std::optional{replication::status_of_log(*alive)} : std::nullopt;
+  };
+  const auto visit_metrics = [log](const metric_sink& visit) {
+    if (const auto alive = log.lock()) replication::visit_log_metrics(*alive, visit);
+  };
+  return {status, visit_metrics};
+}
+
 }  // namespace
 
 replication::replicated_log::replicated_log(node& at, state_machine& machine, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), &machine, config)} {}
+    : driver_{make_log_driver(host_of_node(at.impl_->modules()), &machine, config)} {
+  at.impl_->observers().set_replicated_log(source_of(driver_));
+}
 
 replication::replicated_log::replicated_log(node& at, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), nullptr, config)} {}
+    : driver_{make_log_driver(host_of_node(at.impl_->modules()), nullptr, config)} {
+  at.impl_->observers().set_replicated_log(source_of(driver_));
+}
 
 }  // namespace artillery

@@ -8,10 +8,12 @@ endif()
 # The whole command without the simulated protocols. Each program adds these: with mutants, without them, or invented by
 # a test. Values are formatted by code of the artillery command.
 set(tool "${PROJECT_SOURCE_DIR}/tools/artillery")
+set(text "${PROJECT_SOURCE_DIR}/src/admin/text")
 add_library(artillery_simulator_command STATIC
   arguments.cpp commands.cpp console.cpp corpus.cpp corpus_command.cpp interruption.cpp known_seeds.cpp mutant_trials.cpp
   mutants_command.cpp room.cpp run_trace.cpp seed_runs.cpp seeds_command.cpp seeds_report.cpp shrink_command.cpp totals.cpp
-  "${tool}/command_line/help_format.cpp" "${tool}/notation.cpp" "${tool}/output/table.cpp" "${tool}/byte_json.cpp")
+  "${tool}/command_line/help_format.cpp" "${tool}/output/table.cpp"
+  "${text}/byte_json.cpp" "${text}/notation.cpp" "${text}/printable.cpp")
 target_compile_features(artillery_simulator_command PUBLIC cxx_std_20)
 target_include_directories(artillery_simulator_command PUBLIC
   "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/tests" "${tool}"

@@ -16,27 +16,22 @@
 #include <variant>
 #include <vector>
 
+#include <filesystem>
+#include "admin/http/server.hpp"
+#include "admin/service.hpp"
 #include "agent/client_limits.hpp"
 #include "agent/configuration.hpp"
 #include "agent/data_layout.hpp"
 #include "agent/event_loops.hpp"
 #include "agent/events/agent_log.hpp"
-#include "agent/events/feed.hpp"
 #include "agent/events/line_printer.hpp"
-#include "agent/events/report.hpp"
-#include "agent/events/state_times.hpp"
 #include "agent/own_tags.hpp"
 #include "agent/reloader.hpp"
 #include "agent/script_runner.hpp"
 #include "artillery/interfaces.hpp"
 #include "artillery/node.hpp"
 #include "byte_json.hpp"
-#include "control/listener.hpp"
-#include "control/server/control_server.hpp"
-#include "control/server/dispatcher.hpp"
-#include "control/server/handlers.hpp"
 #include "control/socket_path.hpp"
-#include "http/server.hpp"
 #include "network/key_support.hpp"
 #include "network/local_address.hpp"
 #include "notation.hpp"
@@ -47,8 +42,9 @@ namespace tool {
 
 namespace {
 
-/// A node that starts quickly is first seen when it has started. One that reads much data reports its progress after
-/// this time.
+namespace admin = artillery::admin;
+
+/// Clients of Redis are accepted when the node has started, or after this time.
 constexpr std::chrono::seconds progress_after{1};
 
 /// After this time of leaving, the agent prints how to end it at once.
@@ -69,6 +65,20 @@ void mask_hangup(int how) {
   ::pthread_sigmask(how, &hangup, nullptr);
 }
 
+/// The command may have another working directory.
+nlohmann::json authority_reply(const authority_options& authority) {
+  const auto absolute = [](const std::string& path) {
+    std::error_code ignored;
+    return bytes_to_json(path.empty() ? path : std::filesystem::absolute(path, ignored).string());
+  };
+  return {{"ok", true},
+          {"endpoints", authority.endpoints},
+          {"prefix", bytes_to_json(authority.prefix)},
+          {"ca_file", absolute(authority.ca_file)},
+          {"cert_file", absolute(authority.cert_file)},
+          {"key_file", absolute(authority.key_file)}};
+}
+
 class agent_process {
 public:
   explicit agent_process(const agent_options& options)
@@ -76,37 +86,33 @@ public:
         node_{io_.get_executor(), node_configuration(),
               options.threads > 1 ? loops_.executors() : std::vector<asio::any_io_executor>{}},
         socket_path_{prepared_socket_path(options.common)},
-        listener_{socket_path_, options.start_timeout},
-        server_{io_.get_executor(),
-                listener_.release(),
-                [this](agent::session::socket_type socket) {
-                  return std::make_shared<agent::session>(std::move(socket), dispatcher_, node_, feed_, *log_,
-                                                          options_.value_size_max);
-                },
-                {clients_.of_commands, clients_.of_commands < options.commands_max},
-                *log_},
+        admin_{admin::service::open(node_,
+                                    {.socket = socket_path_,
+                                     .http = options.http,
+                                     .insecure = options.insecure,
+                                     .commands_max = clients_.of_commands},
+                                    admin_extension())},
         printer_{options.common.format} {
-    add_handlers();
+    if (!admin_.problem().empty()) throw failure{exit_code::failed, admin_.problem()};
     agent::add_seeds(options, node_);
-    if (options.redis) redis_.emplace(loops_.executors(), options, node_, clients_.of_redis, *log_);
-    if (options.http) http_.emplace(*options.http, options.start_timeout, node_, *log_);
-    if (http_ && options.has_table()) publish_page();
+    if (options.redis) redis_.emplace(loops_.executors(), options, node_, clients_.of_redis, *log_, *latencies_);
+    if (options.http && options.has_table()) publish_page();
   }
   agent_process(const agent_process&) = delete;
   agent_process& operator=(const agent_process&) = delete;
-  ~agent_process() { log_->end_monitors(); }  // scripts may still log when the event loop is gone
 
   exit_code run();
 
 private:
   artillery::node_config node_configuration();
-  void add_handlers();
+  admin::extension admin_extension();
   void publish_page();
   void wait_for_signal();
   void reload();
   void leave(std::string reason, bool force);
-  void next_event();
-  void report_ready();
+  void discard_events();
+  void on_event(const admin::served_node& at, const artillery::node_event& event, const admin::report& made);
+  void report_ready(const admin::served_node& at);
   void serve();
   void node_ended(std::error_code error);
 
@@ -122,21 +128,16 @@ private:
   agent::own_tags tags_{options_, keys_ != nullptr, io_.get_executor(), *log_};
   artillery::node node_;
   std::string socket_path_;
-  control::listener listener_;
-  agent::feed feed_{[this](const agent::report& what) {
-    scripts_.offer(what);
-    if (http_) http_->note(what);
-  }};
   agent::reloader reloader_{options_, keys_, node_, *log_, scripts_, tags_};
-  agent::state_times times_;
-  agent::dispatcher dispatcher_;
-  agent::control_server server_;
+  const std::shared_ptr<admin::http::latencies> latencies_ = std::make_shared<admin::http::latencies>();
+  admin::server admin_;
   std::optional<agent::redis_server> redis_;
-  std::optional<http::server> http_;
   agent::line_printer printer_;
   asio::signal_set signals_{io_, SIGINT, SIGTERM};
   asio::steady_timer leave_hint_timer_{io_};
   asio::steady_timer progress_timer_{io_};
+  bool has_started_ = false;
+  bool wants_reload_ = false;  ///< once the node has started
   bool is_served_ = false;
   bool leaving_ = false;
   bool is_hung_up_ = false;  ///< it leaves because of SIGHUP, so the next signal is the first one by a user
@@ -152,23 +153,28 @@ artillery::node_config agent_process::node_configuration() {
   return config;
 }
 
-void agent_process::add_handlers() {
-  const agent::life_cycle process{.leave = [this](std::string reason, bool force) { leave(std::move(reason), force); },
-                                  .is_leaving = [this] { return leaving_; },
-                                  .reload = [this] { return reloader_.reload(); }};
-  agent::add_object_handlers(dispatcher_, node_, options_.value_size_max);
-  agent::add_agent_handlers(dispatcher_, node_, socket_path_, process);
-  agent::add_member_handlers(dispatcher_, node_, times_, tags_, keys_ != nullptr);
-  agent::add_talk_handlers(dispatcher_, node_, feed_, options_.value_size_max);
-  agent::add_state_handlers(dispatcher_, node_);
-  agent::add_owner_handlers(dispatcher_, node_);
-  agent::add_chain_handlers(dispatcher_, node_);
-  agent::add_table_handlers(dispatcher_, node_, options_.authority);
-  agent::add_key_handlers(dispatcher_, node_, keys_, *log_);
+admin::extension agent_process::admin_extension() {
+  return {
+      .reload = [this] { return reloader_.reload(); },
+      .authority = [this] { return authority_reply(options_.authority); },
+      .leave = std::bind_front(&agent_process::leave, this),
+      .tags = {[this] { return tags_.current(); }, std::bind_front(&agent::own_tags::set, &tags_, std::ref(node_))},
+      .on_report = [this](const admin::report& what) { scripts_.offer(what); },
+      .on_event = std::bind_front(&agent_process::on_event, this),
+      .monitors = log_->monitors(),
+      .latencies = latencies_,
+      .open_timeout = options_.start_timeout,
+      .socket_setting = options_.common.socket.empty() ? "--name or --socket" : "--socket",
+      .http_setting = "--http",
+      .insecure_setting = "--insecure",
+      .commands_remedy = clients_.of_commands < options_.commands_max
+                             ? "raise the agent's limit on open files (ulimit -Hn), which is too low for --commands-max"
+                             : "raise the limit (artillery agent --commands-max)"};
 }
 
 void agent_process::publish_page() {
-  if (tags_.publish(node_, http::page_tag, artillery::to_string(http_->bound())) == artillery::errc::too_large) {
+  if (tags_.publish(node_, admin::http::page_tag, artillery::to_string(admin_.http_endpoint())) ==
+      artillery::errc::too_large) {
     log_->write(artillery::log_level::warning, "agent",
                 "the tags leave no room for the address of --http, so other agents show no link to this page. Remove "
                 "some, and restart the agent");
@@ -187,8 +193,13 @@ exit_code agent_process::run() {
                 name + " in " + options_.config.path + " has no effect, since the command line has --" + name);
   }
   wait_for_signal();
+  admin_.async_run([this](std::error_code error) {
+    if (!error) return;
+    result_ = exit_code::failed;  // the log says why
+    io_.stop();
+  });
   node_.async_run([this](std::error_code error) { node_ended(error); });
-  next_event();
+  discard_events();
   progress_timer_.expires_after(progress_after);
   progress_timer_.async_wait([this](std::error_code error) {
     if (!error) serve();
@@ -221,15 +232,13 @@ void agent_process::wait_for_signal() {
 
 /// The reloader logs its result.
 void agent_process::reload() {
-  if (!dispatcher_.accepts("reload")) return dispatcher_.wait_for_start([this] { reload(); });
-  static_cast<void>(reloader_.reload());
+  wants_reload_ = !has_started_;
+  if (has_started_) static_cast<void>(reloader_.reload());
 }
 
 /// Makes the node leave. It runs until another node has a copy of its data; its log says what it waits for.
 void agent_process::leave(std::string reason, bool force) {
   if (!std::exchange(leaving_, true)) {
-    listener_.say_leaving();
-    if (http_) http_->note_leaving();
     leave_hint_timer_.expires_after(leave_hint_after);
     leave_hint_timer_.async_wait([this](std::error_code error) {
       if (error || node_.status().leave_remark.empty()) return;
@@ -249,39 +258,37 @@ void agent_process::node_ended(std::error_code error) {
   io_.stop();
 }
 
-void agent_process::next_event() {
-  node_.async_next_event([this](std::error_code error, const artillery::node_event& event) {
-    if (error) return;  // the node has ended; `node_ended` reports why
-    times_.note(event);
-    agent::report made = agent::event_report(event, node_.self().id);
-    if (std::holds_alternative<artillery::node_started>(event)) {
-      tags_.node_started();
-      report_ready();
-      dispatcher_.node_started();
-      progress_timer_.cancel();
-      serve();
-    }
-    feed_.publish(made);
-    // Last, so that the scripts have an event by the time that its line can be read.
-    if (!std::holds_alternative<artillery::node_started>(event)) printer_.print(made.event);
-    next_event();
+/// The admin server passes on a copy of each event, so the node's queue need not keep them.
+void agent_process::discard_events() {
+  node_.async_next_event([this](std::error_code error, const artillery::node_event&) {
+    if (!error) discard_events();
   });
+}
+
+void agent_process::on_event(const admin::served_node& at, const artillery::node_event& event,
+                             const admin::report& made) {
+  if (!std::holds_alternative<artillery::node_started>(event)) return printer_.print(made.event);
+  has_started_ = true;
+  tags_.node_started();
+  report_ready(at);
+  if (wants_reload_) reload();
+  progress_timer_.cancel();
+  serve();
 }
 
 void agent_process::serve() {
   if (std::exchange(is_served_, true)) return;
-  server_.start();
   if (redis_) redis_->start();
 }
 
-void agent_process::report_ready() {
-  nlohmann::json ready = agent::status_report(node_);
+void agent_process::report_ready(const admin::served_node& at) {
+  nlohmann::json ready = admin::status_report(at);
   ready["event"] = "ready";
   ready["time"] = time_text();
   ready["pid"] = ::getpid();
   ready["socket"] = socket_path_;
   if (redis_) ready["redis"] = artillery::to_string(redis_->bound());
-  if (http_) ready["http"] = artillery::to_string(http_->bound());
+  if (options_.http) ready["http"] = artillery::to_string(admin_.http_endpoint());
   printer_.print(ready);
 }
 

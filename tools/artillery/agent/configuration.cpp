@@ -120,7 +120,7 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.chains = layout_of(options);
   if (log != nullptr) {
     config.log = [to = std::move(log)](artillery::log_level level, std::string_view component,
-                                       std::string_view message) { to->write(level, component, message); };
+                                       std::string_view message) { to->write_for_node(level, component, message); };
   }
   if (std::string problem = config.validate(); !problem.empty()) throw failure{exit_code::wrong_use, problem};
   return config;

@@ -5,7 +5,7 @@
 #include <string>
 #include <system_error>
 
-#include "agent/disk_thread.hpp"
+#include "admin/disk_thread.hpp"
 #include "agent/events/agent_log.hpp"
 #include "agent/tag_file.hpp"
 #include "artillery/node.hpp"
@@ -47,7 +47,7 @@ private:
   tag_record record_;
   tag_map published_;
   bool is_file_outdated_ = false;  ///< the configuration has changed while the agent was down
-  disk_thread writer_;
+  artillery::admin::disk_thread writer_;
 };
 
 }  // namespace tool::agent

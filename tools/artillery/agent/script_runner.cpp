@@ -69,7 +69,7 @@ void script_runner::configure(const agent_options& options) {
   limit_ = options.script_timeout;
 }
 
-void script_runner::offer(const report& what) {
+void script_runner::offer(const artillery::admin::report& what) {
   if (!thread_.joinable()) return;
   queued_event made{std::string{what.kind}, what.event.value("event", ""), std::nullopt, {}};
   if (what.event.contains("topic")) made.topic = bytes_from_json(what.event.at("topic"));

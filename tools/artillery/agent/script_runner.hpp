@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "admin/reports/report.hpp"
 #include "agent/events/agent_log.hpp"
-#include "agent/events/report.hpp"
 #include "config/agent_options.hpp"
 
 namespace tool::agent {
@@ -39,7 +39,7 @@ public:
   /// Does the part of `configure` that can fail, and has no effect that a user sees.
   void prepare(const agent_options& options);
   /// Queues an event if a program wants it. Never waits for a program.
-  void offer(const report& what);
+  void offer(const artillery::admin::report& what);
 
 private:
   struct queued_event {

@@ -3,7 +3,7 @@
 #include "artillery/node/types.hpp"
 #include "command_line/shared_options.hpp"
 #include "command_line/verbatim_words.hpp"
-#include "control/message.hpp"
+#include "control/protocol.hpp"
 #include "system/file_content.hpp"
 
 namespace tool {

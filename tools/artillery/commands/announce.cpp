@@ -5,12 +5,12 @@
 #include <csignal>
 #include <system_error>
 
+#include "admin/reports/discovery_json.hpp"
 #include "command_line/network_options.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "network/discovery_run.hpp"
 #include "network/local_address.hpp"
-#include "output/discovery_json.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
 #include "system/announced_program.hpp"
@@ -79,7 +79,7 @@ void announcement::report() const {
     output::print_to_error("artillery: " + text);
     return;
   }
-  auto announced = service_json(what, run_.id());
+  auto announced = artillery::admin::service_json(what, run_.id());
   announced["instance"] = artillery::to_string(instance_);
   announced["event"] = "announced";
   announced["time"] = time_text();

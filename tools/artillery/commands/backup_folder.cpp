@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
+#include "admin/reports/backup_json.hpp"
 #include "control/reply.hpp"
 #include "notation.hpp"
-#include "output/backup_json.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/progress_line.hpp"
@@ -110,7 +110,7 @@ void restore_from_folder(const std::string& source, const std::string& directory
   json result{{"file", source}, {"chains", json::array()}};
   std::uint64_t objects = 0;
   for (const artillery::replication::backup_info& each : made.files) {
-    result["chains"].push_back(to_json(each));
+    result["chains"].push_back(artillery::admin::to_json(each));
     objects += each.objects;
   }
   const auto [first, last] =

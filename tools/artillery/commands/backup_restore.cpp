@@ -6,12 +6,12 @@
 #include <filesystem>
 #include <system_error>
 
+#include "admin/reports/backup_json.hpp"
 #include "artillery/node/backup.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "commands/backup_folder.hpp"
 #include "control/client.hpp"
-#include "output/backup_json.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/progress_line.hpp"
@@ -104,7 +104,7 @@ exit_code back_up_without_agent(const backup_options& options, const std::string
     return exit_code::not_confirmed;
   }
   if (!writes_file) return exit_code::done;
-  json backup = to_json(made.info);
+  json backup = artillery::admin::to_json(made.info);
   backup["file"] = options.file;
   backup["log"] = made.log;
   backup["unconfirmed_records"] = made.info.last.seq - made.committed.seq;
@@ -154,7 +154,7 @@ exit_code run_restore(const restore_options& options) {
                                               : artillery::restore_backup(file, options.directory, show);
   progress.reset();
   if (result.error) throw failure{exit_code::failed, result.explanation};
-  json backup = to_json(result.info);
+  json backup = artillery::admin::to_json(result.info);
   backup["file"] = options.file;
   if (!options.checks) backup["directory"] = options.directory;
   const std::string advice = "Now start an agent with --dir " + options.directory +

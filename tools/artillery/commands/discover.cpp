@@ -8,12 +8,12 @@
 #include <utility>
 #include <variant>
 
+#include "admin/reports/discovery_json.hpp"
 #include "byte_json.hpp"
 #include "command_line/network_options.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "network/discovery_run.hpp"
-#include "output/discovery_json.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/reader_watch.hpp"
@@ -117,7 +117,7 @@ void service_list::browse() {
 }
 
 void service_list::take(const discovery::event& happened) {
-  json event = discovery_json(happened);
+  json event = artillery::admin::discovery_json(happened);
   if (std::holds_alternative<discovery::overflow>(happened)) {
     known_.clear();
     browse();  // reports all services again

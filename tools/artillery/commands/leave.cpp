@@ -29,8 +29,8 @@ exit_code run_leave(const leave_options& options) {
   nlohmann::json request{{"op", "leave"}};
   if (!options.reason.empty()) request["reason"] = bytes_to_json(options.reason);
   if (options.force) request["force"] = true;
-  (void)client.request(request, options.common.timeout);
-  if (!client.wait_for_end(deadline)) {
+  const bool is_embedded = client.request(request, options.common.timeout).head.value("embedded", false);
+  if (!(is_embedded ? client.wait_for_close(deadline) : client.wait_for_end(deadline))) {
     const std::string remark = remark_of(options);
     throw failure{exit_code::timed_out, "the agent did not end within " + to_text(options.common.timeout) +
                                             (remark.empty() ? "" : ": it is " + remark) +
@@ -49,7 +49,7 @@ void add_leave_command(CLI::App& app, std::optional<command>& chosen) {
       R"(The other members report that the agent left, not that it failed. If the agent has the last complete copy of the
 chain's data, it first waits until another agent has one; `artillery status` shows the progress. The command waits
 until the agent's process has ended. If that takes longer than --timeout, the exit code is 4 and the agent continues
-to leave.
+to leave. For a node that is embedded in another program, the command waits only until the node has ended.
 
 Examples:
   artillery leave

@@ -13,7 +13,7 @@
 #include "command_line/shared_options.hpp"
 #include "command_line/verbatim_words.hpp"
 #include "control/client.hpp"
-#include "control/lock_times.hpp"
+#include "control/protocol.hpp"
 #include "control/reply.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"

@@ -2,12 +2,12 @@
 
 #include <system_error>
 
+#include "admin/reports/discovery_json.hpp"
 #include "artillery/discovery/types.hpp"
 #include "command_line/network_options.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "network/discovery_run.hpp"
-#include "output/discovery_json.hpp"
 #include "output/print.hpp"
 
 namespace tool {
@@ -40,7 +40,8 @@ exit_code run_seek(const seek_options& options) {
   });
   const exit_code result = discovery.run();
   if (!found) throw failure{exit_code::timed_out, absence(options, discovery)};
-  output::print(options.common.format, service_json(*found, {}), addresses_text(*found, options.all_addresses));
+  output::print(options.common.format, artillery::admin::service_json(*found, {}),
+                addresses_text(*found, options.all_addresses));
   return result;
 }
 

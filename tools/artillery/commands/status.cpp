@@ -93,14 +93,14 @@ std::optional<json> wait_at(const std::string& path, const status_options& optio
       const bool is_leaving = status.value("leaving", false);
       if (!is_leaving && is_serving(status)) return status;
       const std::string remark = chain_remark(status);
-      if (is_leaving && agent.wait_for_end(deadline)) return std::nullopt;
+      if (is_leaving && agent.wait_for_close(deadline)) return std::nullopt;
       if (artillery::clock::now() >= deadline)
         throw failure{exit_code::timed_out, is_leaving ? "the agent is leaving" : remark_of(is_formed(status), remark)};
       progress.show(is_leaving ? "the agent is leaving" : remark);
       news.wait_for_news(deadline);
     }
   } catch (const failure& failed) {
-    if (failed.code() != exit_code::unreachable || !agent.wait_for_end(deadline)) throw;
+    if (failed.code() != exit_code::unreachable || !agent.wait_for_close(deadline)) throw;
     return std::nullopt;
   }
 }

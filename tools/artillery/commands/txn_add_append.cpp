@@ -8,7 +8,7 @@
 #include "command_line/shared_options.hpp"
 #include "command_line/verbatim_words.hpp"
 #include "control/client.hpp"
-#include "control/transaction_words.hpp"
+#include "control/protocol.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
@@ -51,7 +51,7 @@ exit_code run_transaction(const transaction_options& options) {
   json rows = json::array();
   for (std::size_t i = 0; i < applied.size(); ++i) {
     const auto& one = applied[i];
-    const std::string word{change_words.at(static_cast<std::size_t>(one.what))};
+    const std::string word{artillery::admin::change_words.at(static_cast<std::size_t>(one.what))};
     const auto number = result.at("numbers").at(i).get<std::int64_t>();
     table.add(
         {word, std::string{one.key.text()}, output::field_text(result, "version"), result_text(one.what, number)});

@@ -1,7 +1,7 @@
 #include "artillery/version.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
-#include "control/message.hpp"
+#include "control/protocol.hpp"
 #include "output/print.hpp"
 #include "output/version_line.hpp"
 

@@ -15,7 +15,7 @@
 #include <system_error>
 #include <utility>
 
-#include "control/peer.hpp"
+#include "control/protocol.hpp"
 #include "control/reply.hpp"
 #include "control/socket_path.hpp"
 #include "exit_code.hpp"
@@ -194,11 +194,18 @@ void client::wait_for_news(artillery::time_point deadline) {
 bool client::wait_for_end(artillery::time_point deadline) {
   const auto peer = peer_of(socket_.number());
   const support::file_descriptor process{peer ? static_cast<int>(::syscall(SYS_pidfd_open, peer->pid, 0)) : -1};
+  if (!process) return wait_for_close(deadline);
   try {
-    if (process) {
-      wait_for(process.number(), POLLIN, deadline);
-      return true;
-    }
+    wait_for(process.number(), POLLIN, deadline);
+    return true;
+  } catch (const failure& failed) {
+    if (failed.code() == exit_code::timed_out) return false;
+    throw;
+  }
+}
+
+bool client::wait_for_close(artillery::time_point deadline) {
+  try {
     while (true) (void)receive(deadline);
   } catch (const failure& failed) {
     if (failed.code() == exit_code::unreachable) return true;

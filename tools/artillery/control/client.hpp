@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "artillery/clock.hpp"
-#include "control/message.hpp"
+#include "control/protocol.hpp"
 #include "exit_code.hpp"
 #include "support/file_descriptor.hpp"
 
@@ -50,6 +50,8 @@ public:
   /// Waits until the agent's process has ended or, if the system cannot report that, until the connection is closed.
   /// Returns false at the deadline.
   [[nodiscard]] bool wait_for_end(artillery::time_point deadline);
+  /// Waits until the server closes the connection. Returns false at the deadline.
+  [[nodiscard]] bool wait_for_close(artillery::time_point deadline);
 
   /// Waits for an event of a connection that watches, at most half a second: some changes cause no event at this agent,
   /// and others show in its status only after their event.

@@ -2,10 +2,9 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
-#include <string_view>
-#include <system_error>
 
 #include "artillery/clock.hpp"
+#include "control/protocol.hpp"
 #include "exit_code.hpp"
 
 namespace tool::control {
@@ -22,10 +21,6 @@ public:
 /// Adds the protocol version and the timeout, after which the agent gives up, to a request.
 [[nodiscard]] nlohmann::json with_deadline(nlohmann::json head, artillery::duration timeout);
 
-/// An error reply: `{"ok": false, "error": {"code", "message"}}`. `code` is stable.
-[[nodiscard]] nlohmann::json error_reply(std::string_view code, const std::string& message);
-[[nodiscard]] nlohmann::json error_reply(const std::error_code& error);
-
 /// An error that the agent has reported. The connection can take the next request.
 class refusal : public failure {
 public:
@@ -34,12 +29,5 @@ public:
 
 /// Throws a `refusal` if the reply reports an error, with the exit code for the error code.
 void require_ok(const nlohmann::json& reply);
-
-// Error codes that the library does not have.
-inline constexpr std::string_view bad_request = "bad_request";
-inline constexpr std::string_view other_protocol = "other_protocol";
-inline constexpr std::string_view lock_lost = "lock_lost";
-inline constexpr std::string_view too_many_connections = "too_many_connections";
-inline constexpr std::string_view not_stored = "not_stored";
 
 }  // namespace tool::control

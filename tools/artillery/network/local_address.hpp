@@ -6,18 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "admin/text/address.hpp"
 #include "artillery/endpoint.hpp"
 
 /// Addresses on the command line. A network interface of this machine can stand for its address.
 namespace tool {
 
-/// Parses an address with or without a port: `127.0.0.1`, `127.0.0.1:7946`, `::1`, `[::1]:7946`. `localhost`
-/// stands for 127.0.0.1. The scope of an IPv6 address is a number or an interface of this machine: `fe80::1%eth0`.
-/// Returns no value if it `lacks_brackets`.
-[[nodiscard]] std::optional<artillery::endpoint> parse_address(const std::string& text);
-
-/// Returns true for an IPv6 address that the default port follows without brackets, such as `fd00::1:7946`.
-[[nodiscard]] bool lacks_brackets(const std::string& text);
+using artillery::admin::lacks_brackets;
+using artillery::admin::parse_address;
 
 /// Parses the name of an interface, with or without a port: `eth0`, `eth0:7946`. The interface need not exist yet.
 /// Returns no value for an address, also if it is misspelt.

@@ -4,12 +4,11 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "admin/text/printable.hpp"
 
 namespace tool::output {
 
-/// Escapes control characters and invalid UTF-8 as \xNN, so that a name chosen by a peer cannot control the terminal.
-/// Text longer than `columns_max` characters is cut and ends with `…`.
-[[nodiscard]] std::string printable(std::string_view text, std::size_t columns_max = std::string_view::npos);
+using artillery::admin::printable;
 
 /// Rows under headings, each column as wide as its widest cell.
 class table {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "byte_json.hpp"
-#include "control/transaction_words.hpp"
+#include "control/protocol.hpp"
 #include "notation.hpp"
 #include "output/table.hpp"
 
@@ -14,7 +14,7 @@ namespace {
 
 std::string encode_operation(const artillery::replication::transaction::operation& one) {
   using kind = artillery::replication::transaction::operation::kind;
-  nlohmann::json item{{"do", change_words.at(static_cast<std::size_t>(one.what))},
+  nlohmann::json item{{"do", artillery::admin::change_words.at(static_cast<std::size_t>(one.what))},
                       {"key", bytes_to_json(one.key.text())}};
   if (one.what == kind::add) item["amount"] = one.amount;
   if (one.lifetime.what() == artillery::replication::lifetime::kind::expires)
@@ -25,7 +25,7 @@ std::string encode_operation(const artillery::replication::transaction::operatio
 std::string transaction_body(const artillery::replication::transaction& what) {
   std::string body;
   for (const auto& test : what.conditions()) {
-    nlohmann::json item{{"if", test_words.at(static_cast<std::size_t>(test.what))},
+    nlohmann::json item{{"if", artillery::admin::test_words.at(static_cast<std::size_t>(test.what))},
                         {"key", bytes_to_json(test.key.text())}};
     if (!test.expected.is_none()) item["expected"] = to_text(test.expected);
     body += control::encode(std::move(item));

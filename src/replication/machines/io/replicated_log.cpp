@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "artillery/replication/backup.hpp"
+#include "replication/interface/io/log_figures.hpp"
 #include "replication/io/replica_driver.hpp"
 #include "replication/machines/io/log_driver.hpp"
 
@@ -16,6 +17,14 @@ log_host host_of_replica(const replica& at) {
 }
 
 }  // namespace
+
+log_status status_of_log(const log_driver& log) {
+  return log.status();
+}
+
+void visit_log_metrics(const log_driver& log, const metric_sink& visit) {
+  log.visit_metrics(visit);
+}
 
 replicated_log::replicated_log(replica& at, state_machine& machine, log_config config)
     : driver_{make_log_driver(host_of_replica(at), &machine, config)} {}

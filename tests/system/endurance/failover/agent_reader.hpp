@@ -7,7 +7,7 @@
 #include <deque>
 #include <string>
 
-#include "control/message.hpp"
+#include "control/protocol.hpp"
 #include "read_record.hpp"
 
 namespace failover {

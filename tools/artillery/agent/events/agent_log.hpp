@@ -1,13 +1,10 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
-#include <mutex>
 #include <string_view>
-#include <vector>
 
-#include "agent/events/feed.hpp"
+#include "admin/reports/log_monitors.hpp"
 #include "agent/events/line_writer.hpp"
 #include "artillery/logging.hpp"
 
@@ -22,32 +19,20 @@ public:
   void write(artillery::log_level level, std::string_view component, std::string_view message);
   /// Likewise, but standard error receives the message whatever its level is.
   void announce(artillery::log_level level, std::string_view component, std::string_view message);
-  /// Whether a message of this level may have a reader.
-  [[nodiscard]] bool wants(artillery::log_level level) const noexcept { return level >= least_of_all_.load(); }
-  void set_level(artillery::log_level least);
+  /// For the messages of the node and its admin server. That server passes them to the monitors.
+  void write_for_node(artillery::log_level level, std::string_view component, std::string_view message);
+  void set_level(artillery::log_level least) noexcept { least_ = least; }
 
-  /// Queues the messages from now on, until the result is released. Calls `wake` on any thread.
-  [[nodiscard]] std::shared_ptr<subscription> monitor(artillery::log_level least, std::function<void()> wake);
-  /// After this call, no `wake` of an earlier monitor runs.
-  void end_monitors();
-
+  [[nodiscard]] const std::shared_ptr<artillery::admin::log_monitors>& monitors() const noexcept { return monitors_; }
   /// For lines that are no log messages.
   [[nodiscard]] line_writer& standard_error() noexcept { return out_; }
 
 private:
-  struct reader {
-    artillery::log_level least;
-    std::weak_ptr<subscription> queue;
-  };
-
-  void pass_on(artillery::log_level level, std::string_view component, std::string_view message, bool is_forced);
-  void update_readers();
+  void print(artillery::log_level level, std::string_view component, std::string_view message);
 
   line_writer out_;
-  std::mutex mutex_;
-  artillery::log_level least_;
-  std::vector<reader> monitors_;
-  std::atomic<artillery::log_level> least_of_all_;
+  std::atomic<artillery::log_level> least_;
+  std::shared_ptr<artillery::admin::log_monitors> monitors_ = std::make_shared<artillery::admin::log_monitors>();
 };
 
 }  // namespace tool::agent

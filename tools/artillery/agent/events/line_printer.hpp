@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "admin/reports/report.hpp"
 #include "agent/events/line_writer.hpp"
-#include "agent/events/report.hpp"
 #include "output/format.hpp"
 
 namespace tool::agent {

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "admin/tcp_listener.hpp"
 #include "agent/client_limits.hpp"
-#include "agent/tcp_listener.hpp"
 #include "artillery/asio_endpoint.hpp"
 #include "artillery/chains.hpp"
 
@@ -15,24 +15,31 @@ namespace tool::agent {
 using asio::ip::tcp;
 
 redis_server::redis_server(const std::vector<asio::any_io_executor>& threads, const agent_options& options,
-                           artillery::node& node, std::size_t clients_max, agent_log& log)
+                           artillery::node& node, std::size_t clients_max, agent_log& log,
+                           artillery::admin::http::latencies& timed)
     : allowed_{.argument_size_max = std::max(options.value_size_max, artillery::replication::key_size_max),
                .request_size_max = options.value_size_max + (std::size_t{16} << 20U)},
       clients_max_{clients_max},
-      acceptor_{listen_at(threads.front(), options.redis.value(), options.start_timeout, "clients of Redis", "--redis"),
-                "clients of Redis", log, [this](tcp::socket socket) { welcome(std::move(socket)); }},
+      acceptor_{artillery::admin::listen_at(threads.front(), options.redis.value(), options.start_timeout,
+                                            "clients of Redis", "--redis"),
+                "clients of Redis",
+                [&log](artillery::log_level level, std::string_view, std::string_view text) {
+                  log.announce(level, "agent", text);
+                },
+                [this](tcp::socket socket) { welcome(std::move(socket)); }},
       bound_{artillery::from_asio(acceptor_.bound())} {
   shared_.chains = artillery::chains::each_chain(node).size();
   shared_.node_id = artillery::to_string(node.self().id);
   const redis_service::agent_facts facts{.port = bound_.port(),
                                          .clients_max = clients_max,
                                          .memory_max = options.memory_max,
-                                         .started = artillery::clock::now()};
+                                         .started = artillery::clock::now(),
+                                         .latencies = &timed};
   for (const asio::any_io_executor& each : threads) threads_.emplace_back(node, each, facts, clients_, shared_);
 }
 
 redis_server::~redis_server() {
-  for (const thread& each : threads_) stop_sessions(each.sessions);
+  for (const thread& each : threads_) artillery::admin::stop_sessions(each.sessions);
 }
 
 void redis_server::welcome(tcp::socket socket) {
@@ -43,7 +50,7 @@ void redis_server::welcome(tcp::socket socket) {
         " clients of Redis are connected; further ones are refused until some of them end" +
         (clients_max_ < client_limits::wanted ? ". For more, raise the limit on open files (ulimit -Hn)" : ""));
   is_full_ = is_full;
-  if (is_full) return send_without_waiting(socket, "-ERR max number of clients reached\r\n");
+  if (is_full) return artillery::admin::send_without_waiting(socket, "-ERR max number of clients reached\r\n");
   std::error_code error;
   support::file_descriptor opened{socket.release(error)};
   if (error) return;

@@ -8,11 +8,13 @@
 #include <memory>
 #include <vector>
 
-#include "agent/connection_acceptor.hpp"
+#include "admin/connection_acceptor.hpp"
+#include "agent/events/agent_log.hpp"
 #include "artillery/endpoint.hpp"
 #include "config/agent_options.hpp"
 #include "redis/server/redis_service.hpp"
 #include "redis/server/redis_session.hpp"
+#include "support/file_descriptor.hpp"
 
 namespace tool::agent {
 
@@ -20,9 +22,9 @@ namespace tool::agent {
 class redis_server {
 public:
   /// Listens at `options.redis`. If another program uses the port, waits for at most `options.start_timeout`, and then
-  /// throws `failure`. `threads` serve the connections in turn. The first one accepts them.
+  /// throws `open_error`. `threads` serve the connections in turn. The first one accepts them.
   redis_server(const std::vector<asio::any_io_executor>& threads, const agent_options& options, artillery::node& node,
-               std::size_t clients_max, agent_log& log);
+               std::size_t clients_max, agent_log& log, artillery::admin::http::latencies& timed);
   redis_server(const redis_server&) = delete;
   redis_server& operator=(const redis_server&) = delete;
   /// Closes all connections. The threads must have ended.
@@ -49,7 +51,7 @@ private:
   std::size_t clients_max_;
   std::atomic<std::size_t> clients_{0};
   redis::shared_state shared_;
-  connection_acceptor<asio::ip::tcp> acceptor_;
+  artillery::admin::connection_acceptor<asio::ip::tcp> acceptor_;
   artillery::endpoint bound_;
   std::deque<thread> threads_;
   std::uint64_t last_number_ = 0;

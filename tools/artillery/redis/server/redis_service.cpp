@@ -9,19 +9,21 @@
 #include <fstream>
 #include <utility>
 
-#include "agent/events/report.hpp"
+#include "admin/http/latency.hpp"
+#include "admin/reports/report.hpp"
 #include "artillery/chains.hpp"
 #include "artillery/version.hpp"
-#include "http/latency.hpp"
 
 namespace tool::agent {
 
 namespace {
 
+namespace http = artillery::admin::http;
+
 /// Returns a handler that runs on `executor`, and counts the time until then.
 template <class Handler>
-auto timed_on(const asio::any_io_executor& executor, http::operation_kind kind, Handler done) {
-  return asio::bind_executor(executor, http::stopwatch{kind}.stop_before(std::move(done)));
+auto timed_on(const asio::any_io_executor& executor, const http::stopwatch& timed, Handler done) {
+  return asio::bind_executor(executor, timed.stop_before(std::move(done)));
 }
 
 /// Returns 0 without /proc.
@@ -40,7 +42,7 @@ std::string info_line(std::string_view name, std::string_view value) {
 }  // namespace
 
 artillery::replication::local_read redis_service::try_read(std::string_view key) const {
-  const http::stopwatch timed{http::operation_kind::read};
+  const http::stopwatch timed = sampler_.start(http::operation_kind::read);
   artillery::replication::local_read result = node_.try_read(key);
   if (result.found() || result.absent()) timed.stop();
   return result;
@@ -48,7 +50,7 @@ artillery::replication::local_read redis_service::try_read(std::string_view key)
 
 void redis_service::try_read_each(std::span<const std::string_view> keys,
                                   std::span<artillery::replication::local_read> into) const {
-  const http::stopwatch timed{http::operation_kind::read};
+  const http::stopwatch timed = sampler_.start(http::operation_kind::read);
   node_.try_read(keys, into);
   const auto is_answer = [](const artillery::replication::local_read& each) { return each.found() || each.absent(); };
   timed.stop(static_cast<std::uint64_t>(std::ranges::count_if(into, is_answer)));
@@ -56,15 +58,16 @@ void redis_service::try_read_each(std::span<const std::string_view> keys,
 
 void redis_service::read(artillery::bytes key, read_done done) {
   node_.async_read(std::move(key), artillery::replication::strong,
-                   timed_on(executor_, http::operation_kind::read, std::move(done)));
+                   timed_on(executor_, sampler_.start(http::operation_kind::read), std::move(done)));
 }
 
 void redis_service::write(artillery::replication::write what, write_done done) {
-  node_.async_write(std::move(what), {}, timed_on(executor_, http::operation_kind::write, std::move(done)));
+  node_.async_write(std::move(what), {},
+                    timed_on(executor_, sampler_.start(http::operation_kind::write), std::move(done)));
 }
 
 void redis_service::put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) {
-  const http::stopwatch timed{http::operation_kind::write};
+  const http::stopwatch timed = sampler_.start(http::operation_kind::write);
   auto ended = [timed, done = std::move(done)](std::error_code error, std::size_t count) {
     timed.stop(error ? 1 : count);
     done(error, count);
@@ -74,17 +77,18 @@ void redis_service::put_some(std::span<const artillery::replication::key_value> 
 
 void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
   node_.async_read(std::move(keys), artillery::replication::strong,
-                   timed_on(executor_, http::operation_kind::read, std::move(done)));
+                   timed_on(executor_, sampler_.start(http::operation_kind::read), std::move(done)));
 }
 
 void redis_service::transact(artillery::replication::transaction what, transaction_done done) {
-  node_.async_transact(std::move(what), timed_on(executor_, http::operation_kind::write, std::move(done)));
+  node_.async_transact(std::move(what),
+                       timed_on(executor_, sampler_.start(http::operation_kind::write), std::move(done)));
 }
 
 void redis_service::scan(artillery::replication::key_range range, artillery::replication::scan_options page,
                          objects_done done) {
   node_.async_scan(std::move(range), artillery::replication::strong, std::move(page),
-                   timed_on(executor_, http::operation_kind::read, std::move(done)));
+                   timed_on(executor_, sampler_.start(http::operation_kind::read), std::move(done)));
 }
 
 void redis_service::count_objects(handler<artillery::replication::count_result> done) {
@@ -173,7 +177,7 @@ std::string redis_service::info() const {
 /// With many chains, `status.replica` describes the root, which holds no keys.
 std::string redis_service::chain_lines(const artillery::node_status& status) const {
   if (has_many_chains()) return info_line("chains", std::to_string(shared().chains));
-  return info_line("chain_role", role_report(status.replica.role)) +
+  return info_line("chain_role", artillery::admin::role_report(status.replica.role)) +
          info_line("chain_epoch", std::to_string(status.replica.view.epoch));
 }
 

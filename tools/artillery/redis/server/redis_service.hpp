@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/http/latency.hpp"
 #include "artillery/chains/watch_all.hpp"
 #include "artillery/node.hpp"
 #include "redis/server/client_turns.hpp"
@@ -27,6 +28,7 @@ public:
     std::size_t clients_max;
     std::size_t memory_max;  ///< 0: no limit
     artillery::time_point started;
+    artillery::admin::http::latencies* latencies;  ///< receives the times of requests
   };
 
   /// `clients`: the number of clients of all threads.
@@ -71,6 +73,7 @@ private:
   artillery::node& node_;
   asio::any_io_executor executor_;
   agent_facts facts_;
+  mutable artillery::admin::http::latency_sampler sampler_{*facts_.latencies};
   std::atomic<std::size_t>& clients_;
   std::shared_ptr<running_watch> watch_;  ///< null: there is none
   std::uint64_t keys_ = 0;                ///< as last counted

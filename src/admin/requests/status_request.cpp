@@ -1,0 +1,102 @@
+#include <unistd.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "admin/control/reply.hpp"
+#include "admin/reports/chains_report.hpp"
+#include "admin/reports/report.hpp"
+#include "admin/requests/handlers.hpp"
+#include "admin/requests/request_fields.hpp"
+#include "admin/text/byte_json.hpp"
+#include "artillery/version.hpp"
+
+// Requests that show the node's state, or end it.
+
+namespace artillery::admin {
+
+namespace {
+
+using nlohmann::json;
+
+void handle_status(served_node& node, const std::string& socket, const std::function<bool()>& is_leaving,
+                   const control::message& request, const reply_handler& done) {
+  json reply = status_report(node);
+  reply["ok"] = true;
+  reply["pid"] = ::getpid();
+  reply["version"] = artillery::version_text;
+  reply["socket"] = socket;
+  reply["leaving"] = is_leaving();
+  const auto counters = request.head.find("counters");
+  if (counters != request.head.end() && *counters == true) reply["counters"] = counters_report(node);
+  const artillery::chains::status known = artillery::chains::status_of(node);
+  if (known.chains.empty()) return done(std::move(reply), std::nullopt);
+  reply["chains"] = chains_report(known);
+  if (!flag_field(request.head, "survey")) return done(std::move(reply), std::nullopt);
+  artillery::chains::async_survey(
+      node, node.bind([reply = std::move(reply), done](std::error_code error,
+                                                       const artillery::chains::status& found) mutable {
+        if (!error) reply["chains"] = chains_report(found);
+        done(std::move(reply), std::nullopt);
+      }));
+}
+
+void handle_metrics(served_node& node, const control::message&, const reply_handler& done) {
+  const artillery::node_status status = node.status();
+  done({{"ok", true},
+        {"cluster", bytes_to_json(status.cluster)},
+        {"name", bytes_to_json(status.name)},
+        {"metrics", metrics_report(node)}},
+       std::nullopt);
+}
+
+/// Calls `handle`, after a survey if the request asks for one. A node that starts has a status, too. If the node ends
+/// meanwhile, the connection closes without a reply.
+void handle_after_survey(served_node& node,
+                         const std::function<void(const control::message&, const reply_handler&)>& handle,
+                         const control::message& request, const reply_handler& done) {
+  if (!flag_field(request.head, "survey")) return handle(request, done);
+  node.async_survey(node.bind([handle, request, done](std::error_code error) {
+    if (!error || error == artillery::errc::not_running) handle(request, done);
+  }));
+}
+
+void handle_can_stop(served_node& node, const control::message& request, const reply_handler& done) {
+  node.async_can_stop(timeout_field(request.head), node.bind([done](std::error_code error, const std::string& missing) {
+    if (error) return done(control::error_reply(error), std::nullopt);
+    done({{"ok", true}, {"can_stop", missing.empty()}, {"missing", missing}}, std::nullopt);
+  }));
+}
+
+/// Replies at once, then begins to leave. The end of the process, or of an embedded node's connection, shows that it is
+/// done.
+void handle_leave(const served_node& node, const life_cycle& process, const control::message& request,
+                  const reply_handler& done) {
+  std::string reason = request.head.contains("reason") ? bytes_field(request.head, "reason") : std::string{};
+  if (reason.size() > artillery::membership::leave_reason_size_max) {
+    throw bad_field{"'reason' must have at most " + std::to_string(artillery::membership::leave_reason_size_max) +
+                    " bytes"};
+  }
+  const bool force = flag_field(request.head, "force");
+  if (process.is_embedded && node.status().membership.is_none())
+    return done(
+        control::error_reply("not_running", "the node has not started, so it cannot leave. Wait, or stop its program"),
+        std::nullopt);
+  done({{"ok", true}, {"embedded", process.is_embedded}}, std::nullopt);
+  process.leave(std::move(reason), force);
+}
+
+}  // namespace
+
+void add_status_handlers(dispatcher& to, served_node& node, const std::string& socket, const life_cycle& process) {
+  to.add("status", std::bind_front(handle_after_survey, std::ref(node),
+                                   std::bind_front(handle_status, std::ref(node), socket, process.is_leaving)));
+  to.add("metrics",
+         std::bind_front(handle_after_survey, std::ref(node), std::bind_front(handle_metrics, std::ref(node))));
+  to.add("can_stop", std::bind_front(handle_can_stop, std::ref(node)));
+  to.add("leave", std::bind_front(handle_leave, std::cref(node), process));
+}
+
+}  // namespace artillery::admin

@@ -1,0 +1,109 @@
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "admin/control/reply.hpp"
+#include "admin/requests/handlers.hpp"
+#include "admin/requests/member_lookup.hpp"
+#include "admin/requests/request_fields.hpp"
+#include "admin/text/printable.hpp"
+#include "artillery/chains.hpp"
+
+// Requests for a table of chains.
+
+namespace artillery::admin {
+
+namespace {
+
+using artillery::node_id;
+using artillery::chains::host_status;
+using artillery::membership::member;
+using nlohmann::json;
+
+json refusal_without_table() {
+  return control::error_reply("invalid_configuration",
+                              "this agent has one chain with its own voters (no --chains or --authority). "
+                              "`artillery chain --help` shows how to remove, replace or restart its replicas");
+}
+
+/// The members, and the nodes of the table that membership has forgotten. An agent that has lost its directory returns
+/// under the same name, so its former node is left out as soon as it holds nothing.
+std::vector<member> drain_candidates(const served_node& node, const std::vector<host_status>& hosts) {
+  std::vector<member> all = present(node.members());
+  for (const host_status& each : hosts) {
+    if (std::ranges::count(all, each.id, &member::id) != 0) continue;
+    if (each.replicas == 0 && std::ranges::count(all, each.name, &member::name) != 0) continue;
+    member& absent = all.emplace_back();
+    absent.id = each.id;
+    absent.name = each.name.empty() ? artillery::to_short_string(each.id) : each.name;
+    absent.state = artillery::membership::member_state::failed;
+  }
+  return all;
+}
+
+void handle_drain(served_node& node, const control::message& request, const reply_handler& done) {
+  const artillery::chains::status known = artillery::chains::status_of(node);
+  if (known.chains.empty()) return done(refusal_without_table(), std::nullopt);
+  const node_id who = request.head.contains("node")
+                          ? node_called(text_field(request.head, "node"), drain_candidates(node, known.hosts))
+                          : node.self().id;
+  const auto reply = [done, who](std::error_code error, const std::string& problem) {
+    if (!error) return done({{"ok", true}, {"id", artillery::to_string(who)}}, std::nullopt);
+    json refusal = control::error_reply(error);
+    if (!problem.empty()) refusal["error"]["message"] = printable(problem);
+    done(std::move(refusal), std::nullopt);
+  };
+  if (flag_field(request.head, "undo")) return artillery::chains::async_cancel_drain(node, who, node.bind(reply));
+  artillery::chains::async_drain(node, who, node.bind(reply));
+}
+
+json refusal_of_restart(std::error_code error, const served_node& node, std::size_t chain) {
+  using artillery::errc;
+  const std::string name = "chain " + std::to_string(chain);
+  if (error == errc::chain_in_use) {
+    return control::error_reply("chain_in_use", "a replica of " + name +
+                                                    " answers, so its data is not lost; nothing was changed. If its "
+                                                    "agents have just been started, try again in a few seconds");
+  }
+  const artillery::chains::status known = artillery::chains::status_of(node);
+  if (error == errc::timed_out)
+    return control::error_reply("timed_out", name + " was not restarted in time. " + known.remark);
+  if (error == errc::stale_epoch) {
+    return control::error_reply("stale_epoch",
+                                "another agent may have a more complete copy of " + name +
+                                    "; nothing was changed. Restart the chain at that agent, or stop it first");
+  }
+  if (error != errc::not_serving) return control::error_reply(error);
+  std::string names;
+  for (const host_status& each : known.hosts) {
+    if (each.is_present && std::ranges::count(known.chains.at(chain).wanted, each.id) != 0)
+      names += (names.empty() ? "" : ", ") + printable(each.name);
+  }
+  return control::error_reply(
+      "not_serving",
+      "this agent has no replica of " + name + "; nothing was changed. " +
+          (names.empty() ? "No node of that chain is present: give them up with `artillery drain NODE --no-wait`. "
+                           "`artillery chain status` then shows its new nodes"
+                         : "Run the command at one of these agents: " + names));
+}
+
+}  // namespace
+
+void restart_one_of_many(served_node& node, const control::message& request, const reply_handler& done) {
+  const std::size_t count = artillery::chains::status_of(node).chains.size();
+  if (count == 0) return done(refusal_without_table(), std::nullopt);
+  const auto chain = number_field(request.head, "chain", 0, count - 1);
+  if (!chain) throw bad_field{"'chain' must be the index of a chain"};
+  artillery::chains::async_restart(node, *chain, node.bind([&node, done, index = *chain](std::error_code error) {
+    done(error ? refusal_of_restart(error, node, index) : json{{"ok", true}}, std::nullopt);
+  }));
+}
+
+void add_table_handlers(dispatcher& to, served_node& node) {
+  to.add("drain", std::bind_front(handle_drain, std::ref(node)));
+}
+
+}  // namespace artillery::admin
