@@ -52,6 +52,7 @@ public:
   void on_cluster_stored(std::string problem, time_point now);
   void on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {
     calls_.on_answers(call, error, answers);
+    replicas_.on_answers(call, answers);
   }
 
   // --- the user; a `call_result` follows for each call ---

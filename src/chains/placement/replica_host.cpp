@@ -135,8 +135,13 @@ void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& 
   set_retired(own, now.chain, is_spare || now.is_leaving, at);
   if (!is_spare || !now.here.alarms.empty()) own.erases_by_copy_from = 0;
   if (!is_spare || !now.here.alarms.empty() || !at.is_due(own.retired_at.value_or(at.now()) + admission_time)) return;
-  if (own.erases_by_copy_from == 0) own.erases_by_copy_from = copy.refresh(at);
+  if (own.erases_by_copy_from == 0) {
+    own.erases_by_copy_from = copy.refresh(at);
+    own.holders = {};
+  }
   if (!copy.is_from(own.erases_by_copy_from) || !does_without(copy.rows().view_of(now.chain))) return;
+  const bool is_hasty = mutant(chains_mutation::erases_early) || mutant(chains_mutation::erases_uncompared);
+  if (!is_hasty && !own.holders.poll(now.chain, now.here.view, at)) return;
   own.is_erased = true;
   at.act(action::erase_replica{now.chain, at.settings.stores_objects});
   at.log(log_level::info,

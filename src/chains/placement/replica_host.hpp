@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/random.hpp"
+#include "chains/placement/holder_check.hpp"
 #include "chains/placement/host_list.hpp"
 #include "chains/step.hpp"
 #include "chains/table/table_copy.hpp"
@@ -21,6 +22,9 @@ public:
 
   /// `is_leaving`: gives up each place that another node can keep.
   void update(table_copy& copy, const host_list& hosts, bool is_leaving, step& at);
+  void on_answers(call_id call, const std::vector<membership::answer>& answers) {
+    for (auto& each : replicas_) each.second.holders.on_answers(call, answers);
+  }
   /// The chains that have a directory, and no replica yet.
   [[nodiscard]] const std::set<std::size_t>& stored() const noexcept { return stored_; }
 
@@ -32,6 +36,7 @@ private:
     request_id erases_by_copy_from = 0;  // a copy that was read after the replica has stopped asking to join
     time_point changes_at = time_point::min();
     bool is_erased = false;
+    holder_check holders{};
   };
   /// One chain, as this node sees it.
   struct situation {

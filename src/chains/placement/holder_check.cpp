@@ -1,0 +1,36 @@
+#include "chains/placement/holder_check.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "chains/diagnosis.hpp"
+
+namespace artillery::chains {
+
+bool holder_check::poll(std::size_t chain, const replication::view& view, step& at) {
+  constexpr duration timeout = std::chrono::seconds{2};
+  constexpr call_id own_calls = call_id{1} << 63U;  // the calls of users count from 1
+  const std::vector<membership::answer> answers = std::exchange(answers_, {});
+  const auto serves = [&](const replication::member& holder) {
+    const auto answer = std::ranges::find(answers, holder.id.node, &membership::answer::from);
+    const auto report = answer == answers.end() ? std::nullopt : decode_report(answer->payload);
+    return report && std::ranges::any_of(*report, [&](const replica_report& each) {
+             return each.chain == chain && each.epoch == view.epoch && !each.has_failed;
+           });
+  };
+  if (std::ranges::all_of(view.replicas, serves)) return true;
+  if (!at.is_due(asks_at_)) return false;
+  asks_at_ = at.now() + timeout;
+  at.wake_after(timeout);
+  call_ = own_calls + at.next_request++;
+  action::ask_members question{call_, {}, timeout};
+  for (const replication::member& each : view.replicas) question.members.push_back(each.id.node);
+  at.act(std::move(question));
+  return false;
+}
+
+void holder_check::on_answers(call_id call, const std::vector<membership::answer>& answers) {
+  if (call == call_) answers_ = answers;
+}
+
+}  // namespace artillery::chains
