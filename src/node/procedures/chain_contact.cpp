@@ -53,10 +53,9 @@ bool chain_contact::update(node_step& step, const formation& chain) {
   if (has_both_views && chain.bootstrap().belongs() && !is_of_own_chain(step.facts)) disconnect(step);
   connect(step, chain.bootstrap());
   if (!client_) return false;
-  if (step.settings.has_register()) {
-    bind_client(step, chain.bootstrap());
-    pass_on_voters(step, chain);
-  }
+  // The epochs of a lone node jump at each start.
+  if (step.settings.has_register() || !step.facts.client_view.voters.empty()) bind_client(step, chain.bootstrap());
+  if (step.settings.has_register()) pass_on_voters(step, chain);
   return probe(step);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/machines/mutant.hpp"
 
 namespace artillery::replication::machines {
@@ -180,10 +181,13 @@ void log_core::call_ended(ticket which, std::error_code error, const bytes& answ
   repair_.call_ended(which, reply, log_.end().index > before, step);
 }
 
-/// Returns nothing for a message that is malformed, or of another log.
+/// Returns nothing for a message that is malformed, or of another log. A chain that was forced from this one has the
+/// same log, but other entries.
 std::optional<peer_message> log_core::receive(const bytes& encoded, const machine_report& own, time_point now) {
   std::optional<peer_message> message = decode_peer_message(encoded);
   if (!message || (own.log != 0 && message->from.log != 0 && message->from.log != own.log)) return std::nullopt;
+  const bool is_ahead = chain_.epoch != 0 && message->from.checked_in > chain_.epoch;
+  if (is_ahead && !are_of_one_chain(message->from.checked_in, chain_.epoch)) return std::nullopt;
   peers_.note(message->from, own, now);
   if (message->from.checked_in < chain_.epoch) return message;
   follower_.hint(message->from.last);
