@@ -68,7 +68,6 @@ class node : public replication::object_operations {
 public:
   /// The name by which Asio finds the type of `get_executor`.
   using executor_type = asio::any_io_executor;
-  using object_operations::async_put;
   using object_operations::async_read;
 
   /// Creates a node, which `async_run` starts. If the configuration is invalid, `async_run` reports the error.
@@ -324,12 +323,12 @@ public:
   /// errc::too_large (nothing has changed), errc::outcome_unknown (the write may or may not have taken effect).
   /// Cancellation: all types. A cancelled write may still take effect if it was already sent.
   ///
-  /// `replication::object_operations` has the calls for transactions, scans, watches, sessions, commands and large
-  /// values.
+  /// `replication::object_operations` has the writes, such as `async_put`, and the calls for transactions, scans,
+  /// watches, sessions, locks, commands and large values.
   /// @{
 
-  /// Returns the calls of the chain that holds `key`. With `node_config::chains`, use it for sessions, locks, commands
-  /// and session tokens: at the node itself, what does not fit into one slot fails with `errc::cross_slot`.
+  /// Returns the calls of the chain that holds `key`. With `node_config::chains`, use it for sessions, commands and
+  /// session tokens: at the node itself, what does not fit into one slot fails with `errc::cross_slot`.
   [[nodiscard]] replication::object_handle at(std::string_view key) const;
 
   /// Reads an object. An absent object is a valid result, not an error.
@@ -342,67 +341,6 @@ public:
   template <class Token>
   auto async_read(bytes key, replication::consistency level, call_options options, Token&& token) {
     return initiate<detail::read_signature, start_read>(std::forward<Token>(token), std::move(key), level, options);
-  }
-
-  /// Writes an object.
-  /// Completes: when every replica of the chain holds the write.
-  /// Signature: void(std::error_code, replication::write_result).
-  template <class Token>
-  auto async_put(bytes key, bytes value, Token&& token) {
-    return async_put(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
-  }
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_put(bytes key, bytes value, call_options options, Token&& token) {
-    return async_write(replication::write::put(std::move(key), std::move(value)), options, std::forward<Token>(token));
-  }
-
-  /// Writes `value` only if the object is absent. Otherwise `write_result::applied` is false, without an error.
-  /// Signature: void(std::error_code, replication::write_result).
-  template <class Token>
-  auto async_put_if_absent(bytes key, bytes value, Token&& token) {
-    return async_put_if_absent(std::move(key), std::move(value), call_options{}, std::forward<Token>(token));
-  }
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_put_if_absent(bytes key, bytes value, call_options options, Token&& token) {
-    return async_write(replication::write::put(std::move(key), std::move(value), replication::condition::absent()),
-                       options, std::forward<Token>(token));
-  }
-
-  /// Erases an object. Erasing an absent object succeeds.
-  /// Signature: void(std::error_code, replication::write_result).
-  template <class Token>
-  auto async_erase(bytes key, Token&& token) {
-    return async_erase(std::move(key), call_options{}, std::forward<Token>(token));
-  }
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_erase(bytes key, call_options options, Token&& token) {
-    return async_write(replication::write::erase(std::move(key)), options, std::forward<Token>(token));
-  }
-
-  /// Writes or erases an object if `what.when` holds. Otherwise `write_result::applied` is false, without an error.
-  /// Signature: void(std::error_code, replication::write_result).
-  template <class Token>
-  auto async_write(replication::write what, call_options options, Token&& token) {
-    return initiate<detail::write_signature, start_write>(std::forward<Token>(token), std::move(what), options);
-  }
-
-  /// Writes `value` only if `expected` is the object's newest version, or is none and the object is absent. Otherwise
-  /// `write_result::applied` is false, and there is no error.
-  /// Signature: void(std::error_code, replication::write_result).
-  template <class Token>
-  auto async_compare_and_swap(bytes key, replication::version expected, bytes value, Token&& token) {
-    return async_compare_and_swap(std::move(key), expected, std::move(value), call_options{},
-                                  std::forward<Token>(token));
-  }
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_compare_and_swap(bytes key, replication::version expected, bytes value, call_options options,
-                              Token&& token) {
-    return async_write(replication::write::put(std::move(key), std::move(value), replication::condition::is(expected)),
-                       options, std::forward<Token>(token));
   }
 
   /// Reads an object with strong consistency from the memory of this process. The call sends no message and does not
@@ -640,8 +578,6 @@ private:
                                    completion<detail::revision_signature> done);
   static void start_read(detail::node_impl& impl, bytes key, replication::consistency level, call_options options,
                          completion<detail::read_signature> done);
-  static void start_write(detail::node_impl& impl, replication::write what, call_options options,
-                          completion<detail::write_signature> done);
   static void start_engine_barrier(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done);
   static void start_change_chain(detail::node_impl& impl, replication::view_change what, call_options options,
                                  completion<detail::done_signature> done);

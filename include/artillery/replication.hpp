@@ -332,14 +332,14 @@ struct client_options {
 /// Cancellation of reads and writes: all types. A cancelled read has no side effects. A cancelled write has no side
 /// effects if it was not sent yet. If the write was already sent, it may still take effect.
 ///
-/// `object_operations` has the calls for transactions, scans, watches, sessions, commands and large values.
+/// `object_operations` has the writes, such as `async_put`, and the calls for transactions, scans, watches, sessions,
+/// locks, commands and large values.
 ///
 /// Thread safety, lifetime and the destructor are as described for `replica`.
 class client : public object_operations {
 public:
   /// The name by which Asio finds the type of `get_executor`.
   using executor_type = asio::any_io_executor;
-  using object_operations::async_put;
   using object_operations::async_read;
 
   /// Creates a client, which starts nothing before `async_run`. That call reports an invalid configuration.
@@ -373,43 +373,6 @@ public:
   template <class Token>
   auto async_read(bytes key, consistency level, read_options options, Token&& token);
 
-  /// Writes an object, and completes when every replica holds it.
-  /// Signature: void(std::error_code, write_result).
-  template <class Token>
-  auto async_put(bytes key, bytes value, Token&& token);
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_put(bytes key, bytes value, write_options options, Token&& token);
-
-  /// Writes `value` only if the object is absent.
-  template <class Token>
-  auto async_put_if_absent(bytes key, bytes value, Token&& token);
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_put_if_absent(bytes key, bytes value, write_options options, Token&& token);
-
-  /// Writes `value` only if `expected` is the object's newest version. If `expected` is none, the call writes only if
-  /// the object is absent.
-  template <class Token>
-  auto async_compare_and_swap(bytes key, version expected, bytes value, Token&& token);
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_compare_and_swap(bytes key, version expected, bytes value, write_options options, Token&& token);
-
-  /// Erases an object. Erasing an absent object succeeds.
-  template <class Token>
-  auto async_erase(bytes key, Token&& token);
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_erase(bytes key, write_options options, Token&& token);
-
-  /// Executes any write, with or without a condition.
-  template <class Token>
-  auto async_write(write what, Token&& token);
-  /// Overload with a timeout, or an earlier acknowledgement.
-  template <class Token>
-  auto async_write(write what, write_options options, Token&& token);
-
   /// Replaces `client_config::replicas`, for example because replicas have moved to other addresses. Operations
   /// continue. Returns `errc::invalid_argument` if the list is empty, too long, or contains an endpoint without address
   /// or port.
@@ -434,8 +397,6 @@ private:
   static void start_run(const std::shared_ptr<client_driver>& self, detail::completion<run_signature> done);
   static void start_read(const std::shared_ptr<client_driver>& self, bytes key, consistency level,
                          const read_options& options, detail::completion<read_signature> done);
-  static void start_write(const std::shared_ptr<client_driver>& self, write what, const write_options& options,
-                          detail::completion<write_signature> done);
 
   friend class client_driver;
 
@@ -528,63 +489,6 @@ auto client::async_read(bytes key, consistency level, read_options options, Toke
       std::forward<Token>(token), get_executor(),
       [self = binding_, key = std::move(key), level, options](detail::completion<read_signature> done) mutable {
         start_read(self, std::move(key), level, options, std::move(done));
-      });
-}
-
-template <class Token>
-auto client::async_put(bytes key, bytes value, Token&& token) {
-  return async_put(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_put(bytes key, bytes value, write_options options, Token&& token) {
-  return async_write(write::put(std::move(key), std::move(value)), options, std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_put_if_absent(bytes key, bytes value, Token&& token) {
-  return async_put_if_absent(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_put_if_absent(bytes key, bytes value, write_options options, Token&& token) {
-  return async_write(write::put(std::move(key), std::move(value), condition::absent()), options,
-                     std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_compare_and_swap(bytes key, version expected, bytes value, Token&& token) {
-  return async_compare_and_swap(std::move(key), expected, std::move(value), write_options{},
-                                std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_compare_and_swap(bytes key, version expected, bytes value, write_options options, Token&& token) {
-  return async_write(write::put(std::move(key), std::move(value), condition::is(expected)), options,
-                     std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_erase(bytes key, Token&& token) {
-  return async_erase(std::move(key), write_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_erase(bytes key, write_options options, Token&& token) {
-  return async_write(write::erase(std::move(key)), options, std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_write(write what, Token&& token) {
-  return async_write(std::move(what), write_options{}, std::forward<Token>(token));
-}
-
-template <class Token>
-auto client::async_write(write what, write_options options, Token&& token) {
-  return detail::initiate<write_signature>(
-      std::forward<Token>(token), get_executor(),
-      [self = binding_, what = std::move(what), options](detail::completion<write_signature> done) mutable {
-        start_write(self, std::move(what), options, std::move(done));
       });
 }
 

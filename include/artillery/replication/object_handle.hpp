@@ -18,7 +18,6 @@ class object_access;
 /// node or router has ended.
 class object_handle : public object_operations {
 public:
-  using object_operations::async_put;
   using object_operations::async_read;
 
   /// Only the library calls this constructor. Use `node::at`.
@@ -51,51 +50,12 @@ public:
     return async_read(std::move(key), level, read_options{}, std::forward<Token>(token));
   }
 
-  /// Executes any write, with or without a condition. The calls below are short forms with default options.
-  /// Signature: void(std::error_code, write_result).
-  template <class Token>
-  auto async_write(write what, const write_options& options, Token&& token) {
-    return detail::initiate<void(std::error_code, write_result)>(
-        std::forward<Token>(token), get_executor(),
-        [to = objects_, what = std::move(what), options](completion_with<write_result> done) mutable {
-          start_write(*to, std::move(what), options, std::move(done));
-        });
-  }
-  /// Overload with default options.
-  template <class Token>
-  auto async_write(write what, Token&& token) {
-    return async_write(std::move(what), write_options{}, std::forward<Token>(token));
-  }
-  /// Writes an object, and completes when every replica holds it.
-  template <class Token>
-  auto async_put(bytes key, bytes value, Token&& token) {
-    return async_write(write::put(std::move(key), std::move(value)), std::forward<Token>(token));
-  }
-  /// Writes `value` only if the object is absent. Otherwise `write_result::applied` is false.
-  template <class Token>
-  auto async_put_if_absent(bytes key, bytes value, Token&& token) {
-    return async_write(write::put(std::move(key), std::move(value), condition::absent()), std::forward<Token>(token));
-  }
-  /// Writes `value` only if `expected` is the object's newest version, or is none and the object is absent.
-  template <class Token>
-  auto async_compare_and_swap(bytes key, version expected, bytes value, Token&& token) {
-    return async_write(write::put(std::move(key), std::move(value), condition::is(expected)),
-                       std::forward<Token>(token));
-  }
-  /// Erases an object. Erasing an absent object succeeds.
-  template <class Token>
-  auto async_erase(bytes key, Token&& token) {
-    return async_write(write::erase(std::move(key)), std::forward<Token>(token));
-  }
-
 private:
   template <class Result>
   using completion_with = detail::completion<void(std::error_code, Result)>;
 
   static void start_read(object_access& to, bytes key, consistency level, const read_options& options,
                          completion_with<read_result> done);
-  static void start_write(object_access& to, write what, const write_options& options,
-                          completion_with<write_result> done);
 
   std::shared_ptr<object_access> objects_;
 };

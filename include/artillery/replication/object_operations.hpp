@@ -36,6 +36,7 @@ using access = const std::shared_ptr<chain_access>&;
 template <class Result>
 using completion_with = detail::completion<void(std::error_code, Result)>;
 
+void start_write(access chain, write&& what, const write_options& options, completion_with<write_result> when_over);
 void start_transact(access chain, const transaction& what, const write_options& options,
                     completion_with<transaction_result> when_over);
 /// The first puts as one request, or why the first one is refused.
@@ -68,8 +69,9 @@ void start_get_stream(access chain, bytes key, const read_options& options, comp
 
 }  // namespace object_call_detail
 
-/// The calls for transactions, scans, watches, sessions, commands and large values. `client` and `artillery::node` both
-/// have them. Code that works with either takes an `object_operations&`. docs/reference/data-model.md explains them.
+/// The calls for writes, transactions, scans, watches, sessions, locks, commands and large values. `artillery::node`,
+/// `client`, `chains::client` and `object_handle` all have them. Code that works with any of these takes an
+/// `object_operations&`. docs/reference/data-model.md explains the calls. `call_options` convert to their options.
 ///
 /// Timeouts, errors and cancellation are those of the reads and writes of the class that has these calls. The comments
 /// name further errors. After these, nothing has changed. All calls fail with `errc::unsupported_version` if they
@@ -92,6 +94,72 @@ public:
 
   /// @name Writes
   /// @{
+
+  /// Writes or erases an object if `what.when` holds. Otherwise `write_result::applied` is false, without an error.
+  /// The next four calls are short forms of this one.
+  /// Completes: when every replica holds the write, unless `write_options::ack` says otherwise.
+  /// Signature: void(std::error_code, write_result).
+  template <class Token>
+  auto async_write(write what, const write_options& options, Token&& token) {
+    return begin<void(std::error_code, write_result)>(std::forward<Token>(token), object_call_detail::start_write,
+                                                      std::move(what), options);
+  }
+  /// Overload with default options.
+  template <class Token>
+  auto async_write(write what, Token&& token) {
+    return async_write(std::move(what), write_options{}, std::forward<Token>(token));
+  }
+
+  /// Writes an object.
+  /// Signature: void(std::error_code, write_result).
+  template <class Token>
+  auto async_put(bytes key, bytes value, const write_options& options, Token&& token) {
+    return async_write(write::put(std::move(key), std::move(value)), options, std::forward<Token>(token));
+  }
+  /// Overload with default options.
+  template <class Token>
+  auto async_put(bytes key, bytes value, Token&& token) {
+    return async_put(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
+  }
+
+  /// Writes `value` only if the object is absent.
+  /// Signature: void(std::error_code, write_result).
+  template <class Token>
+  auto async_put_if_absent(bytes key, bytes value, const write_options& options, Token&& token) {
+    return async_write(write::put(std::move(key), std::move(value), condition::absent()), options,
+                       std::forward<Token>(token));
+  }
+  /// Overload with default options.
+  template <class Token>
+  auto async_put_if_absent(bytes key, bytes value, Token&& token) {
+    return async_put_if_absent(std::move(key), std::move(value), write_options{}, std::forward<Token>(token));
+  }
+
+  /// Writes `value` only if `expected` is the object's newest version, or is none and the object is absent.
+  /// Signature: void(std::error_code, write_result).
+  template <class Token>
+  auto async_compare_and_swap(bytes key, version expected, bytes value, const write_options& options, Token&& token) {
+    return async_write(write::put(std::move(key), std::move(value), condition::is(expected)), options,
+                       std::forward<Token>(token));
+  }
+  /// Overload with default options.
+  template <class Token>
+  auto async_compare_and_swap(bytes key, version expected, bytes value, Token&& token) {
+    return async_compare_and_swap(std::move(key), expected, std::move(value), write_options{},
+                                  std::forward<Token>(token));
+  }
+
+  /// Erases an object. Erasing an absent object succeeds.
+  /// Signature: void(std::error_code, write_result).
+  template <class Token>
+  auto async_erase(bytes key, const write_options& options, Token&& token) {
+    return async_write(write::erase(std::move(key)), options, std::forward<Token>(token));
+  }
+  /// Overload with default options.
+  template <class Token>
+  auto async_erase(bytes key, Token&& token) {
+    return async_erase(std::move(key), write_options{}, std::forward<Token>(token));
+  }
 
   /// Applies a transaction. A condition that does not hold is no error.
   /// Signature: void(std::error_code, transaction_result).

@@ -36,10 +36,6 @@ std::error_code objection_to_topic(const detail::node_impl& impl, std::string_vi
   return topic.starts_with(node_config::own_topics) ? errc::invalid_argument : std::error_code{};
 }
 
-bool is_valid_call(const bytes& key, const call_options& options) noexcept {
-  return !key.empty() && key.size() <= replication::key_size_max && options.timeout() > duration{0};
-}
-
 bool has_many_chains(const detail::node_impl& impl) noexcept {
   return impl.modules().config.chains.count > 1;
 }
@@ -275,7 +271,7 @@ void node::start_owners_changed(detail::node_impl& impl, std::uint64_t seen,
 
 void node::start_read(detail::node_impl& impl, bytes key, replication::consistency level, call_options options,
                       completion<detail::read_signature> done) {
-  if (!is_valid_call(key, options)) return done(errc::invalid_argument, {});
+  if (!replication::is_valid_object_call(key, options.timeout())) return done(errc::invalid_argument, {});
   const detail::node_modules& modules = impl.modules();
   if (modules.chains != nullptr) return modules.objects->read(std::move(key), level, options, std::move(done));
   const bool is_here = modules.replica != nullptr && modules.config.reads == read_routing::own_replica &&
@@ -287,14 +283,6 @@ void node::start_read(detail::node_impl& impl, bytes key, replication::consisten
     if (here.found()) return done({}, detail::result_of(here));
   }
   modules.calls->read(std::move(key), level, options, std::move(done));
-}
-
-void node::start_write(detail::node_impl& impl, replication::write what, call_options options,
-                       completion<detail::write_signature> done) {
-  const detail::node_modules& modules = impl.modules();
-  if (!is_valid_call(what.key, options)) return done(errc::invalid_argument, {});
-  if (what.value.size() > modules.given.value_size_max) return done(errc::too_large, {});
-  modules.objects->write(std::move(what), options, std::move(done));
 }
 
 void node::start_engine_barrier(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done) {

@@ -24,6 +24,11 @@ using plan_signature = void(std::error_code, plan_result);
 /// Takes the answers to a query for changes that come before the last one. It must not call the client.
 using change_receiver = std::function<void(query_result&&)>;
 
+/// Checks the arguments of a read or write of one object.
+[[nodiscard]] inline bool is_valid_object_call(const bytes& key, duration timeout) noexcept {
+  return !key.empty() && key.size() <= key_size_max && timeout > duration{0};
+}
+
 /// The calls from which all of `object_operations` is built. A client and a node implement them. Any thread.
 class chain_access {
 public:
@@ -31,6 +36,9 @@ public:
   /// The limit of this client or node. The chain's may be lower.
   [[nodiscard]] virtual std::size_t value_size_max() const noexcept = 0;
 
+  /// The write has passed `is_valid_object_call`, and its value is within the limit.
+  virtual void write(replication::write&& what, const write_options& options,
+                     detail::completion<void(std::error_code, write_result)> done) = 0;
   /// The query has passed `check_query`, and the timeout is above 0.
   virtual void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                          detail::completion<query_signature> done) = 0;

@@ -39,11 +39,6 @@ void client::start_read(const std::shared_ptr<client_driver>& self, bytes key, c
   self->read(std::move(key), level, options, std::move(done));
 }
 
-void client::start_write(const std::shared_ptr<client_driver>& self, write what, const write_options& options,
-                         detail::completion<write_signature> done) {
-  self->write(std::move(what), options, std::move(done));
-}
-
 std::error_code client::change_replicas(std::vector<endpoint> replicas) {
   const bool has_gap = std::any_of(replicas.begin(), replicas.end(), [](const endpoint& at) { return at.is_none(); });
   if (replicas.empty() || replicas.size() > view_replicas_max || has_gap) return errc::invalid_argument;

@@ -175,11 +175,8 @@ void client_driver::read(bytes key, consistency level, const read_options& optio
   put(asked);
 }
 
-void client_driver::write(replication::write what, const write_options& options,
+void client_driver::write(replication::write&& what, const write_options& options,
                           detail::completion<write_signature> done) {
-  // Check this at the call, so that no queue of writes forms that can never be sent.
-  if (what.value.size() > config_.value_size_max) return done(errc::too_large, write_result{});
-  if (options.timeout() <= duration{0}) return done(errc::invalid_argument, write_result{});
   const request_id number = next_request_.fetch_add(1, std::memory_order_relaxed);
   cancel_by(done.slot(), number);
   call asked{number, options.timeout(), write_call{std::move(what), options.ack(), std::move(done)}};

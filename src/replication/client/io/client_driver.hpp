@@ -38,7 +38,8 @@ public:
 
   // --- any thread ---
   void read(bytes key, consistency level, const read_options& options, detail::completion<read_signature> done);
-  void write(replication::write what, const write_options& options, detail::completion<write_signature> done);
+  void write(replication::write&& what, const write_options& options,
+             detail::completion<write_signature> done) override;
   [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept override { return user_executor(); }
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return config_.value_size_max; }
   void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,

@@ -132,6 +132,13 @@ const asio::any_io_executor& object_operations::access_executor() const noexcept
   return access_->access_executor();
 }
 
+void object_call_detail::start_write(access chain, write&& what, const write_options& options,
+                                     completion_with<write_result> when_over) {
+  if (!is_valid_object_call(what.key, options.timeout())) return when_over(errc::invalid_argument, {});
+  if (what.value.size() > chain->value_size_max()) return when_over(errc::too_large, {});
+  chain->write(std::move(what), options, std::move(when_over));
+}
+
 void object_call_detail::start_transact(access chain, const transaction& what, const write_options& options,
                                         completion_with<transaction_result> when_over) {
   if (objection why = check_transaction(what, chain->value_size_max()))
