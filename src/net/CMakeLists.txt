@@ -1,6 +1,7 @@
 artillery_library(net
   SOURCES
-    detached_calls.cpp disk_calls.cpp driver.cpp driver_metrics.cpp inner_executor.cpp mailbox.cpp shortage.cpp task.cpp
+    detached_calls.cpp disk_calls.cpp driver.cpp driver_metrics.cpp inner_executor.cpp mailbox.cpp
+    serial_worker.cpp shortage.cpp task.cpp
     datagram/datagram_gate.cpp datagram/datagram_socket.cpp
     file/linux_durable_file.cpp file/linux_locked_directory.cpp file/linux_log_files.cpp
     host/dns_answer.cpp host/host_lookup.cpp host/interfaces.cpp host/link_scopes.cpp host/linux_interface_watch.cpp

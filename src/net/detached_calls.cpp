@@ -96,6 +96,19 @@ std::error_code detached_calls::run_alone(const strand& on, std::function<void()
   return {};
 }
 
+std::function<void()> detached_calls::package(const strand& on, std::function<void()> work,
+                                              std::function<void()> done) {
+  auto& context = asio::query(on, asio::execution::context);
+  const std::shared_ptr<calls> all = asio::use_service<detached_calls>(context).calls_;
+  const std::lock_guard guard{all->mutex};
+  // After the shutdown only `work` runs: no completion has the number 0.
+  const std::uint64_t number = all->is_shut_down ? 0 : all->add(on, std::move(done));
+  return [all, only = calls::call{number, std::move(work)}]() mutable {
+    std::unique_lock own{all->mutex};
+    all->perform(std::exchange(only, {}), own);
+  };
+}
+
 /// Drops all calls that wait, since the execution context is about to be destroyed.
 void detached_calls::shutdown() {
   std::deque<calls::call> waiting;

@@ -32,6 +32,9 @@ public:
   /// caller must limit the number of its calls.
   [[nodiscard]] static std::error_code run_alone(const strand& on, std::function<void()> work,
                                                  std::function<void()> done);
+  /// Returns a job that does the same on the thread that calls it. Call the job once.
+  [[nodiscard]] static std::function<void()> package(const strand& on, std::function<void()> work,
+                                                     std::function<void()> done);
 
 private:
   struct calls;

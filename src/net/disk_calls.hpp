@@ -5,12 +5,13 @@
 #include <memory>
 #include <system_error>
 
+#include "net/serial_worker.hpp"
 #include "net/strand.hpp"
 
 namespace artillery::net {
 
-/// Runs calls that wait for a disk on other threads, in order, so that a slow disk does not block an executor. Each
-/// open call takes a thread, so keep them few. Thread safety: use it on its strand.
+/// Runs calls that wait for a disk on a `serial_worker`, so that a slow disk does not block an executor.
+/// Thread safety: use it on its strand.
 class disk_calls {
 public:
   /// A call that has run for this long hangs: `wait` abandons it.
@@ -29,11 +30,10 @@ public:
   std::error_code wait();
 
 private:
-  struct queue;
-
   strand strand_;
   std::chrono::milliseconds timeout_;
-  std::shared_ptr<queue> queue_;
+  serial_worker worker_;
+  std::shared_ptr<std::error_code> last_result_;
 };
 
 }  // namespace artillery::net

@@ -7,6 +7,7 @@ artillery_test(net_tests
     datagram_test.cpp
     detached_calls_test.cpp
     disk_calls_test.cpp
+    serial_worker_test.cpp
     driver_test.cpp
     frame_decoder_test.cpp
     handshake_gate_test.cpp

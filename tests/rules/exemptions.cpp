@@ -23,6 +23,8 @@ const std::vector<exemption>& exemptions() {
        "a disk may take seconds to sync; the replica goes on meanwhile"},
       {"polite", "src/replication/machines/io/log_threads.*",
        "a user's state machine and its files may block for minutes; the replica goes on meanwhile"},
+      {"polite", "src/net/serial_worker.*",
+       "a disk or a user's state machine may block; the protocols continue meanwhile"},
       {"polite", "src/net/detached_calls.*",
        "a name server may take ten seconds; the thread of Asio's resolver would delay the end of the program as long"},
       {"polite", "src/etcd/io/etcd_table.cpp",

@@ -87,40 +87,4 @@ void log_threads::stop() noexcept {
   workers_.reset();
 }
 
-log_threads::job_queue::~job_queue() {
-  if (thread_.joinable()) thread_.join();
-}
-
-void log_threads::job_queue::start() {
-  if (thread_.joinable()) return;
-  thread_ = std::thread{[this] {
-    while (const auto job = await_job()) job();
-  }};
-}
-
-void log_threads::job_queue::add(std::function<void()> job) {
-  {
-    const std::lock_guard guard{mutex_};
-    jobs_.push_back(std::move(job));
-  }
-  changed_.notify_one();
-}
-
-void log_threads::job_queue::stop() noexcept {
-  const std::lock_guard guard{mutex_};
-  is_stopped_ = true;
-  jobs_.clear();
-  changed_.notify_one();
-}
-
-/// Returns an empty function after `stop`.
-std::function<void()> log_threads::job_queue::await_job() {
-  std::unique_lock guard{mutex_};
-  changed_.wait(guard, [this] { return is_stopped_ || !jobs_.empty(); });
-  if (is_stopped_) return {};
-  std::function<void()> next = std::move(jobs_.front());
-  jobs_.pop_front();
-  return next;
-}
-
 }  // namespace artillery::replication::machines

@@ -1,13 +1,10 @@
 #pragma once
 
-#include <condition_variable>
-#include <deque>
-#include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
+#include "net/serial_worker.hpp"
 #include "replication/machines/io/log_inbox.hpp"
 #include "replication/machines/log_effects.hpp"
 
@@ -35,26 +32,9 @@ public:
 private:
   struct workers;
 
-  class job_queue {
-  public:
-    ~job_queue();
-    void start();
-    void add(std::function<void()> job);
-    void stop() noexcept;
-
-  private:
-    [[nodiscard]] std::function<void()> await_job();
-
-    std::mutex mutex_;
-    std::condition_variable changed_;
-    std::deque<std::function<void()>> jobs_;
-    bool is_stopped_ = false;
-    std::thread thread_;
-  };
-
   std::shared_ptr<workers> workers_;  // shared with the jobs; null after `stop`
-  job_queue disk_;
-  job_queue machine_;
+  net::serial_worker disk_;
+  net::serial_worker machine_;
   std::thread snapshot_;
 };
 
