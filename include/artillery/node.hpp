@@ -43,7 +43,6 @@ using query_signature = void(std::error_code, std::uint64_t);
 using revision_signature = void(std::error_code, std::uint64_t);
 using progress_signature = void(std::error_code, membership::query_progress);
 using read_signature = void(std::error_code, replication::read_result);
-using write_signature = void(std::error_code, replication::write_result);
 using force_signature = void(std::error_code, forced_chain);
 using can_stop_signature = void(std::error_code, std::string);
 

@@ -44,6 +44,7 @@ artillery_library(replication
     views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
+    client/io/lock_acquirer.cpp model/lock_acquisition.cpp
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/engine_writer.cpp io/read_front.cpp
     io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp
@@ -63,7 +64,7 @@ artillery_optional_parts(replication
     "^machines/(disk_worker|journal[.]|journal_patch|journal_segment|io/folder_files)"  # the files of a replicated log, which backups need, too
     "^(interface/io/backups|machines/io/stored_files|storage/io/(backup_reader|backup_restore|stored_log))"
     "^machines/"
-    "^(client/io/(download|lock|session|upload|watch)|model/(lock_holder|lock_waiter|session_keeper))"
+    "^(client/io/(download|lock|session|upload|watch)|model/(lock_|session_keeper))"
     "^store/check_"
   # Every replica passes on the entries of a log, and makes backups.
   EXCEPT "^machines/(file_format|io/log_port|log_backup|snapshot_file)")

@@ -134,6 +134,8 @@ enum class mutation : std::uint8_t {
   grace_outlasts_lock,          ///< a holder that cannot renew its session begins to stop when the lock expires
   session_ignores_slew,         ///< a client counts on its session for nearly the whole time to live
   newcomer_jumps_queue,         ///< a new waiter for a lock tries to take it although others wait
+  expiring_lock_is_granted,     ///< a caller gets a lock whose session ends within the grace
+  own_lock_counts_as_busy,      ///< a retried write mistakes its first attempt for another holder
   waiter_never_evicts,          ///< a waiter stays behind an entry whose own waiter has ended
   trims_by_earlier_view,        ///< L4: a batch leaves the window on a report of an earlier view
   window_ignores_dirty,         ///< L3: a query of the window does not ask the tail while an append is in flight
@@ -178,6 +180,8 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::trims_by_earlier_view:
     case mutation::trusts_what_it_read:
     case mutation::uses_full_lease:
+    case mutation::expiring_lock_is_granted:
+    case mutation::own_lock_counts_as_busy:
     case mutation::waiter_never_evicts:
     case mutation::window_ignores_dirty: return false;
     default: return true;

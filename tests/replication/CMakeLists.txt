@@ -37,6 +37,7 @@ artillery_test(storage_tests
 set(model "${PROJECT_SOURCE_DIR}/src/replication/model")
 artillery_test(lock_holder_tests
   SOURCES lock_holder_test.cpp "${model}/key_range.cpp" "${model}/lock_holder.cpp" "${model}/session_keeper.cpp"
+    lock_acquisition_test.cpp "${model}/lock_acquisition.cpp"
     lock_waiter_test.cpp "${model}/lock_waiter.cpp" "${model}/reserved.cpp"
   LINKS base)
 target_compile_definitions(lock_holder_tests PRIVATE ARTILLERY_MUTANTS)

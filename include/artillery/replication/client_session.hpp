@@ -84,7 +84,8 @@ public:
 
   /// Ends the session. Its first 256 objects are erased in the same write, and the others right afterwards.
   /// Signature: void(std::error_code).
-  /// Errors: those of a write. The session then ends after its time to live.
+  /// Errors: those of a write. The session then ends after its time to live at the latest. After a timeout or an
+  /// unknown outcome, the library retries in the background.
   /// Cancellation: none.
   template <class Token>
   auto async_close(Token&& token) {
@@ -94,6 +95,8 @@ public:
   }
 
 private:
+  friend class held_lock;
+  friend class lock_acquirer;
   friend class object_operations;
 
   static void start_wait(const std::shared_ptr<session_binding>& self, detail::completion<void(std::error_code)> done);

@@ -16,8 +16,10 @@
 #include "artillery/detail/async.hpp"
 #include "artillery/replication/client_session.hpp"
 #include "artillery/replication/command.hpp"
+#include "artillery/replication/held_lock.hpp"
 #include "artillery/replication/large_values.hpp"
 #include "artillery/replication/lock_loss.hpp"
+#include "artillery/replication/lock_options.hpp"
 #include "artillery/replication/options.hpp"
 #include "artillery/replication/queries.hpp"
 #include "artillery/replication/transaction.hpp"
@@ -59,6 +61,8 @@ void start_count(access chain, key_range range, consistency level, const read_op
                  completion_with<count_result> when_over);
 void start_watch(access chain, key_range range, const read_options& options, completion_with<watch> when_over);
 void start_open_session(access chain, const session_options& options, completion_with<client_session> when_over);
+void start_acquire_lock(access chain, bytes key, bytes value, const lock_options& options,
+                        completion_with<held_lock> when_over);
 void start_lock(access chain, bytes key, bytes value, session_id holder, completion_with<version> when_over);
 void start_wait_lock_lost(access chain, bytes key, const version& fence, std::shared_ptr<session_binding> holder,
                           duration grace, completion_with<lock_loss> when_over);
@@ -359,6 +363,28 @@ public:
     return async_open_session(session_options{}, std::forward<Token>(token));
   }
 
+  /// Acquires a lock with a session of its own: waits until the object `key` is absent, and writes it with `value`.
+  /// Callers get the lock in the order of their arrival. The call retries through failovers. If an outage ends its
+  /// session, it opens a new one, and waits at the end of the queue. With many chains, it uses the chain of `key`.
+  /// Completes: with the lock. If another session still holds it after `lock_options::wait`, the result converts to
+  /// false, and there is no error. A call that does not acquire the lock closes its session.
+  /// Signature: void(std::error_code, held_lock).
+  /// Errors: `errc::timed_out`, `errc::outcome_unknown` (the chain did not confirm the write in time, so the object may
+  /// exist until the session has ended). Errors that `held_lock::problem` explains: `errc::invalid_argument` (the key
+  /// or an option), `errc::too_large`, `errc::store_full`.
+  /// Cancellation: all types. After `asio::error::operation_aborted`, the caller neither waits nor holds the lock.
+  template <class Token>
+  auto async_acquire_lock(bytes key, bytes value, const lock_options& options, Token&& token) {
+    return begin<void(std::error_code, held_lock)>(std::forward<Token>(token), object_call_detail::start_acquire_lock,
+                                                   std::move(key), std::move(value), options);
+  }
+  /// Overload that waits without a time limit, for a lock with a time to live of 10 s.
+  template <class Token>
+  auto async_acquire_lock(bytes key, bytes value, Token&& token) {
+    return async_acquire_lock(std::move(key), std::move(value), lock_options{}, std::forward<Token>(token));
+  }
+
+  /// Takes a lock for an existing session, which may hold several. Otherwise prefer `async_acquire_lock`.
   /// Waits until the object `key` is absent, and then writes it with `value` for the session. The session holds the
   /// lock until it ends, or the object is erased. If it already holds the lock, the call completes at once. Waiting
   /// callers get the lock in the order of their arrival (docs/reference/data-model.md has the exceptions). The call

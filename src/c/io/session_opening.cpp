@@ -1,9 +1,7 @@
 #include "c/io/session_opening.hpp"
 
 #include <asio/bind_cancellation_slot.hpp>
-#include <asio/cancellation_signal.hpp>
 #include <asio/error.hpp>
-#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <memory>
 #include <string>
@@ -12,124 +10,78 @@
 namespace artillery::c_api {
 namespace {
 
-/// Only the node's thread uses it.
-class session_opening : public std::enable_shared_from_this<session_opening> {
-public:
-  session_opening(node& at, node_host::operation& call, session_request request)
-      : call_{call},
-        table_{call.host->sessions()},
-        request_{std::move(request)},
-        options_{request_.time_to_live},
-        chain_{at.at(request_.key.text())},
-        timer_{at.get_executor()} {
-    if (request_.ends_with_node) options_.ends_with(call.host->id());
-  }
+/// Completes a call that has no session for its caller. `unused` may be empty.
+void fail_opening(node_host::operation& call, std::error_code error, replication::client_session unused,
+                  const std::function<void(result&)>& fill = {}) {
+  session_table& table = call.host->sessions();
+  table.discard(std::move(unused));
+  table.end_opening(call.number, std::nullopt);
+  call.host->complete(call, call.is_cancelled ? asio::error::operation_aborted : error, fill);
+}
 
-  void start() {
-    const auto give_up = [weak = weak_from_this()](auto...) {
-      if (const auto self = weak.lock()) self->fail(asio::error::operation_aborted);
-    };
-    table_.begin_opening(call_.number, give_up);
-    call_.cancellation.slot().assign(give_up);
-    if (request_.timeout) {
-      timer_.expires_after(*request_.timeout);
-      timer_.async_wait([self = shared_from_this()](std::error_code error) {
-        if (!error) self->fail(errc::timed_out);
-      });
-    }
-    open();
-  }
+void finish_opening(node_host::operation& call, session_table::entry opened) {
+  if (call.is_cancelled) return fail_opening(call, {}, std::move(opened.session));
+  const replication::write_result written{true, opened.token.value_or(replication::version{})};
+  call.host->sessions().end_opening(call.number, std::move(opened));
+  call.host->complete(call, {}, [&](result& outcome) {
+    outcome.session = call.number;
+    outcome.take(written);
+  });
+}
 
-private:
-  /// Returns the handler of a step, which passes its value to `then`. An outage begins the work again.
-  template <class Then>
-  auto step(Then then) {
-    auto ended = [self = shared_from_this(), then](std::error_code error, auto value) {
-      if (self->has_ended_) return;
-      if (error == errc::timed_out || error == errc::outcome_unknown || error == errc::session_ended)
-        return self->open();
-      error ? self->fail(error) : then(std::move(value));
-    };
-    return asio::bind_cancellation_slot(step_cancellation_.slot(), std::move(ended));
-  }
-
-  /// Closing the session of an earlier attempt undoes a write whose outcome is unknown.
-  void open() {
-    table_.discard(std::exchange(session_, {}));
-    chain_.async_open_session(options_, step([this](replication::client_session opened) {
-                                session_ = std::move(opened);
-                                if (request_.what == session_request::kind::session) return succeed(std::nullopt);
-                                request_.what == session_request::kind::lock ? wait_for_lock() : try_lock();
-                              }));
-  }
-
-  void wait_for_lock() {
-    chain_.async_lock(request_.key, request_.value, session_,
-                      step([this](const replication::version& token) { locked(token); }));
-  }
-
-  void try_lock() {
-    replication::transaction taking;
-    taking.if_absent(request_.key).put(request_.key, request_.value, replication::ends_with(session_));
-    chain_.async_transact(std::move(taking), step([this](const replication::transaction_result& written) {
-                            written.succeeded ? locked(written.version) : fail({});
-                          }));
-  }
-
-  /// An outage may have left the session so little time that the lock would count as lost at once.
-  void locked(const replication::version& token) {
-    session_.open_until() > clock::now() + request_.grace ? succeed(token) : open();
-  }
-
-  void succeed(const std::optional<replication::version>& token) {
-    table_.end_opening(call_.number, session_table::entry{std::move(session_), request_.key, token, request_.grace});
-    end({}, [number = call_.number, token](result& outcome) {
-      outcome.session = number;
-      outcome.take(replication::write_result{true, token.value_or(replication::version{})});
-    });
-  }
-
-  /// `error` is not set if `try_lock` has found another holder.
-  void fail(std::error_code error) {
-    if (has_ended_) return;
-    const bool was_queued =
-        request_.what == session_request::kind::lock && session_.id() != replication::session_id::none;
-    table_.end_opening(call_.number, std::nullopt);
-    end(error, [was_queued](result& outcome) {
+void acquire_lock(node& at, node_host::operation& call, const session_request& request) {
+  const bool waits = request.what == session_request::kind::lock;
+  replication::lock_options options;
+  options.time_to_live(request.time_to_live).grace(request.grace);
+  if (request.ends_with_node) options.ends_with(call.host->id());
+  if (request.timeout) options.timeout(*request.timeout).deadline(clock::now() + *request.timeout);
+  if (!waits) options.wait(duration{0});
+  auto ended = [&call, waits, grace = request.grace](std::error_code error, replication::held_lock lock) {
+    if (lock) return finish_opening(call, {std::move(lock.session()), lock.key(), lock.token(), grace});
+    const bool was_queued = waits && lock.session().id() != replication::session_id::none;
+    fail_opening(call, error, std::move(lock.session()), [was_queued](result& outcome) {
       if (outcome.status != ARTILLERY_TIMED_OUT || !was_queued) return;
       outcome.fail(outcome.status, std::string{"another holds the lock, or the chain is down: "} + outcome.message);
     });
-    table_.discard(std::exchange(session_, {}));
-  }
+  };
+  at.async_acquire_lock(request.key, request.value, options,
+                        asio::bind_cancellation_slot(call.cancellation.slot(), ended));
+}
 
-  /// Completes the call later, since that destroys the signal whose handler may be running.
-  void end(std::error_code error, std::function<void(result&)> fill) {
-    has_ended_ = true;
-    timer_.cancel();
-    step_cancellation_.emit(asio::cancellation_type::all);
-    asio::post(timer_.get_executor(),
-               [&call = call_, error, fill = std::move(fill)] { call.host->complete(call, error, fill); });
-  }
-
-  node_host::operation& call_;  // valid until `has_ended_`
-  session_table& table_;
-  const session_request request_;
-  replication::session_options options_;
-  replication::object_handle chain_;
-  replication::client_session session_;
-  asio::steady_timer timer_;
-  asio::cancellation_signal step_cancellation_;
-  bool has_ended_ = false;
-};
+/// Opens a session without a lock. Retries through outages until `limit` expires.
+void open_plain_session(replication::object_handle chain, node_host::operation& call, const session_request& request,
+                        const std::shared_ptr<asio::steady_timer>& limit) {
+  replication::session_options options{request.time_to_live};
+  if (request.ends_with_node) options.ends_with(call.host->id());
+  auto ended = [chain, &call, request, limit](std::error_code error, replication::client_session opened) {
+    if (!error) return finish_opening(call, {std::move(opened), request.key, std::nullopt, {}});
+    if (limit->expiry() <= asio::steady_timer::clock_type::now()) return fail_opening(call, errc::timed_out, {});
+    const bool is_outage = error == errc::timed_out || error == errc::outcome_unknown || error == errc::session_ended;
+    is_outage && !call.is_cancelled ? open_plain_session(chain, call, request, limit) : fail_opening(call, error, {});
+  };
+  chain.async_open_session(options, asio::bind_cancellation_slot(call.cancellation.slot(), std::move(ended)));
+}
 
 }  // namespace
 
 void open_session(node& at, node_host::operation& call, const session_request& request) {
-  if (!call.host->sessions().is_full()) return std::make_shared<session_opening>(at, call, request)->start();
-  call.host->complete(call, {}, [](result& outcome) {
-    outcome.fail(ARTILLERY_BUSY, "the node has " + std::to_string(session_table::sessions_max) +
-                                     " sessions and locks: close some, including those that are lost");
+  if (call.host->sessions().is_full()) {
+    return call.host->complete(call, {}, [](result& outcome) {
+      outcome.fail(ARTILLERY_BUSY, "the node has " + std::to_string(session_table::sessions_max) +
+                                       " sessions and locks: close some, including those that are lost");
+    });
+  }
+  call.host->sessions().begin_opening(call.number, [&call] {
+    call.is_cancelled = true;
+    call.repeat_cancellation();
   });
+  if (request.what != session_request::kind::session) return acquire_lock(at, call, request);
+  // The handler of the call owns the timer, so `call` is valid while the timer exists.
+  const auto limit = std::make_shared<asio::steady_timer>(at.get_executor(), request.timeout.value_or(duration::max()));
+  limit->async_wait([&call, weak = std::weak_ptr{limit}](std::error_code) {
+    if (!weak.expired()) call.cancellation.emit(asio::cancellation_type::all);
+  });
+  open_plain_session(at.at(request.key.text()), call, request, limit);
 }
 
 }  // namespace artillery::c_api

@@ -1,22 +1,12 @@
 #include "c/io/session_table.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
 #include "c/results.hpp"
 
 namespace artillery::c_api {
-namespace {
-
-/// After an outage, repeats a closing until the session expires anyway. A long time to live would keep a lock in use.
-void close_again(const std::shared_ptr<replication::client_session>& session, std::error_code last, time_point expiry) {
-  if ((last != errc::timed_out && last != errc::outcome_unknown) || clock::now() >= expiry) return;
-  session->async_close([session, expiry](std::error_code error) { close_again(session, error, expiry); });
-}
-
-}  // namespace
 
 duration session_table::time_left(artillery_session number) const {
   const std::lock_guard lock{mutex_};
@@ -42,9 +32,25 @@ void session_table::begin_opening(artillery_session number, std::function<void()
 }
 
 void session_table::end_opening(artillery_session number, std::optional<entry> opened) {
-  opening_.erase(number);
-  const std::lock_guard lock{mutex_};
-  if (opened) open_.emplace(number, *std::move(opened));
+  if (opened) {
+    const std::lock_guard lock{mutex_};
+    open_.emplace(number, *std::move(opened));
+  }
+  const bool was_abandoned = opening_.erase(number) == 0;
+  if (was_abandoned) end_closing();
+}
+
+/// The opening may already have a session, so it counts as a closing until it has ended.
+void session_table::abandon_opening(artillery_session number) {
+  const auto found = opening_.extract(number);
+  if (!found) return;
+  ++closings_;
+  found.mapped()();
+}
+
+void session_table::end_closing() {
+  if (--closings_ != 0) return;
+  for (const auto& next : std::exchange(after_closings_, {})) next();
 }
 
 session_table::entry* session_table::find(artillery_session number) {
@@ -59,7 +65,7 @@ replication::client_session session_table::take(artillery_session number) {
 }
 
 void session_table::close(node& at, artillery_session number, const closed_handler& done) {
-  if (const auto waiting = opening_.extract(number)) waiting.mapped()();
+  abandon_opening(number);
   const entry* const found = find(number);
   if (found == nullptr || !found->token || !found->session.is_open()) return end(number, true, done);
   // The work has ended before this read. If the lock is still held, it was held during all of the work.
@@ -82,18 +88,14 @@ void session_table::end(artillery_session number, bool was_intact, const closed_
 void session_table::discard(replication::client_session session, std::function<void(std::error_code)> done) {
   if (session.id() == replication::session_id::none) return;
   ++closings_;
-  const time_point expiry = session.open_until();
-  const auto closing = std::make_shared<replication::client_session>(std::move(session));
-  closing->async_close([this, closing, expiry, done = std::move(done)](std::error_code error) {
-    close_again(closing, error, expiry);
+  session.async_close([this, done = std::move(done)](std::error_code error) {
     if (done) done(error);
-    if (--closings_ != 0) return;
-    for (const auto& next : std::exchange(after_closings_, {})) next();
+    end_closing();
   });
 }
 
 void session_table::close_all(std::function<void()> done) {
-  for (const auto& [number, give_up] : std::exchange(opening_, {})) give_up();
+  while (!opening_.empty()) abandon_opening(opening_.begin()->first);
   while (!open_.empty()) discard(take(open_.begin()->first));
   if (done) is_closing() ? after_closings_.push_back(std::move(done)) : done();
 }

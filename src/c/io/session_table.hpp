@@ -41,7 +41,7 @@ public:
 
   // --- on the node's thread ---
   [[nodiscard]] bool is_full() const noexcept { return opening_.size() + open_.size() >= sessions_max; }
-  /// Notes that a session is being opened. `give_up` must stop that, and call `end_opening`.
+  /// Notes that a session is being opened. `give_up` must cancel that. `end_opening` must follow in any case.
   void begin_opening(artillery_session number, std::function<void()> give_up);
   /// Keeps the session if there is one.
   void end_opening(artillery_session number, std::optional<entry> opened);
@@ -57,6 +57,8 @@ public:
 
 private:
   [[nodiscard]] replication::client_session take(artillery_session number);
+  void abandon_opening(artillery_session number);
+  void end_closing();
   void end(artillery_session number, bool was_intact, const closed_handler& done);
 
   const bool has_many_chains_;

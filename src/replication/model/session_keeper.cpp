@@ -26,6 +26,10 @@ void session_keeper::on_renewal(std::error_code error, time_point now) noexcept 
     confirmed_at_ = *asked_at;
 }
 
+bool session_keeper::retries_closing(std::error_code error, time_point now) const noexcept {
+  return (error == errc::timed_out || error == errc::outcome_unknown) && now < confirmed_at_ + time_to_live_;
+}
+
 /// The head counts from a later moment than the request, but its clock may be faster.
 time_point session_keeper::open_until() const noexcept {
   if (has_ended_) return time_point::min();

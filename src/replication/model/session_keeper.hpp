@@ -27,6 +27,9 @@ public:
   /// `errc::session_ended` and `errc::not_running` end the session. After other errors, the renewal is repeated.
   void on_renewal(std::error_code error, time_point now) noexcept;
   void end() noexcept { has_ended_ = true; }
+  /// Returns whether a closing that has ended with `error` is sent again. Otherwise a long time to live would keep a
+  /// lock in use after an outage.
+  [[nodiscard]] bool retries_closing(std::error_code error, time_point now) const noexcept;
 
   [[nodiscard]] bool has_ended() const noexcept { return has_ended_; }
   /// The chain does not end the session earlier, unless its member fails. `time_point::min()` once it has ended.

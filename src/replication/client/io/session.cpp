@@ -107,13 +107,24 @@ void session_binding::wait(done when_ended) {
 }
 
 void session_binding::close(done when_closed) {
-  on_strand([this, when_closed = std::make_shared<done>(std::move(when_closed))] {
+  on_strand([this, when_closed = std::move(when_closed)]() mutable {
     end({});
-    if (std::exchange(is_closed_, true) && !*when_closed) return;
-    send(session_closing{id_}, {}, [when_closed](std::error_code error, const plan_answer&) {
-      (*when_closed)(error == errc::session_ended ? std::error_code{} : error);
-    });
+    if (std::exchange(is_closed_, true) && !when_closed) return;
+    auto waiting = closers_.lock();
+    if (waiting == nullptr) waiting = send_closing();
+    waiting->push_back(std::move(when_closed));
   });
+}
+
+std::shared_ptr<session_binding::closers> session_binding::send_closing() {
+  auto waiting = std::make_shared<closers>();
+  closers_ = waiting;
+  send(session_closing{id_}, {}, [this, waiting](std::error_code error, const plan_answer&) {
+    closers_.reset();
+    for (done& each : *waiting) each(error == errc::session_ended ? std::error_code{} : error);
+    if (keeper_.retries_closing(error, clock::now())) send_closing();
+  });
+  return waiting;
 }
 
 void session_binding::let_go() {

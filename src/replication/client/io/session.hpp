@@ -4,6 +4,7 @@
 #include <atomic>
 #include <memory>
 #include <system_error>
+#include <vector>
 
 #include "artillery/replication/client_session.hpp"
 #include "replication/client/io/composed.hpp"
@@ -35,6 +36,10 @@ public:
   void let_go();
 
 private:
+  using closers = std::vector<done>;
+
+  /// Returns the list of the handlers that receive the result.
+  std::shared_ptr<closers> send_closing();
   void advance();
   void end(std::error_code why);
 
@@ -44,6 +49,7 @@ private:
   std::atomic<time_point> open_until_;  // of the keeper, for other threads
   asio::steady_timer timer_;
   detail::waiting_list<void(std::error_code)> waiting_;
+  std::weak_ptr<closers> closers_;  // the running request owns them, since they may own this session
   bool has_ended_ = false;
   bool is_closed_ = false;
   std::error_code why_ended_;
