@@ -16,7 +16,7 @@ option(ARTILLERY_ROCKSDB "Build the component rocksdb_store if RocksDB is there"
 option(ARTILLERY_TLS "Build the component tls if OpenSSL is there; the command then uses it" ON)
 option(ARTILLERY_ETCD "Build the component etcd if libcurl and nlohmann-json are there; the command then uses it" ON)
 option(ARTILLERY_ADMIN "Build the component admin if nlohmann-json is there; the command always needs it" ON)
-option(ARTILLERY_URING "Let the agent send notifications by io_uring if liburing is there" ON)
+option(ARTILLERY_URING "Has no effect; accepted for compatibility" OFF)
 option(ARTILLERY_C "Build the component c, a shared library with the C interface" ${PROJECT_IS_TOP_LEVEL})
 option(ARTILLERY_INSTALL "Make install rules and the CMake package" ${PROJECT_IS_TOP_LEVEL})
 option(ARTILLERY_WERROR "Treat warnings as errors; the presets do" OFF)

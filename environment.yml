@@ -22,7 +22,6 @@ dependencies:
   - cpp-httplib >=0.11
   - libboost-headers >=1.74
   - libcurl >=7.87
-  - liburing >=2.0
   - libsqlite >=3.35
   - lmdb
   - openssl >=3.0

@@ -85,13 +85,6 @@ if(ARTILLERY_TOOLS OR ARTILLERY_TESTS)
     WITHOUT "the artillery command and the simulator's command are left out")
 endif()
 
-if(ARTILLERY_TOOLS AND ARTILLERY_URING)
-  artillery_find_library(uring TARGET liburing::liburing PACKAGE liburing PKG_CONFIG liburing)
-  artillery_check_dependency(uring TITLE liburing TARGET liburing::liburing VERSIONS 2.0 2.14 DEBIAN liburing-dev
-    PROBE "#include <liburing.h>\nint main() { io_uring ring; return io_uring_queue_init(1, &ring, 0); }"
-    WITHOUT "the agent sends notifications with one system call for each connection")
-endif()
-
 # ---- tests, examples and benchmarks ----
 
 if(ARTILLERY_TESTS)

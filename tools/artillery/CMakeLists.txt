@@ -169,18 +169,6 @@ if(TARGET artillery_rocksdb_store)
   target_link_libraries(artillery PRIVATE artillery_rocksdb_store)
   set_source_files_properties(agent/engine.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_ROCKSDB)
 endif()
-target_link_libraries(artillery PRIVATE artillery_send_batch)
-
-# A library of its own, since liburing's header defines many macros.
-add_library(artillery_send_batch STATIC redis/server/send_batch.cpp)
-target_compile_features(artillery_send_batch PUBLIC cxx_std_20)
-target_include_directories(artillery_send_batch PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(artillery_send_batch PRIVATE artillery_warnings)
-set_target_properties(artillery_send_batch PROPERTIES CXX_EXTENSIONS OFF)
-if(artillery_has_uring)
-  target_link_libraries(artillery_send_batch PRIVATE liburing::liburing)
-  target_compile_definitions(artillery_send_batch PRIVATE ARTILLERY_HAS_URING)
-endif()
 
 # The manual page and the completion scripts, made from the definitions of the command's options.
 artillery_program(artillery_pages

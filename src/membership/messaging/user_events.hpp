@@ -144,7 +144,6 @@ public:
   [[nodiscard]] const event_record* kept(std::uint64_t place) const noexcept;
   [[nodiscard]] const event_record* kept(short_name origin, std::uint64_t boot, std::uint64_t number) const noexcept;
   [[nodiscard]] std::size_t kept_count() const noexcept { return kept_own_.size() + kept_others_.size(); }
-  [[nodiscard]] std::size_t origin_count() const noexcept { return origins_.size(); }
   void hash(detail::state_hash& into, time_point now) const;
 
 private:

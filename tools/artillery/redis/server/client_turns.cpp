@@ -10,10 +10,7 @@ void client_turns::request_turn(std::shared_ptr<client> of) {
 }
 
 void client_turns::give_turns() {
-  const auto due = std::exchange(waiting_, {});  // keeps the clients alive until the batch is sent
-  send_together([&due] {
-    for (const auto& each : due) each->take_turn();
-  });
+  for (const auto& each : std::exchange(waiting_, {})) each->take_turn();
 }
 
 }  // namespace tool::agent

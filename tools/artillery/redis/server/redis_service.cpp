@@ -125,7 +125,7 @@ void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_co
   const auto running = of.lock();
   if (running == nullptr) return;
   if (error) watch_.reset();
-  connections_.send_together([&] { running->changed(error, batch); });
+  running->changed(error, batch);
   if (running != watch_) return;
   const auto arrived = [this, of](std::error_code failed, const artillery::replication::change_batch& next) {
     // After a timeout the watch can go on without a gap.
@@ -170,8 +170,7 @@ std::string redis_service::info() const {
   text += "\r\n# Replication\r\n" + line("role", "master") + line("connected_slaves", number(further_copies()));
   if (has_many_chains()) text += "\r\n# Cluster\r\n" + line("cluster_enabled", "1");
   return text + "\r\n# Artillery\r\n" + line("chain_state", artillery::to_string(status.chain)) + chain_lines(status) +
-         line("members", number(status.members)) +
-         (connections_.obstacle().empty() ? "" : line("notifications_not_batched", connections_.obstacle()));
+         line("members", number(status.members));
 }
 
 /// With many chains, `status.replica` describes the root, which holds no keys.

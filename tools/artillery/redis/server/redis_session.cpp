@@ -45,17 +45,15 @@ void redis_session::stop() {
   kept_.reset();
 }
 
-/// The chain answers requests in groups. Their replies leave with one system call, also those for different clients.
+/// The chain answers requests in groups. Their replies leave with one system call.
 void redis_session::proceed_soon() {
-  if (is_due_ || send_with_others()) return;
-  is_due_ = true;
+  if (std::exchange(is_due_, true)) return;
   if (!talk_->has_unfinished() && !service_.connections().follows_other(*this)) return proceed();
   service_.connections().request_turn(shared_from_this());
 }
 
 void redis_session::take_turn() {
-  is_due_ = false;
-  if (!send_with_others()) proceed();
+  proceed();
 }
 
 /// Handles what has arrived, sends what is ready, and reads on.
@@ -64,16 +62,16 @@ void redis_session::proceed() {
   if (talk_->is_overrun()) return stop();
   is_due_ = true;
   handle_requests();
-  has_more_ = talk_->is_full();
+  const bool has_more = talk_->is_full();
   const bool has_sent = send();
   // Sending has made room for more. Other clients come first.
-  is_due_ = has_sent && (has_more_ || talk_->has_replies());
+  is_due_ = has_sent && (has_more || talk_->has_replies());
   if (is_due_) return asio::post(socket_.get_executor(), [self = shared_from_this()] { self->proceed(); });
   kept_ = talk_->has_unfinished() ? shared_from_this() : nullptr;
   const bool ends = talk_->is_over() || is_at_end_;
   if (ends && !talk_->has_unfinished() && !is_sending_) return stop();
   if (ends) return;
-  if (!has_more_) return read_in_turn();
+  if (!has_more) return read_in_turn();
   if (is_sending_) read_ahead();
 }
 
@@ -137,25 +135,6 @@ bool redis_session::send() {
   if (outgoing_.empty()) return false;
   std::error_code ignored;  // the next write meets it again
   return finish_sending(socket_.write_some(asio::buffer(outgoing_), ignored));
-}
-
-/// Adds what is ready to the thread's batch, if this connection has nothing else to do. Its read keeps it alive.
-bool redis_session::send_with_others() {
-  send_batch* const batch = service_.connections().open_batch();
-  const bool is_idle = is_reading_ && !is_sending_ && !has_more_ && !talk_->has_unfinished() && !talk_->is_over();
-  if (batch == nullptr || !is_idle || !socket_.is_open()) return false;
-  kept_.reset();
-  talk_->take_replies(outgoing_);
-  if (outgoing_.empty()) return true;
-  is_sending_ = true;
-  batch->add(*this, socket_.native_handle(), outgoing_);
-  return true;
-}
-
-void redis_session::batch_sent(std::size_t count) {
-  is_sending_ = false;
-  if (finish_sending(count) && talk_->has_replies())
-    asio::post(socket_.get_executor(), [self = shared_from_this()] { self->proceed_soon(); });
 }
 
 /// Sends the rest of `outgoing_` when the system takes it. Returns true if there is none. If the client is gone, its

@@ -13,9 +13,7 @@
 namespace tool::agent {
 
 /// The connection of one client of Redis.
-class redis_session final : public std::enable_shared_from_this<redis_session>,
-                            public client_turns::client,
-                            private send_batch::sender {
+class redis_session final : public std::enable_shared_from_this<redis_session>, public client_turns::client {
 public:
   using warning_sink = std::function<void(const std::string&)>;
 
@@ -37,8 +35,6 @@ private:
   void read_in_turn();
   void read_ahead();
   bool send();
-  bool send_with_others();
-  void batch_sent(std::size_t count) override;
   bool finish_sending(std::size_t sent);
   void forget_sent();
 
@@ -52,7 +48,6 @@ private:
   bool has_warned_ = false;
   bool is_reading_ = false;
   bool is_sending_ = false;
-  bool has_more_ = false;   ///< requests may have arrived that are not handled yet
   bool is_due_ = false;     ///< `proceed` runs or is posted, or a turn is requested
   bool is_at_end_ = false;  ///< nothing more comes from the client
   bool is_gone_ = false;    ///< a send has failed; Asio might never complete a further one
