@@ -82,6 +82,8 @@ TEST_CASE("what is atomic works within a slot, and is refused across slots") {
   const auto fence = all.must<version>([&](auto done) { node.async_lock(first, "mine", session, done); });
   CHECK(transact(transaction{}.if_version(first, fence).put("{" + first + "}/report", "done")).second.succeeded);
   CHECK(transact(transaction{}.put(far, "1", ends_with(session))).first == errc::session_ended);
+  const auto lock = all.must<held_lock>([&](auto done) { node.async_acquire_lock(far, "mine", done); });
+  CHECK(transact(transaction{}.put("{" + far + "}/here", "", ends_with(lock.session()))).second.succeeded);
 }
 
 TEST_CASE("a call for several puts ends before a key of another chain") {

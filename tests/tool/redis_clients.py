@@ -113,7 +113,7 @@ def notifications(client):
 
 
 def many_subscribers(client):
-    """Their notifications leave in batches. They read only at the end, so the system takes a part of some messages."""
+    """Their notifications leave in turns. They read only at the end, so the system takes a part of some messages."""
     client.config_set("notify-keyspace-events", "E$")
     links = [greeted() for _ in range(12)]
     readers = [each.makefile("rb") for each in links]
@@ -133,7 +133,7 @@ def many_subscribers(client):
 
 
 def many_writers():
-    """Their replies leave in batches. Meanwhile, other writers reset their connections or close their half."""
+    """Their replies leave in turns. Meanwhile, other writers reset their connections or close their half."""
     with contextlib.ExitStack() as stack:
         stack.callback(os.kill, int(agent), signal.SIGCONT)
         links = [stack.enter_context(greeted()) for _ in range(40)]
