@@ -12,7 +12,6 @@ artillery_library(admin
     control/message.cpp
     control/reply.cpp
     control/session.cpp
-    disk_thread.cpp
     front_ends.cpp
     guarded_executor.cpp
     http/connection.cpp

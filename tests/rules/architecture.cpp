@@ -196,6 +196,7 @@ bool is_class_header(std::string_view path) {
                            "include/artillery/membership/shared_state.hpp",
                            "include/artillery/replication.hpp",
                            "include/artillery/replication/client_session.hpp",
+                           "include/artillery/replication/held_lock.hpp",
                            "include/artillery/replication/large_values.hpp",
                            "include/artillery/replication/object_operations.hpp",
                            "include/artillery/replication/watch.hpp",

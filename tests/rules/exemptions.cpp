@@ -30,7 +30,6 @@ const std::vector<exemption>& exemptions() {
       {"polite", "src/etcd/io/etcd_table.cpp",
        "libcurl waits for its own sockets, and its TLS handshakes would delay the protocols on a strand"},
       {"polite", "src/admin/http/server.cpp", "/healthz must answer while the program's executor is blocked"},
-      {"polite", "src/admin/disk_thread.cpp", "a disk that hangs must not block the node"},
       {"polite", "src/c/threads.*", "a C program has no executor to lend; signals must reach its own threads"},
       {"polite", "src/c/io/node_host.hpp", "owns the thread that runs the node of a C program"},
       {"polite", "src/c/call_queue.*", "owns the thread for callbacks, which may block without delaying the node"},

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <asio/post.hpp>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -8,7 +9,6 @@
 #include <vector>
 
 #include "admin/control/reply.hpp"
-#include "admin/disk_thread.hpp"
 #include "admin/reports/report.hpp"
 #include "admin/requests/handlers.hpp"
 #include "admin/requests/member_lookup.hpp"
@@ -18,6 +18,7 @@
 #include "admin/text/printable.hpp"
 #include "artillery/logging.hpp"
 #include "artillery/node/keys.hpp"
+#include "net/disk_calls.hpp"
 
 // Requests that show or change the keys of the cluster.
 
@@ -145,9 +146,24 @@ json key_listing(const served_node& node, const artillery::cluster_keys& keys) {
   return reply;
 }
 
+/// Runs the changes of the key file. Its destructor waits for them, unless the disk hangs.
+struct key_writer {
+  key_writer(const asio::any_io_executor& executor, log_sink to) : calls{net::strand{executor}}, log{std::move(to)} {}
+  key_writer(const key_writer&) = delete;
+  key_writer& operator=(const key_writer&) = delete;
+  ~key_writer() {
+    if (calls.wait() != std::errc::timed_out) return;
+    log(log_level::warning, "admin",
+        "the disk hangs: the key file may lack the last changes. Check the disk, and repeat `artillery key` "
+        "after the next start");
+  }
+
+  net::disk_calls calls;
+  log_sink log;
+};
+
 void handle_key(served_node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
-                const std::shared_ptr<disk_thread>& writer, const control::message& request,
-                const reply_handler& done) {
+                const std::shared_ptr<key_writer>& writer, const control::message& request, const reply_handler& done) {
   if (!keys)
     return done(
         control::error_reply("not_serving",
@@ -155,26 +171,34 @@ void handle_key(served_node& node, const std::shared_ptr<artillery::cluster_keys
                              "agents of the cluster again with --key FILE (embedded nodes: `node_config::keys`)"),
         std::nullopt);
   if (!request.head.contains("change")) return done(key_listing(node, *keys), std::nullopt);
-  const auto explanation = std::make_shared<std::string>();
-  writer->run([members = node.members(), self = node.self().id, keys, request,
-               explanation] { *explanation = change_keys(members, self, *keys, request); },
-              [&node, keys, done, explanation](const std::exception_ptr& thrown) {
-                if (thrown) return done(key_refusal(thrown, keys->choice().id), std::nullopt);
-                json reply = key_listing(node, *keys);
-                reply["explanation"] = *explanation;
-                done(std::move(reply), std::nullopt);
-              });
+  struct outcome {
+    std::string explanation;
+    std::exception_ptr thrown;
+  };
+  const auto result = std::make_shared<outcome>();
+  auto change = [members = node.members(), self = node.self().id, keys, request, result] {
+    try {
+      result->explanation = change_keys(members, self, *keys, request);
+    } catch (...) {
+      result->thrown = std::current_exception();
+    }
+    return std::error_code{};
+  };
+  auto answer = [&node, keys, done, result] {
+    if (result->thrown) return done(key_refusal(result->thrown, keys->choice().id), std::nullopt);
+    json reply = key_listing(node, *keys);
+    reply["explanation"] = result->explanation;
+    done(std::move(reply), std::nullopt);
+  };
+  writer->calls.run(std::move(change), [server = node.server_executor(), then = std::move(answer)](
+                                           std::error_code) mutable { asio::post(server, std::move(then)); });
 }
 
 }  // namespace
 
 void add_key_handlers(dispatcher& to, served_node& node, const std::shared_ptr<artillery::cluster_keys>& keys,
                       const log_sink& log) {
-  const auto writer = std::make_shared<disk_thread>(node.server_executor(), [log] {
-    log(log_level::warning, "admin",
-        "the disk hangs: the key file may lack the last changes. Check the disk, and repeat `artillery key` "
-        "after the next start");
-  });
+  const auto writer = std::make_shared<key_writer>(node.get_executor(), log);
   to.add("key", std::bind_front(handle_key, std::ref(node), keys, writer));
 }
 

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 
+#include "base/deadline.hpp"
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
 namespace {
 
 time_point saturated_end(time_point from, duration length) noexcept {
-  return from > time_point::max() - length ? time_point::max() : from + length;
+  return detail::deadline_after(from, length).value_or(time_point::max());
 }
 
 }  // namespace

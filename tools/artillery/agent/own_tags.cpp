@@ -1,7 +1,6 @@
 #include "agent/own_tags.hpp"
 
 #include <exception>
-#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -29,7 +28,7 @@ own_tags::own_tags(const agent_options& options, bool has_keys, asio::any_io_exe
     : directory_{options.directory},
       log_{log},
       record_{options.tags, options.tags},
-      writer_{std::move(executor), [this] { report_abandoned(); }} {
+      writer_{artillery::net::strand{std::move(executor)}} {
   std::string problem;
   try {
     const auto former = directory_.empty() ? std::nullopt : read_tag_file(directory_);
@@ -97,13 +96,12 @@ void own_tags::store(stored done) {
     log_.write(artillery::log_level::warning, "agent", problem);
     done(problem);
   };
-  // This error stays if writing throws.
-  const auto result = std::make_shared<std::error_code>(std::make_error_code(std::errc::not_enough_memory));
-  writer_.run([result, directory = directory_, record = record_] { *result = write_tag_file(directory, record); },
-              [result, finish = std::move(report)](const std::exception_ptr& /*thrown*/) { finish(*result); });
+  writer_.run([directory = directory_, record = record_] { return write_tag_file(directory, record); },
+              std::move(report));
 }
 
-void own_tags::report_abandoned() const {
+own_tags::~own_tags() {
+  if (writer_.wait() != std::errc::timed_out) return;
   log_.write(artillery::log_level::warning, "agent",
              "the disk hangs: " + directory_ +
                  "/tags may lack the last changes. Check the disk, and repeat `artillery tags` after the next start");

@@ -5,11 +5,11 @@
 #include <string>
 #include <system_error>
 
-#include "admin/disk_thread.hpp"
 #include "agent/events/agent_log.hpp"
 #include "agent/tag_file.hpp"
 #include "artillery/node.hpp"
 #include "config/agent_options.hpp"
+#include "net/disk_calls.hpp"
 
 namespace tool::agent {
 
@@ -25,6 +25,8 @@ public:
   own_tags(const agent_options& options, bool has_keys, asio::any_io_executor executor, agent_log& log);
   own_tags(const own_tags&) = delete;
   own_tags& operator=(const own_tags&) = delete;
+  /// Waits until the changes are stored, unless the disk hangs.
+  ~own_tags();
 
   [[nodiscard]] const tag_map& current() const noexcept { return record_.current; }
   /// Adds a tag that is never stored. A tag of the user with this key wins. Errors as for `set`.
@@ -40,14 +42,13 @@ public:
 private:
   [[nodiscard]] std::error_code apply(artillery::node& node, tag_map tags) const;
   void store(stored done);
-  void report_abandoned() const;
 
   const std::string directory_;  ///< empty: nothing is stored
   agent_log& log_;
   tag_record record_;
   tag_map published_;
   bool is_file_outdated_ = false;  ///< the configuration has changed while the agent was down
-  artillery::admin::disk_thread writer_;
+  artillery::net::disk_calls writer_;
 };
 
 }  // namespace tool::agent
