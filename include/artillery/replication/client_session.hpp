@@ -94,6 +94,10 @@ public:
         [self = binding_](detail::completion<void(std::error_code)> done) { start_close(self, std::move(done)); });
   }
 
+  /// Stops the renewals without closing the session, also in the destructor. Its objects and locks remain until its
+  /// time to live has passed. Use this if work that relies on a lock may still run.
+  void abandon();
+
 private:
   friend class held_lock;
   friend class lock_acquirer;

@@ -29,6 +29,9 @@ control_server::control_server(const asio::any_io_executor& executor, int listen
       refusal_{"the request was refused, and nothing was changed: " + explain_full(allowed)} {}
 
 control_server::~control_server() {
+  for (const auto& each : sessions_) {
+    if (const auto open = each.lock()) open->on_server_closing();
+  }
   stop_sessions(sessions_);
   stop_sessions(reserve_);
 }

@@ -60,6 +60,10 @@ void session::turn_away(const std::string& reason) {
   stop();
 }
 
+void session::on_server_closing() {
+  if (long_request_) long_request_->on_server_closing();
+}
+
 void session::stop() {
   std::error_code ignored;
   socket_.close(ignored);

@@ -40,6 +40,8 @@ public:
   void turn_away(const std::string& reason);
   /// Closes the connection.
   void stop();
+  /// Call this before `stop` if the whole server closes.
+  void on_server_closing();
 
   /// Sends encoded messages after all earlier ones. Calls `then`, which may be empty, unless the connection has ended.
   void send(std::string messages, std::function<void()> then);

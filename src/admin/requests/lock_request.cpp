@@ -55,6 +55,11 @@ public:
     listen();
   }
 
+  /// The client needs time to stop its program, so the lock must not pass on before it expires.
+  void on_server_closing() override {
+    if (is_held_) lock_.session().abandon();
+  }
+
 private:
   void release() override {
     waiting_.cancel();

@@ -30,6 +30,8 @@ public:
   virtual void start(const control::message& request) = 0;
   /// Ends the work. The session calls it when the connection has ended.
   void cancel();
+  /// Called before `cancel` if the server closes, so that the client may still be working.
+  virtual void on_server_closing() {}
 
 protected:
   /// Releases the objects of the library.

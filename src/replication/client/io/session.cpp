@@ -146,6 +146,10 @@ client_session::~client_session() {
   if (binding_) binding_->close({});
 }
 
+void client_session::abandon() {
+  if (binding_) binding_->let_go();
+}
+
 session_id client_session::id() const noexcept {
   return binding_ ? binding_->id() : session_id::none;
 }
