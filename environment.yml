@@ -19,7 +19,6 @@ dependencies:
   - gcc
   - mold
   - catch2 >=2.13
-  - cpp-httplib >=0.11
   - libboost-headers >=1.74
   - libcurl >=7.87
   - libsqlite >=3.35

@@ -26,6 +26,7 @@ nav:
   - Guides:
       - guides/three-machines.md
       - guides/embed-a-node.md
+      - guides/operate-an-embedded-node.md
       - guides/state-machine.md
       - guides/your-engine.md
       - guides/home-network.md

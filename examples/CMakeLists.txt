@@ -56,8 +56,8 @@ endif()
 if(artillery_has_lmdb)
   artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
 endif()
-if(artillery_has_sqlite)  # tests/system/sqlite runs it under faults
-  artillery_example(sqlite LINKS node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
+if(artillery_has_sqlite AND TARGET artillery_admin)  # tests/system/sqlite runs it under faults
+  artillery_example(sqlite LINKS admin node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
   set_tests_properties("example: sqlite" PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)(failed|refused) ")
 endif()
 

@@ -48,6 +48,7 @@ inline asio::ip::tcp::acceptor listen_at(const asio::any_io_executor& executor, 
     std::error_code error;
     asio::ip::tcp::acceptor made = try_listen(executor, at, error);
     if (!error) return made;
+    error = {error.value(), std::system_category()};  // errors of Asio's own category never equal a `std::errc`
     const bool may_pass = error == std::errc::address_in_use || error == std::errc::address_not_available;
     if (!may_pass || std::chrono::steady_clock::now() >= until)
       throw open_error{error, "cannot listen for " + subject + " at " + artillery::to_string(at) + ": " +

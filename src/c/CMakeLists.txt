@@ -14,6 +14,10 @@ target_include_directories(artillery_c
   PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>"
   PRIVATE "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(artillery_c PRIVATE artillery_chains artillery_node artillery_warnings)
+if(TARGET artillery_admin)
+  target_link_libraries(artillery_c PRIVATE artillery_admin)
+  target_compile_definitions(artillery_c PRIVATE ARTILLERY_C_HAS_ADMIN)
+endif()
 if(TARGET artillery_tls)
   target_link_libraries(artillery_c PRIVATE artillery_tls)
   target_compile_definitions(artillery_c PRIVATE ARTILLERY_C_HAS_TLS)

@@ -58,6 +58,11 @@ void set_directory(settings& all, std::string_view text) {
   all.node.directory = text;
 }
 
+void set_admin_socket(settings& all, std::string_view text) {
+  if (text.empty()) expected(text, "a path; leave the setting out to open no socket");
+  all.admin.socket = text;
+}
+
 void set_log_level(settings& all, std::string_view text) {
   for (const log_level level : {log_level::debug, log_level::info, log_level::warning, log_level::error}) {
     all.least_logged = level;
@@ -138,6 +143,11 @@ constexpr auto known_settings = std::to_array<setting>({
     {"key_file", set_keys<true>},
     {"keys", set_keys<false>},
     {"log_level", set_log_level},
+    {"admin_socket", set_admin_socket},
+    {"admin_http", [](settings& all, std::string_view text) { all.admin.http = endpoint_in(text); }},
+    {"admin_insecure", [](settings& all, std::string_view text) { all.admin.insecure = choice_in(text); }},
+    {"admin_commands_max",
+     [](settings& all, std::string_view text) { all.admin.commands_max = number_in<std::size_t>(text); }},
 });
 
 void apply_setting(settings& all, std::string_view line, std::size_t place) {

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "artillery/admin.hpp"
 #include "artillery/chains/types.hpp"
 #include "artillery/node/types.hpp"
 
@@ -13,6 +14,7 @@ struct settings {
   chains::config chains;  ///< `read_settings` puts it into `node`
   std::vector<std::string> seed_names;
   log_level least_logged = log_level::info;
+  admin::config admin;
 };
 
 /// Reads a list of "name=value" that ends with NULL. Throws `refusal` if the configuration is invalid.

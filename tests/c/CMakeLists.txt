@@ -3,6 +3,9 @@ if(NOT TARGET artillery_c)
 endif()
 
 artillery_test(c_tests SOURCES interface_test.cpp LINKS artillery_c Threads::Threads LABELS tsan WAITS)
+if(TARGET artillery_admin)
+  target_sources(c_tests PRIVATE admin_test.cpp)
+endif()
 
 # Python cannot load a library that needs the runtime of a sanitizer.
 if(NOT ARTILLERY_SANITIZE)
@@ -14,4 +17,7 @@ if(NOT ARTILLERY_SANITIZE)
   artillery_python_test("python: the wheel is all that a new environment needs" "python;system" "${tests}/python_wheel.py")
   artillery_python_test("python: garbage collection, Ctrl-C, fork and exit" python "${tests}/python_lifetime.py")
   artillery_python_test("python: the package installs offline, and matches the header" "python;system" "${tests}/python_package.py")
+  if(TARGET artillery)
+    artillery_python_test("python: the command operates a node" python "${tests}/python_admin.py" $<TARGET_FILE:artillery>)
+  endif()
 endif()

@@ -4,7 +4,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/expect.sh"
 
 configure() {
-  cmake -S "$source_tree" -B "$scratch/build" -G Ninja -DARTILLERY_{TESTS,EXAMPLES,BENCH,TOOLS,DHT,TLS,ETCD}=OFF \
+  cmake -S "$source_tree" -B "$scratch/build" -G Ninja -DARTILLERY_{TESTS,EXAMPLES,BENCH,TOOLS,ADMIN,DHT,TLS,ETCD}=OFF \
     -U 'artillery_pc_*' -U '__pkg_config_*' "$@"
 }
 

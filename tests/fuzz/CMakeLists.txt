@@ -7,6 +7,7 @@ set(sources
   discovery_frame.cpp
   dns_message.cpp
   frame_decoder.cpp
+  http_request.cpp
   kept_items.cpp
   many_chains.cpp
   map_file.cpp
@@ -24,6 +25,8 @@ set(sources
   service_records.cpp
   targets.cpp
   text.cpp
+  "${PROJECT_SOURCE_DIR}/src/admin/http/syntax.cpp"
+  "${PROJECT_SOURCE_DIR}/src/admin/text/notation.cpp"
   "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_files.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 

@@ -52,6 +52,7 @@ constexpr std::array every_target{
     &history_file,
 #endif
     &host_tag,
+    &http_request,
     &kept_items,
 #ifdef FUZZ_TLS
     &key_text,

@@ -23,6 +23,7 @@ extern const target etcd_answer;
 extern const target frame_decoder;
 extern const target history_file;
 extern const target host_tag;
+extern const target http_request;
 extern const target kept_items;
 extern const target key_text;
 extern const target map_file;

@@ -65,6 +65,7 @@ TEST_CASE("a module that includes another module is reported", "[rules]") {
       {"src/membership/io/cluster.cpp", "#include \"node/node.hpp\"", "rooms"},
       {"src/node/io/node.cpp", "#include \"artillery/chains.hpp\"", "rooms"},
       {"src/chains/io/chains.cpp", "#include \"artillery/etcd.hpp\"", "rooms"},
+      {"src/node/io/node.cpp", "#include \"artillery/admin.hpp\"", "rooms"},
       {"src/etcd/core.cpp", "#include \"node/core.hpp\"", "rooms"},
       {"src/base/bytes.cpp", "#include \"membership/core.hpp\"", "rooms"},
       {"src/base/bytes.cpp", "#include \"net/datagram/datagram_socket.hpp\"", "rooms"},

@@ -80,7 +80,7 @@ if(ARTILLERY_PYTHON AND TARGET artillery_tls AND NOT ARTILLERY_SANITIZE)
   set(confined "tool: every feature of the agent works under the filter of the systemd unit")
   add_test(NAME "${confined}"
     COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/confinement_test.py" $<TARGET_FILE:artillery>
-      1 $<TARGET_EXISTS:artillery_discovery_dht>
+      $<TARGET_EXISTS:artillery_discovery_dht>
       $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>)
   set_tests_properties("${confined}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "tool;system")
 endif()
@@ -100,7 +100,7 @@ if(ARTILLERY_PYTHON)
   foreach(subject IN ITEMS objects operation backups lost_chain cloned_directory bad_input one_chain engine unreachable_etcd etcd)
     add_test(NAME "tool: many chains, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/chains_test.py" ${subject} $<TARGET_FILE:artillery>
-        1 $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>
+        $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>
         "${PROJECT_SOURCE_DIR}/build/storage-peers/usr/bin/etcd")
     set_tests_properties("tool: many chains, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS tool)
   endforeach()

@@ -1,6 +1,6 @@
 """Tests the command with many chains, and with RocksDB.
 
-Arguments: the subject, the command, 1 or 0 for whether it has HTTP, RocksDB and etcd, and the path of etcd's server.
+Arguments: the subject, the command, 1 or 0 for whether it has RocksDB and etcd, and the path of etcd's server.
 """
 
 import json
@@ -13,13 +13,13 @@ import sys
 from http_agents import PATIENCE, Cluster, check, skip, wait_until
 
 subject, artillery = sys.argv[1:3]
-HAS_HTTP, HAS_ROCKSDB, HAS_ETCD = (flag == "1" for flag in sys.argv[3:6])
+HAS_ROCKSDB, HAS_ETCD = (flag == "1" for flag in sys.argv[3:5])
 WAIT = ("--timeout", f"{PATIENCE - 5}s")
 
 
 def start(name, *options, expect="3", **how):
     return cluster.start(name, "--expect", expect, "--preset", "lan", "--dir", f"{cluster.scratch}/{name}", *options,
-                         http="127.0.0.1:0" if HAS_HTTP else None, **how)
+                         **how)
 
 
 def attempt(agent, *words):
@@ -152,8 +152,7 @@ def operation():
     d = start("d", "--chains", "4")
     wait_until(lambda: [host["replicas"] for host in hosts_at(a).values()] == [3] * 4, "the new node has its share")
     check("root=" not in text_of(a, "members"), "the table of members leaves out the tags of the chains")
-    if HAS_HTTP:
-        page_links_to_other_nodes(a, d)
+    page_links_to_other_nodes(a, d)
 
     check("chain replace b" in text_of(d, "drain", "b", *WAIT), "a drained voter of the root is pointed out")
     check(hosts_at(d)["b"]["replicas"] == 0 and keys_at(b) == keys, "a drained node holds nothing, and answers")
@@ -162,12 +161,11 @@ def operation():
     text_of(c, "leave", *WAIT)
     refuses(a, ["can-stop"], 1, "do not stop any agent now")
     c = start("c", "--chains", "4")
-    if HAS_HTTP:
-        b.wait_for("/readyz/rollout", 200)
-        c.wait_for("/readyz/rollout", 200)
-        status = json_of(c, "status")
-        check(all(status["id"] in chain["replicas"] for chain in status["chains"]["chains"]),
-              "a restarted agent is ready only when its replicas are back")
+    b.wait_for("/readyz/rollout", 200)
+    c.wait_for("/readyz/rollout", 200)
+    status = json_of(c, "status")
+    check(all(status["id"] in chain["replicas"] for chain in status["chains"]["chains"]),
+          "a restarted agent is ready only when its replicas are back")
     check(not json_of(b, "drain", "--undo")["draining"], "a drain can be undone")
     wait_until(lambda: hosts_at(a)["b"]["replicas"] > 0, "b takes replicas again")
     check(keys_at(c) == keys, "no object is lost")
@@ -272,11 +270,10 @@ def one_chain():
     check(all("http" not in one["tags"] for one in json_of(a, "members")), "the agents publish no further tag")
     refuses(a, ["drain"], 1, "one chain with its own voters")
     refuses(a, ["chain", "restart", "--chain", "0"], 1, "only one chain")
-    if HAS_HTTP:
-        spare = start("spare", expect="2")
-        for agent in (a, b, spare):
-            agent.wait_for("/readyz/rollout", 200)
-        check(spare.get("/readyz/replica").status == 503, "a spare is ready for a rollout, but is no replica")
+    spare = start("spare", expect="2")
+    for agent in (a, b, spare):
+        agent.wait_for("/readyz/rollout", 200)
+    check(spare.get("/readyz/replica").status == 503, "a spare is ready for a rollout, but is no replica")
 
 
 def engine():
@@ -320,17 +317,16 @@ def unreachable_etcd():
         shows(agent, "the table of views does not answer")
         refuses(agent, ["put", "k", "v", "--timeout", "100ms"], 4, address)
         refuses(agent, ["chain", "repair"], 1, "etcd")
-        if HAS_HTTP:
-            agent.wait_for("/readyz/rollout", 503, address)
+        agent.wait_for("/readyz/rollout", 503, address)
 
 
 def etcd():
-    if not HAS_ETCD or not os.access(sys.argv[6], os.X_OK):
-        skip(f"needs the component etcd, and {sys.argv[6]}, which ./dev test --tier system unpacks")
+    if not HAS_ETCD or not os.access(sys.argv[5], os.X_OK):
+        skip(f"needs the component etcd, and {sys.argv[5]}, which ./dev test --tier system unpacks")
     url, peers = free_url(), free_url()
 
     def server(folder):
-        return subprocess.Popen([sys.argv[6], "--data-dir", f"{cluster.scratch}/{folder}", "--listen-client-urls", url,
+        return subprocess.Popen([sys.argv[5], "--data-dir", f"{cluster.scratch}/{folder}", "--listen-client-urls", url,
                                  "--advertise-client-urls", url, "--listen-peer-urls", peers],
                                 stderr=subprocess.DEVNULL)
 
@@ -346,17 +342,15 @@ def etcd():
         check(keys_at(b) == keys, "a scan has all objects")
         run = json_of(b, "bench", "--duration", "100ms", "--objects", "10", "--clients", "1")
         check(run["absent"] == 0, "the bench finds the chain through etcd")
-        if HAS_HTTP:
-            b.wait_for("/readyz/rollout", 200)
-            check(b.metric("artillery_chain_replicas_expected") == 0, "no alert misses the replicas of a root")
+        b.wait_for("/readyz/rollout", 200)
+        check(b.metric("artillery_chain_replicas_expected") == 0, "no alert misses the replicas of a root")
         running.kill()
         running.wait()
         running = server("emptied")
         wait_until(lambda: json_of(a, "status")["chain"]["state"] == "conflict", "the agent finds the table emptied")
         refuses(a, ["get", "x"], 1, "table")
         check(any(pathlib.Path(cluster.scratch, "a/chains/0").iterdir()), "no data is erased")
-        if HAS_HTTP:
-            wait_until(lambda: a.metric("artillery_chains_wrong_table") == 1, "a metric shows the wrong table")
+        wait_until(lambda: a.metric("artillery_chains_wrong_table") == 1, "a metric shows the wrong table")
     finally:
         running.kill()
         running.wait()

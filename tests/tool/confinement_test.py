@@ -1,6 +1,6 @@
 """Runs agents under the system call filters of the systemd unit, in a network namespace with loopback only.
 
-Arguments: the command, and 1 or 0 for whether it has HTTP, the DHT, RocksDB and etcd.
+Arguments: the command, and 1 or 0 for whether it has the DHT, RocksDB and etcd.
 With `--confine real|strict PROGRAM...`, the script runs a program under these filters.
 """
 
@@ -122,10 +122,10 @@ def start_agents(cluster):
     for name, options in (("a", ["--config", "a.toml", "--redis", "127.0.0.1:0", "--threads", "2", "--busy-poll"]),
                           ("b", ["--seed", "localhost:9"]), ("c", ["--in-memory"])):
         shutil.copy("old.key", f"{name}.key")
-        http = "127.0.0.1:0" if name == "a" and sys.argv[3] == "1" else None
+        http = "127.0.0.1:0" if name == "a" else None
         agents.append(cluster.start(name, "--expect", "3", "--preset", "lan", "--dir", name, "--key", f"{name}.key",
                                     *options, http=http, before=confined("strict")))
-    providers = ["links", "mdns", "dns:localhost:9", "directory:services"] + ["dht:127.0.0.1:9"] * (sys.argv[4] == "1")
+    providers = ["links", "mdns", "dns:localhost:9", "directory:services"] + ["dht:127.0.0.1:9"] * (sys.argv[3] == "1")
     agents.append(cluster.start("d", "--expect", "0", *(f"--provider={each}" for each in providers), "--key", "old.key",
                                 "--preset", "lan", http=None, before=confined("strict"), discovers=True))
     return agents
@@ -137,14 +137,14 @@ def many_chains_work(cluster, do):
                           *options, http=None, before=confined("strict"), **how)
 
     with Cluster(cluster.artillery, "many") as many:
-        engine = ["--engine", "rocksdb"] * (sys.argv[5] == "1")
+        engine = ["--engine", "rocksdb"] * (sys.argv[4] == "1")
         g, h = start("g", *engine), start("h", *engine)
         for line in ("put k v --timeout 30s", "put j/3 v --timeout 30s", "drain --timeout 30s"):
             do.run(line, g)
         check(do.run("get k --raw", g) == "v", "replicas move")
         do.run("leave --timeout 30s", h)
         check(h.process.wait(PATIENCE) == 0, "an agent closes its stores")
-        if sys.argv[6] == "1":
+        if sys.argv[5] == "1":
             lone = start("i", "--authority", "etcd:http://localhost:9", seeded=False)
             wait_until(lambda: "localhost:9" in do.run("status", lone), "an agent tries to reach etcd")
 

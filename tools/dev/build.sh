@@ -58,7 +58,7 @@ need_for_preset() {
 }
 
 # The parts of the build that the demo does not need. Turning them on later compiles only a few small files again.
-beyond_demo=(TESTS EXAMPLES C TLS DHT ROCKSDB ETCD HTTP)
+beyond_demo=(TESTS EXAMPLES C TLS DHT ROCKSDB ETCD)
 configured=''
 
 # configure <preset> [cmake argument…]: installs all that the preset needs, and configures it; once in a run.

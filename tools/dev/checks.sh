@@ -54,8 +54,8 @@ test_programs() {
 }
 
 check_sanitizers() {
-  test_programs asan-short fuzz_tests start_and_end_tests chains_tests
-  test_programs tsan-short start_and_end_tests chains_tests
+  test_programs asan-short fuzz_tests start_and_end_tests chains_tests admin_tests
+  test_programs tsan-short start_and_end_tests chains_tests admin_tests
 }
 
 check_kubernetes() {
@@ -162,7 +162,7 @@ copy_checkout() {
 check_newer_headers() {
   skip_without_conda
   # RocksDB needs OpenSSL 3, so one environment cannot hold the newest of both.
-  conda_install "$root/$logs/newer-libraries" asio catch2 cli11 cpp-httplib libcurl rocksdb
+  conda_install "$root/$logs/newer-libraries" asio catch2 cli11 libcurl rocksdb
   conda_install "$root/$logs/newer-openssl" 'openssl>=4'
   ./dev build quick artillery_base
   tests/dependencies/newer-headers.sh build/quick "$logs/newer-libraries/include" "$logs/newer-openssl/include"

@@ -3,7 +3,7 @@
 
 # Packages of Debian and Ubuntu. Of the names in "a|b", the first one that the system offers is installed.
 packages_demo="g++ cmake ninja-build ccache libasio-dev libcereal-dev libcli11-dev nlohmann-json3-dev"
-packages_test="$packages_demo mold pkgconf libcatch2-dev|catch2 libssl-dev libcpp-httplib-dev liblmdb-dev"
+packages_test="$packages_demo mold pkgconf libcatch2-dev|catch2 libssl-dev liblmdb-dev"
 packages_test+=" libsqlite3-dev librocksdb-dev libtorrent-rasterbar-dev libcurl4-openssl-dev libboost-dev python3 iproute2"
 packages_bench="$packages_test libbenchmark-dev"
 packages_clang="clang-19 libclang-rt-19-dev"
@@ -145,10 +145,8 @@ need_storage_peers() { (need "$packages_namespaces" "$packages_redis") && unpack
 
 # need_for_tier <system|long>: the outside programs that these tests use. A test whose program is missing is skipped.
 need_for_tier() {
-  if [[ "$1" == long ]]; then
-    (need "$packages_browser") || true
-    return
-  fi
+  (need "$packages_browser") || true
+  if [[ "$1" == long ]]; then return; fi
   local packages=("$packages_redis" "$packages_pip" "$packages_pages" "$packages_site" "$packages_confinement" openssl)
   # Without root, the tests that make network namespaces are skipped.
   if ((EUID == 0)); then packages+=("$packages_namespaces" "$packages_mdns"); fi

@@ -10,6 +10,10 @@
 
 #include "c/threads.hpp"
 
+#ifdef ARTILLERY_C_HAS_ADMIN
+#include "admin/service.hpp"
+#endif
+
 namespace artillery::c_api {
 namespace {
 
@@ -22,6 +26,25 @@ constexpr std::size_t subscriptions_max = 1024;
 std::error_code add_any_seed(node& to, std::string_view seed) {
   const std::optional<endpoint> at = parse_endpoint(seed);
   return at ? to.add_seed(*at) : to.add_seed(seed);
+}
+
+std::shared_ptr<admin::server> open_admin([[maybe_unused]] const node& of, const admin::config& wanted) {
+  if (wanted.socket.empty() && !wanted.http) return nullptr;
+#ifdef ARTILLERY_C_HAS_ADMIN
+  auto made = std::make_shared<admin::server>(
+      admin::service::open(of, wanted,
+                           {.socket_setting = "admin_socket",
+                            .http_setting = "admin_http",
+                            .insecure_setting = "admin_insecure",
+                            .commands_remedy = "raise the setting admin_commands_max"}));
+  if (!made->problem().empty()) throw refusal{ARTILLERY_INVALID_CONFIGURATION, made->problem()};
+  made->async_run([](std::error_code) {});  // the log has the cause of an error
+  return made;
+#else
+  throw refusal{ARTILLERY_INVALID_CONFIGURATION,
+                "admin_socket and admin_http need the component admin: install nlohmann-json3-dev, and build this "
+                "library again with ARTILLERY_ADMIN=ON"};
+#endif
 }
 
 }  // namespace
@@ -43,6 +66,7 @@ node_host::node_host(settings given)
     if (add_any_seed(*node_, seed) == errc::invalid_argument)
       throw refusal{ARTILLERY_INVALID_CONFIGURATION, "setting seed: invalid value '" + seed + "': expected host:port"};
   }
+  admin_ = open_admin(*node_, given.admin);
   node_->async_run([](std::error_code) {});
   // The first event is always `node_started`.
   node_->async_next_event([this](std::error_code error, const node_event&) { started(error); });
@@ -68,6 +92,7 @@ void node_host::run() noexcept {
   } catch (...) {  // destroying the context releases the rest
   }
   running_.clear();
+  admin_.reset();
   node_.reset();
   context_.reset();
   try {

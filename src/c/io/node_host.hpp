@@ -55,7 +55,7 @@ public:
     }
   };
 
-  /// Starts the node. Throws `refusal` if a seed is invalid.
+  /// Starts the node. Throws `refusal` if a seed is invalid, or a socket of the admin server cannot be opened.
   explicit node_host(settings given);
   node_host(const node_host&) = delete;
   node_host& operator=(const node_host&) = delete;
@@ -113,6 +113,7 @@ private:
   bool is_open_ = true;
   std::optional<asio::io_context> context_;
   std::optional<node> node_;
+  std::shared_ptr<admin::server> admin_;  // this type of pointer also links in a build without the component
   node_id id_;
 
   std::mutex subscriptions_mutex_;  // taken after `mutex_`; separate, so that readers never delay the node's thread

@@ -5,7 +5,7 @@ notices=$(find "$1" -name THIRD-PARTY-NOTICES)
 [[ -f $notices ]] || { echo "THIRD-PARTY-NOTICES is not installed"; exit 1; }
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
-declare -A project=([asio]=Asio [boost]=Boost [cereal]=cereal [CLI]=CLI11 [httplib.h]=cpp-httplib [libtorrent]=libtorrent
+declare -A project=([asio]=Asio [boost]=Boost [cereal]=cereal [CLI]=CLI11 [libtorrent]=libtorrent
   [nlohmann]=nlohmann-json [openssl]=OpenSSL [rocksdb]=RocksDB)
 # The headers of libcurl contain no code.
 without_notice=" artillery artillery.h curl arpa linux net netinet sys "

@@ -14,7 +14,7 @@ mkdir -p "$output"
 pkg-config --exists --print-errors artillery-{base,net,discovery,membership,replication,node,chains,sim,sim_driver,sim_protocols}
 # node uses all modules but chains and sim. artillery stands for all but the optional ones.
 packages=(artillery-base artillery-node artillery-chains artillery-sim_protocols artillery)
-for optional in discovery_dht etcd rocksdb_store; do
+for optional in admin discovery_dht etcd rocksdb_store; do
   [[ ! -f $PKG_CONFIG_PATH/artillery-$optional.pc ]] || packages+=("artillery-$optional")
 done
 for package in "${packages[@]}"; do

@@ -29,6 +29,7 @@ calls=(replication::{client_session,download,lock_waiter,upload,watch}::)
 checks=(replication::check_{state_machine,store})
 components=(sim::)
 [[ ! -e ${libraries[0]%/*}/libartillery_tls.a ]] || components+=(tls::)
+[[ ! -e ${libraries[0]%/*}/libartillery_admin.a ]] || components+=(admin::)
 
 lacks discovery "${providers[@]}" "${components[@]}" membership:: replication::
 lacks membership "${components[@]}" discovery:: replication::

@@ -130,6 +130,8 @@ def check_machine(arguments):
             skip("has no python3-yaml")
     if "your-engine" in arguments.guides and not arguments.debian and not os.path.exists(f"{arguments.examples}/example_lmdb_engine"):
         skip("has not built the example lmdb_engine, which needs liblmdb-dev")
+    if "operate-an-embedded-node" in arguments.guides and not os.path.exists(f"{arguments.examples}/example_sqlite"):
+        skip("has not built the example sqlite, which needs libsqlite3-dev")
     for program in programs:
         if not shutil.which(program):
             skip(f"has no {program}")

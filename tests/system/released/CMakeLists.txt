@@ -23,7 +23,7 @@ if(TARGET artillery_rocksdb_store)
 endif()
 
 set(released "${PROJECT_SOURCE_DIR}/build/released")  # one for all presets
-if(ARTILLERY_EXAMPLES AND artillery_has_sqlite)
+if(ARTILLERY_EXAMPLES AND artillery_has_sqlite AND TARGET artillery_admin)
   set(example_of_0a508c66 sqlite)
 endif()
 foreach(commit IN ITEMS 27cdf93 054ca21f 0a508c66)

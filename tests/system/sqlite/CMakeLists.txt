@@ -1,11 +1,11 @@
 artillery_tier(system)
 
 # examples/sqlite.cpp: its state machine alone, and three processes of it under faults.
-if(NOT ARTILLERY_EXAMPLES OR NOT artillery_has_sqlite OR ARTILLERY_SANITIZE)
+if(NOT ARTILLERY_EXAMPLES OR NOT artillery_has_sqlite OR NOT TARGET artillery_admin OR ARTILLERY_SANITIZE)
   return()
 endif()
 
-artillery_test(sqlite_example_tests SOURCES machine_test.cpp LINKS node artillery::sqlite WAITS)
+artillery_test(sqlite_example_tests SOURCES machine_test.cpp LINKS admin node artillery::sqlite WAITS)
 
 find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(ARTILLERY_PYTHON)
@@ -14,4 +14,15 @@ if(ARTILLERY_PYTHON)
     COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/faults.py" $<TARGET_FILE:example_sqlite>)
   set_tests_properties("${name}" PROPERTIES TIMEOUT 150 LABELS network
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system/released")
+endif()
+
+if(ARTILLERY_PYTHON AND TARGET artillery)
+  set(commands "sqlite: the command makes a backup, replaces a lost node, and restarts all in turn")
+  set(page "sqlite: its live page in Chromium")
+  foreach(subject IN ITEMS commands page)
+    add_test(NAME "${${subject}}" COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/operation.py"
+      $<TARGET_FILE:example_sqlite> $<TARGET_FILE:artillery> ${subject})
+    set_tests_properties("${${subject}}" PROPERTIES TIMEOUT 300 LABELS network SKIP_RETURN_CODE 77
+      ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system/released:${PROJECT_SOURCE_DIR}/tests/tool")
+  endforeach()
 endif()

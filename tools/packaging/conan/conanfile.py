@@ -12,8 +12,9 @@ from conan.tools.files import copy, rmdir
 
 # Each is an option. A component brings those that it needs.
 COMPONENTS = ["discovery", "membership", "replication", "node", "chains", "sim", "sim_driver", "sim_protocols", "c",
-              "tls", "etcd", "discovery_dht", "rocksdb_store"]
-CMAKE_OPTIONS = {"c": "C", "tls": "TLS", "etcd": "ETCD", "discovery_dht": "DHT", "rocksdb_store": "ROCKSDB"}
+              "admin", "tls", "etcd", "discovery_dht", "rocksdb_store"]
+CMAKE_OPTIONS = {"admin": "ADMIN", "c": "C", "tls": "TLS", "etcd": "ETCD", "discovery_dht": "DHT",
+                 "rocksdb_store": "ROCKSDB"}
 LIBRARIES = {"tls": "openssl/[>=3 <5]", "etcd": "libcurl/[>=7.87 <9]", "discovery_dht": "libtorrent/[>=2 <3]",
              "rocksdb_store": "rocksdb/[>=7 <12]"}
 # Conan's names for the targets that the components link.
@@ -57,7 +58,7 @@ class Artillery(ConanFile):
         for component in self._components():
             if component in LIBRARIES:
                 self.requires(LIBRARIES[component])
-        if self.options.get_safe("etcd"):
+        if self.options.get_safe("admin") or self.options.get_safe("etcd"):
             self.requires("nlohmann_json/[>=3.10 <4]", visible=False)
 
     def validate(self) -> None:

@@ -8,7 +8,8 @@ set(components ${FEATURES})
 list(TRANSFORM components REPLACE "^core$" net)
 list(TRANSFORM components REPLACE "-" "_")
 vcpkg_check_features(OUT_FEATURE_OPTIONS feature_options
-  FEATURES c ARTILLERY_C discovery-dht ARTILLERY_DHT etcd ARTILLERY_ETCD rocksdb-store ARTILLERY_ROCKSDB tls ARTILLERY_TLS)
+  FEATURES admin ARTILLERY_ADMIN c ARTILLERY_C discovery-dht ARTILLERY_DHT etcd ARTILLERY_ETCD
+    rocksdb-store ARTILLERY_ROCKSDB tls ARTILLERY_TLS)
 
 vcpkg_cmake_configure(SOURCE_PATH "${SOURCE_PATH}"
   OPTIONS
