@@ -43,6 +43,7 @@ private:
   void release() override {
     watch_ = {};
     of_all_ = {};
+    chains_.clear();  // they own the pending calls, whose handlers own this request
   }
 
   /// The positions of many chains may not fit into the line of a request.
