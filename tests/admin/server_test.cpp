@@ -204,6 +204,18 @@ TEST_CASE("an admin server that ends during requests leaves its node usable", "[
     REQUIRE_THAT(reply, Contains(ok));
 }
 
+TEST_CASE("an admin server that ends keeps the lock of a client that may still work", "[admin]") {
+  host_program host;
+  const raw_client holder{host.path};
+  for (std::string reply = holder.ask(R"({"op":"lock","key":"lock","ttl_ms":3600000})");
+       reply.find("token") == std::string::npos; reply = holder.line())
+    REQUIRE_THAT(reply, Contains(ok));
+  host.server.reset();
+  host.write();
+  const auto try_lock = replication::lock_options{}.wait({}).timeout(patience);
+  CHECK_FALSE(awaited(host.here->async_acquire_lock("lock", "", try_lock, asio::use_future)));
+}
+
 TEST_CASE("a node that ends during requests closes its admin server, and the context runs out of work", "[admin]") {
   host_program host;
   const auto clients = begin_requests(host);
