@@ -64,6 +64,7 @@ nav:
       - reference/agent.md
       - Configuration: reference/configuration.md
       - reference/monitoring.md
+      - reference/troubleshooting.md
       - reference/security.md
       - Recovery: reference/recovery.md
       - Wrong state machines: reference/state-machine-checks.md

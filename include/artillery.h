@@ -90,6 +90,28 @@ typedef struct artillery_object {
   int change;                /**< an `artillery_change` */
 } artillery_object;
 
+/** How urgent a finding is. */
+enum artillery_severity {
+  ARTILLERY_SEVERITY_NOTICE = 0,  /**< a normal state */
+  ARTILLERY_SEVERITY_WARNING = 1, /**< the cluster is degraded or misconfigured */
+  ARTILLERY_SEVERITY_CRITICAL = 2 /**< calls fail, or data is in danger */
+};
+
+/** A problem of a node or its cluster. docs/reference/troubleshooting.md lists the codes. Can grow. */
+typedef struct artillery_finding {
+  const char* code;          /**< a stable name, such as "no_majority" */
+  const char* node;          /**< id of the affected node; "" if a whole chain or the cluster is affected */
+  artillery_bytes node_name; /**< its name; empty if that is not known */
+  artillery_bytes cause;     /**< what is wrong */
+  artillery_bytes remedy;    /**< what to do */
+  int chain;                 /**< index of the affected data chain, or -1 */
+  int severity;              /**< an `artillery_severity` */
+  int stops_writes;          /**< 1 if writes at this node fail or wait */
+  int stops_reads;           /**< 1 if strong reads at this node fail or wait */
+  int forbids_stop;          /**< 1 if no node should be stopped now */
+  int is_remote;             /**< 1 if another node has reported it */
+} artillery_finding;
+
 /** State of a member, as this node sees it. */
 enum artillery_member_state {
   ARTILLERY_MEMBER_ALIVE = 0,   /**< it answers probes */
@@ -177,25 +199,26 @@ enum artillery_loss {
 /** Result of a call. The comment of each function names the members that it sets. The others are 0 or empty. Can grow.
  */
 typedef struct artillery_result {
-  int status;                /**< an `artillery_status` */
-  int found;                 /**< 1 if the object exists; its value may be empty */
-  int applied;               /**< 1 if the conditions of the write held */
-  const char* message;       /**< cause and remedy of an error, or "" */
-  artillery_call call;       /**< as the starting function returned it */
-  void* user_data;           /**< from the call's options */
-  artillery_bytes value;     /**< of the object that was read */
-  artillery_version version; /**< of the object that was read or written */
-  artillery_version as_of;   /**< position in the chain's log, after which a watch can begin */
-  artillery_bytes cursor;    /**< for the next page of a scan; empty after the last one */
-  size_t count;              /**< length of the one array that is set: `objects`, `members`, `numbers` or `maps` */
-  const artillery_object* const* objects; /**< `count` objects or changes */
-  const artillery_member* const* members; /**< `count` members */
-  const int64_t* numbers;                 /**< `count` results of steps: see `artillery_step_kind` */
-  const artillery_event* event;           /**< or NULL */
-  const artillery_map* const* maps;       /**< `count` maps */
-  uint64_t revision;                      /**< for the next call of `artillery_owners_changed` */
-  artillery_session session;              /**< the session or lock that was opened */
-  int loss;                               /**< an `artillery_loss` */
+  int status;                               /**< an `artillery_status` */
+  int found;                                /**< 1 if the object exists; its value may be empty */
+  int applied;                              /**< 1 if the conditions of the write held */
+  const char* message;                      /**< cause and remedy of an error, or "" */
+  artillery_call call;                      /**< as the starting function returned it */
+  void* user_data;                          /**< from the call's options */
+  artillery_bytes value;                    /**< of the object that was read */
+  artillery_version version;                /**< of the object that was read or written */
+  artillery_version as_of;                  /**< position in the chain's log, after which a watch can begin */
+  artillery_bytes cursor;                   /**< for the next page of a scan; empty after the last one */
+  size_t count;                             /**< length of the one array that is set, such as `objects` */
+  const artillery_object* const* objects;   /**< `count` objects or changes */
+  const artillery_member* const* members;   /**< `count` members */
+  const int64_t* numbers;                   /**< `count` results of steps: see `artillery_step_kind` */
+  const artillery_event* event;             /**< or NULL */
+  const artillery_map* const* maps;         /**< `count` maps */
+  uint64_t revision;                        /**< for the next call of `artillery_owners_changed` */
+  artillery_session session;                /**< the session or lock that was opened */
+  int loss;                                 /**< an `artillery_loss` */
+  const artillery_finding* const* findings; /**< `count` findings */
 } artillery_result;
 
 /** Frees a result. NULL is allowed. */
@@ -418,6 +441,10 @@ artillery_call artillery_session_close(artillery_node* node, artillery_session s
 
 /** Returns a result with `members`: all known members, including this node once it has started. Never returns NULL. */
 const artillery_result* artillery_members(artillery_node* node);
+
+/** Collects the problems of this node and of the other members. Sets `findings`. It takes at most about 750 ms, and
+ * ignores timeout and cancellation. A node that still starts reports the code "not_running". */
+artillery_call artillery_health(artillery_node* node, const artillery_options* options);
 
 /** Adds "address:port" or "host:port" of another node, through which this node joins the cluster. Returns a status. */
 int artillery_add_seed(artillery_node* node, const char* seed);

@@ -12,6 +12,7 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/error.hpp"
 #include "artillery/fail_point.hpp"
+#include "artillery/health.hpp"
 #include "artillery/interfaces.hpp"
 #include "artillery/logging.hpp"
 #include "artillery/membership.hpp"

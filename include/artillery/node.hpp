@@ -465,6 +465,8 @@ public:
 
   /// Asks all nodes of the chain for their sync time, lag and bytes on disk. For the next 5 s, `node_status::replicas`
   /// and the metrics contain these figures, and the warnings name slow machines. Calls within 0.5 s share one survey.
+  /// It also collects the findings of the other members for `health`. With more than five of them, calls share these
+  /// findings for 0.1 s per member. With more than 32, it asks only for those of nodes that host replicas.
   /// Completes: when all nodes have answered, or after 250 ms and two round trips (at most 750 ms).
   /// Signature: void(std::error_code).
   /// Errors: errc::not_running; if the node ends meanwhile, its error or asio::error::operation_aborted.
@@ -513,6 +515,8 @@ public:
   [[nodiscard]] std::optional<replication::view> chain() const;
   /// Returns a snapshot of this node's state. It asks no other node: see `async_survey`.
   [[nodiscard]] node_status status() const;
+  /// Returns the problems that this node knows of. Call `async_survey` first to include those of the other nodes.
+  [[nodiscard]] health_report health() const { return status().health; }
   /// Reports the metrics of all modules to `visit`.
   void visit_metrics(const metric_sink& visit) const;
   /// Reports only the names and values of the metrics.

@@ -369,6 +369,18 @@ const artillery_result* artillery_members(artillery_node* host) {
       host, [&](result& outcome) { outcome.take(host->with_node([](node& at) { return at.members(); }), host->id()); });
 }
 
+artillery_call artillery_health(artillery_node* host, const artillery_options* given) {
+  return begin_call(host, given, [](const artillery_options&) -> starter {
+    return [](node& at, operation& call) {
+      at.async_survey(call.handler([owner = call.host](result& outcome) {
+        const health_report health = owner->with_node([](node& own) { return own.health(); });
+        outcome.succeed();  // a finding says why there was no survey
+        outcome.take(health);
+      }));
+    };
+  });
+}
+
 int artillery_add_seed(artillery_node* host, const char* seed) {
   return guarded(host, [&] { return seed == nullptr ? int{ARTILLERY_INVALID_ARGUMENT} : host->add_seed(seed); });
 }

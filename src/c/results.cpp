@@ -218,6 +218,20 @@ void result::take(const std::vector<membership::member>& all, const node_id& sel
   count = member_pointers_.size();
 }
 
+void result::take(const health_report& health) {
+  static_assert(static_cast<int>(finding_severity::critical) == ARTILLERY_SEVERITY_CRITICAL);
+  for (const finding& one : health.findings) {
+    findings_.push_back({keep(to_string(one.code)).data, keep(one.node.is_none() ? "" : to_string(one.node)).data,
+                         keep(one.node_name), keep(one.cause), keep(one.remedy),
+                         one.chain ? static_cast<int>(*one.chain) : -1, static_cast<int>(one.severity),
+                         one.stops_writes ? 1 : 0, one.stops_reads ? 1 : 0, one.forbids_stop ? 1 : 0,
+                         one.is_remote ? 1 : 0});
+    finding_pointers_.push_back(&findings_.back());
+  }
+  findings = finding_pointers_.data();
+  count = finding_pointers_.size();
+}
+
 void result::add_map(const membership::member_map& map, const std::vector<membership::map_change>& entries,
                      int change_of_values, const node_id& self) {
   static_assert(static_cast<int>(membership::map_status::forgotten) == ARTILLERY_MAP_FORGOTTEN);

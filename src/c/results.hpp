@@ -48,6 +48,7 @@ public:
   void take(const replication::objects_result& page);
   void take(const replication::change_batch& batch);
   void take(const replication::lock_loss& lost);
+  void take(const health_report& health);
   void take(const std::vector<membership::member>& all, const node_id& self);
   void take(const membership::map_update& update, const node_id& self);
   /// Adds a map with the entries that have this prefix.
@@ -72,6 +73,8 @@ private:
   std::list<artillery_member> members_;
   std::list<std::vector<artillery_tag>> tags_;
   std::list<artillery_map> maps_;
+  std::list<artillery_finding> findings_;
+  std::vector<const artillery_finding*> finding_pointers_;
   std::list<std::vector<const artillery_object*>> entry_pointers_;
   std::vector<const artillery_map*> map_pointers_;
   std::vector<const artillery_object*> object_pointers_;

@@ -108,6 +108,7 @@ constexpr auto known_settings = std::to_array<setting>({
        all.node.timings = present(parse_timing_preset(text), text, "local, lan or wan");
      }},
     {"expect", [](settings& all, std::string_view text) { all.node.expect = number_in<std::size_t>(text); }},
+    {"needs_chain", [](settings& all, std::string_view text) { all.node.needs_chain = choice_in(text); }},
     {"replicas_min",
      [](settings& all, std::string_view text) { all.node.replicas_min = number_in<std::size_t>(text); }},
     {"chains", [](settings& all, std::string_view text) { all.chains.count = number_in<std::size_t>(text); }},

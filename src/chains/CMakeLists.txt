@@ -1,9 +1,10 @@
 # The core and its parts, without input and output. The simulation of many chains uses them, too.
-set(core_sources configs.cpp core.cpp diagnosis.cpp fuller_copy.cpp metrics.cpp operator_calls.cpp
+set(core_sources configs.cpp core.cpp diagnosis.cpp fuller_copy.cpp local_health.cpp metrics.cpp operator_calls.cpp
   placement/departure.cpp placement/holder_check.cpp placement/host_list.cpp placement/placement.cpp placement/planner.cpp placement/replica_host.cpp
   placement/restored_chains.cpp
   routing/merged_calls.cpp routing/merged_scan.cpp routing/slot_rules.cpp
-  table/root_rows.cpp table/rows.cpp table/table_authority.cpp table/table_copy.cpp table/table_guard.cpp)
+  table/root_rows.cpp table/rows.cpp table/table_authority.cpp table/table_copy.cpp table/table_guard.cpp
+  table/table_writes.cpp)
 set(io_sources io/chain_route.cpp io/chains.cpp io/chains_driver.cpp io/chains_folder.cpp io/client.cpp io/client_pool.cpp
   io/hosted_replicas.cpp io/replica_port.cpp io/root_table.cpp io/router.cpp io/watch_all.cpp)
 set(backup_sources backup/restore_plan.cpp backup/share_filter.cpp io/backup.cpp)

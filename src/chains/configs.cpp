@@ -61,7 +61,9 @@ settings settings_of(const config& chains, const node_config& node) {
           .has_root = has_root,
           .hosts_replicas = node.expect != 0,
           .stores_objects = node.store_objects,
-          .replicas_min = node.expect == 0 ? 1 : node.replicas_min};
+          .replicas_min = node.expect == 0 ? 1 : node.replicas_min,
+          .store_bytes_max = node.store_bytes_max,
+          .probes_table = !has_root && node.expect != 0};
 }
 
 replication::replica_config replica_config_of(const node_config& node, const action::start_replica& what) {

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <variant>
 
+#include "chains/mutant.hpp"
+#include "node/diagnosis/status_texts.hpp"
 #include "node/peer_hints.hpp"
 
 namespace artillery::chains {
@@ -68,6 +70,18 @@ void core::on_cluster_stored(std::string problem, time_point now) {
   stores_at_ = now + retry_interval;
 }
 
+void core::set_clients(client_states clients, time_point now) {
+  // Only lasting problems are kept: a write in progress would look older and older.
+  std::erase_if(clients, [now](const auto& each) {
+    return std::min(each.second.cut_off_since.value_or(now), each.second.unanswered_since.value_or(now)) +
+               retry_interval >
+           now;
+  });
+  for (const auto& [chain, each] : clients)
+    doubts_routes_ = doubts_routes_ || each.cut_off_since.value_or(now) + retry_interval <= now;
+  local_.set_clients(std::move(clients));
+}
+
 // --- decisions ---
 
 void core::update(const facts& now, output& out) {
@@ -94,9 +108,17 @@ void core::update(const facts& now, output& out) {
     using interest = table_copy::interest;
     copy_.flush(plans ? interest::planner : is_formed() ? interest::bystander : interest::founder, at);
   }
+  if (is_formed() && table_writes_.take_due_probe(hosts_.all().size(), at))
+    at.probe(table_writes::probe(), table_writes::probe_timeout);
+  if (halt_.empty()) local_.update(table(), hosts_, at);
   publish_tag(at);
   report_problems(at);
-  for (std::size_t i = first_result; i < out.results.size(); ++i) add_own_problems(out.results[i].surveyed, now.now);
+  for (std::size_t i = first_result; i < out.results.size(); ++i) {
+    call_result& result = out.results[i];
+    if (result.surveyed.chains.empty()) continue;
+    add_own_problems(result.surveyed, now.now);
+    if (!result.error) result.text = detail::stop_remark_in(result.surveyed.health);
+  }
   for (std::size_t i = first_action; i < out.actions.size(); ++i) count(out.actions[i]);
   deadline_ = at.wakes_at;
 }
@@ -112,7 +134,7 @@ void core::count(const any_action& what) {
   if (const auto* read = std::get_if<action::read_table>(&what))
     ++(read->keys.empty() ? counters_.table_copies : counters_.table_reads);
   if (const auto* write = std::get_if<action::write_table>(&what)) {
-    ++counters_.table_writes;
+    if (!write->is_probe) ++counters_.table_writes;
     writes_.insert(write->request);
   }
 }
@@ -128,7 +150,8 @@ bool core::take_replies(step& at) {
     }
     authority_.on_written(request, !reply.error && reply.applied, at);
     planner_.on_written(request, copy_, at);
-    calls_.on_written(request, copy_, at);
+    table_writes_.on_written(reply, at.now());
+    calls_.on_written(request, reply, copy_, at);
   }
   return has_new_copy;
 }
@@ -155,8 +178,6 @@ void core::take_questions(step& at) {
 
 /// No replica starts before the directory names its cluster. Otherwise an emptied table could not be noticed.
 void core::host_replicas(step& at) {
-  own_problems_ = problems_of_replicas(at.facts, hosts_);
-  if (!store_problem_.empty()) own_problems_.insert(own_problems_.begin(), store_problem_);
   if (table().cluster.id == 0) return;
   restored_.update(table(), hosts_, at);
   if (is_cluster_stored_) return replicas_.update(copy_, hosts_, departure_.is_leaving(), at);
@@ -212,7 +233,12 @@ std::string core::table_problem(time_point now) const {
 }
 
 chains::status core::status(time_point now) const {
-  chains::status known = status_of(settings_, table(), hosts_, nullptr, now);
+  chains::status known = status_of(settings_, table(), hosts_, nullptr, now, local_.dead_chains());
+  // This node's own replica is the evidence, so the finding is passed on in surveys.
+  for (finding& each : known.health.findings) {
+    if (each.code == finding_code::chain_unavailable && local_.dead_chains().contains(each.chain.value()))
+      each.node = settings_.id;
+  }
   add_own_problems(known, now);
   return known;
 }
@@ -221,27 +247,35 @@ std::size_t core::fewest_copies() const noexcept {
   return chains::fewest_copies(settings_, table(), hosts_);
 }
 
-void core::describe(node_status& into, time_point now) const {
-  const chains::status known = status(now);
-  if (!settings_.has_root) {
-    into.stop_remark.clear();
-    into.write_remark.clear();
-  }
-  into.warnings.insert(into.warnings.end(), known.warnings.begin(), known.warnings.end());
-  if (into.leave_remark.empty()) into.leave_remark = departure_.remark();
-  // A problem of the root is the cause of all others.
-  if (into.chain != chain_state::formed && halt_.empty()) return;
-  if (!is_formed()) into.chain = halt_.empty() ? chain_state::waiting : chain_state::conflict;
-  if (into.chain_remark.empty() || !halt_.empty()) into.chain_remark = known.remark;
-  if (into.write_remark.empty() || !halt_.empty()) into.write_remark = known.remark;
-  if (into.write_remark.empty()) into.write_remark = explain_refused_writes(known, settings_.replicas_min);
-  if (into.stop_remark.empty()) into.stop_remark = why_not_to_stop(known, settings_.replicas_min);
+detail::data_chains_health core::health(time_point now) const {
+  detail::data_chains_health known{chain_state::formed, status(now).health.findings};
+  if (!is_formed()) known.state = halt_.empty() ? chain_state::waiting : chain_state::conflict;
+  detail::finding_sink{known.findings, settings_.id}.add(finding_code::leaving, departure_.remark());
+  if (mutant(chains_mutation::health_ignores_table))
+    std::erase_if(known.findings, [](const finding& each) { return each.stops_reads && !each.chain; });
+  return known;
 }
 
+/// Also renders the texts. A problem of the table explains the outages of the chains, whose advice would be wrong then.
 void core::add_own_problems(chains::status& into, time_point now) const {
-  if (std::string problem = table_problem(now); !problem.empty()) into.remark = std::move(problem);
-  if (!copy_.warning().empty()) into.warnings.push_back(copy_.warning());
-  into.warnings.insert(into.warnings.end(), own_problems_.begin(), own_problems_.end());
+  std::vector<finding>& all = into.health.findings;
+  const detail::finding_sink found{all, settings_.id};
+  found.add(finding_code::table_warning, copy_.warning());
+  found.add(finding_code::disk_blocked, store_problem_);
+  all.insert(all.end(), local_.findings().begin(), local_.findings().end());
+  if (std::string problem = table_problem(now); !problem.empty()) {
+    std::erase_if(all, [](const finding& each) { return detail::field_of(each.code) == detail::status_field::chain; });
+    const finding_code code = halt_.empty() ? finding_code::table_unavailable : finding_code::table_mismatch;
+    all.insert(all.begin(), detail::make_finding(code, settings_.id, std::move(problem)));
+  } else if (const std::string refusal = table_writes_.refusal(now); !refusal.empty()) {
+    // The chains serve until one of them has to drop a replica.
+    const auto is_stuck = [](const chain_status& each) { return each.copies < each.view.replicas.size(); };
+    finding refused = refused_write_finding(settings_.id, refusal);
+    refused.stops_writes = !into.health.is_ready() || std::ranges::any_of(into.chains, is_stuck);
+    all.insert(all.begin(), std::move(refused));
+  }
+  into.remark = detail::remark_in(into.health, detail::status_field::chain);
+  into.warnings = detail::warnings_in(into.health);
 }
 
 }  // namespace artillery::chains

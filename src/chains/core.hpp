@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "chains/local_health.hpp"
 #include "chains/operator_calls.hpp"
 #include "chains/placement/departure.hpp"
 #include "chains/placement/planner.hpp"
@@ -17,6 +18,8 @@
 #include "chains/placement/restored_chains.hpp"
 #include "chains/table/table_authority.hpp"
 #include "chains/table/table_guard.hpp"
+#include "chains/table/table_writes.hpp"
+#include "node/node_facts.hpp"
 
 namespace artillery::chains {
 
@@ -60,8 +63,8 @@ public:
   /// The node could not leave its root, and goes on. No result follows.
   void stay() { departure_.undo(); }
   void begin(call_id call, const operator_calls::request& asked) { calls_.begin(call, asked); }
-  /// The route of a chain does not work. The table may have a better one.
-  void doubt_routes() noexcept { doubts_routes_ = true; }
+  /// Call it about once per second. If a route does not work, the table may have a better one.
+  void set_clients(client_states clients, time_point now);
 
   void update(const facts& now, output& out);
   [[nodiscard]] time_point next_deadline() const noexcept { return deadline_; }
@@ -76,8 +79,8 @@ public:
   /// Without a survey.
   [[nodiscard]] chains::status status(time_point now) const;
   [[nodiscard]] std::size_t fewest_copies() const noexcept;
-  /// Adds the state of the chains to a status that describes the root.
-  void describe(node_status& into, time_point now) const;
+  /// The part of the chains in the health of the node.
+  [[nodiscard]] detail::data_chains_health health(time_point now) const;
 
 private:
   [[nodiscard]] bool take_replies(step& at);
@@ -103,6 +106,8 @@ private:
   restored_chains restored_;
   departure departure_;
   operator_calls calls_;
+  table_writes table_writes_;
+  local_health local_;
 
   // inputs since the last update
   std::vector<std::pair<request_id, table_reply>> replies_;
@@ -115,7 +120,6 @@ private:
   bool is_cluster_stored_;
   time_point stores_at_ = time_point::min();  // `max` while the id is written
   std::string halt_;                          // why this node has stopped its chains
-  std::vector<std::string> own_problems_;     // of its directory and its replicas
   std::string store_problem_;
   std::set<request_id> writes_;
   std::map<std::size_t, action::set_route> routes_;

@@ -11,7 +11,7 @@
 #include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
-#include "replication/interface/slowness.hpp"
+#include "node/diagnosis/replica_findings.hpp"
 
 namespace artillery::chains {
 
@@ -84,8 +84,10 @@ void add_answers(const survey_answers& answers, const host_list& hosts, std::map
       // The table may have got a later view since this answer.
       if (each.epoch != 0 && has_replica_at(into.chains[each.chain].view, id)) serving[each.chain].try_emplace(0, 1);
       if (each.has_failed) {
-        into.warnings.push_back("the replica of chain " + std::to_string(each.chain) + " at " + hosts.name_of(id) +
-                                " has ended: see the status of that node");
+        detail::finding_sink{into.health.findings, id, each.chain}.add(
+            finding_code::replica_failed,
+            "the replica of chain " + std::to_string(each.chain) + " at " + hosts.name_of(id) + " has ended",
+            "see the status of that node");
       }
     }
   }
@@ -122,18 +124,54 @@ void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_poi
       names += (names.empty() ? "" : ", ") + hosts.name_of(id);
   }
   if (names.empty() || now < hosts.changed_at() + joining_time) return;
-  into.warnings.push_back("these nodes do not read this table of views, and get no replicas: " + names +
-                          ". See their status, and give them the same authority");
+  detail::finding_sink{into.health.findings}.add(
+      finding_code::settings_differ, "these nodes do not read this table of views, and get no replicas: " + names,
+      "See their status, and give them the same authority");
 }
 
-void warn_of_few_copies(const settings& own, status& into) {
-  if (std::string refused = explain_refused_writes(into, own.replicas_min); !refused.empty())
-    return into.warnings.push_back(std::move(refused));
-  const std::string single = name_chains(into, [](const chain_status& each) { return each.copies == 1; });
-  if (single.empty() || into.copies == 1) return;
-  into.warnings.push_back("there is only one copy of " + single +
-                          ", so new writes are lost with one node: start the other nodes. To refuse such writes, set "
-                          "`replicas_min` to 2 (artillery agent --replicas-min)");
+/// Follows the advice to start more nodes. Empty unless a drain would give some chain another replica.
+std::string advise_drain(const status& known) {
+  const auto holds_place = [](const host_status& each) {
+    return !each.is_present && !each.is_draining && each.replicas != 0;
+  };
+  const auto has_room = [&known](const host_status& each) {
+    return each.is_present && !each.is_draining && each.replicas < known.chains.size();
+  };
+  if (std::ranges::none_of(known.hosts, holds_place) || std::ranges::none_of(known.hosts, has_room)) return {};
+  return ". `artillery drain NODE` for each absent node moves its replicas to the present ones";
+}
+
+/// Each affected chain gets a finding. The text names all of them, so that a status shows it once.
+void examine_copies(const settings& own, status& into) {
+  const auto add = [&](finding_code code, const std::string& before, const std::string& after,
+                       const std::string& remedy) {
+    const auto is_affected = [&](const chain_status& each) {
+      return detail::judge_copies(each.copies, into.copies, own.replicas_min) == code;
+    };
+    const std::string cause = before + name_chains(into, is_affected) + after;
+    for (std::size_t i = 0; i < into.chains.size(); ++i) {
+      if (is_affected(into.chains[i])) detail::finding_sink{into.health.findings, {}, i}.add(code, cause, remedy);
+    }
+  };
+  add(finding_code::chain_unavailable, "no replica serves ", "",
+      "Start the nodes that held the data, and wait for them. Only if it is lost for good, `artillery chain restart "
+      "--chain N` begins a chain again with the copy of one node, or empty. If no node that runs has a replica of it, "
+      "first drain the lost nodes");
+  add(finding_code::too_few_replicas, "writes to ",
+      " are refused, since `replicas_min` requires " + std::to_string(own.replicas_min) + " replicas",
+      "start more nodes, or lower it (artillery agent --replicas-min)" + advise_drain(into));
+  add(finding_code::single_copy, "there is only one copy of ", ", so new writes are lost with one node",
+      "start the other nodes. To refuse such writes, set `replicas_min` to 2 (artillery agent --replicas-min)");
+  add(finding_code::copies_missing, "fewer than " + std::to_string(into.copies) + " replicas serve ", "", "");
+}
+
+std::string why_not_to_stop(const status& known, std::size_t replicas_min) {
+  if (known.copies == 1) return "each chain has only one copy";
+  if (known.copies <= replicas_min)
+    return "writes would stop: `replicas_min` is " + std::to_string(replicas_min) + ", and each chain has " +
+           std::to_string(known.copies) + " copies";
+  const std::string lacking = name_chains(known, [&](const chain_status& each) { return each.copies < known.copies; });
+  return lacking.empty() ? lacking : "fewer than " + std::to_string(known.copies) + " replicas serve " + lacking;
 }
 
 void warn_of_placement(const settings& own, const placement& loads, status& into) {
@@ -147,22 +185,27 @@ void warn_of_placement(const settings& own, const placement& loads, status& into
       absent += (absent.empty() ? "" : ", ") + (each.name.empty() ? to_short_string(each.id) : each.name);
   }
   const std::size_t needed = nodes_needed(own.count, into.copies);
+  const detail::finding_sink found{into.health.findings};
   if (usable < needed) {
-    into.warnings.push_back("too few nodes: all copies need " + std::to_string(needed) + ", and " +
-                            std::to_string(usable) + " are present and not drained. Start more nodes");
+    found.add(finding_code::too_few_nodes,
+              "too few nodes: all copies need " + std::to_string(needed) + ", and " + std::to_string(usable) +
+                  " are present and not drained",
+              "Start more nodes" + advise_drain(into));
   } else if (loads.is_frozen()) {
-    into.warnings.push_back("a third of the nodes or more are absent, so no replica moves: " + absent +
-                            ". Start them, or give them up with `artillery drain NODE`");
+    found.add(finding_code::nodes_absent, "a third of the nodes or more are absent, so no replica moves: " + absent,
+              "Start them, or give them up with `artillery drain NODE`");
   } else if (!absent.empty()) {
-    into.warnings.push_back("these nodes are absent, and are replaced if they stay away: " + absent +
-                            ". `artillery drain NODE` does that at once");
+    found.add(finding_code::nodes_absent, "these nodes are absent, and are replaced if they stay away: " + absent,
+              "`artillery drain NODE` does that at once");
   }
   if (zones.size() > 1 && zones.contains("")) {
-    into.warnings.emplace_back("some nodes lack the tag `zone`, and count as one more zone. Set it at all nodes");
+    found.add(finding_code::zones_insufficient, "some nodes lack the tag `zone`, and count as one more zone",
+              "Set it at all nodes");
   } else if (zones.size() < into.copies && !zones.empty() && !zones.contains("")) {
-    into.warnings.push_back("too few zones: the nodes are in " + std::to_string(zones.size()) +
-                            ", so some of a chain's " + std::to_string(into.copies) +
-                            " copies share one. Start nodes in more zones");
+    found.add(finding_code::zones_insufficient,
+              "too few zones: the nodes are in " + std::to_string(zones.size()) + ", so some of a chain's " +
+                  std::to_string(into.copies) + " copies share one",
+              "Start nodes in more zones");
   }
 }
 
@@ -230,79 +273,45 @@ std::size_t fewest_copies(const settings& own, const table_rows& table, const ho
 }
 
 status status_of(const settings& own, const table_rows& table, const host_list& hosts, const survey_answers* answers,
-                 time_point now) {
+                 time_point now, const std::set<std::size_t>& dead) {
   status known{.copies = table.cluster.id == 0 ? own.copies : table.cluster.copies};
   for (std::size_t i = 0; i < own.count; ++i) {
     const replication::view& view = table.view_of(i);
-    known.chains.push_back(
-        {view, table.wanted_of(i).nodes, !is_in_place(view, table.wanted_of(i)), copies_of(view, own, hosts)});
+    known.chains.push_back({view, table.wanted_of(i).nodes, !is_in_place(view, table.wanted_of(i)),
+                            dead.contains(i) ? 0 : copies_of(view, own, hosts)});
   }
   std::map<node_id, host_status> all = hosts_of(table, hosts);
   if (answers != nullptr) add_answers(*answers, hosts, all, known);
   for (auto& each : all) known.hosts.push_back(std::move(each.second));
   if (answers != nullptr) find_fuller_copies(own.id, *answers, known);
 
+  const detail::finding_sink found{known.health.findings};
   if (!hosts.dissenters().empty()) {
-    known.warnings.push_back("nodes disagree on the number of chains, and share no data: this node has " +
-                             std::to_string(own.count) + ", but " + hosts.dissenters() +
-                             ". Give the nodes without data the number of the others, and new directories");
+    found.add(finding_code::settings_differ,
+              "nodes disagree on the number of chains, and share no data: this node has " + std::to_string(own.count) +
+                  ", but " + hosts.dissenters(),
+              "Give the nodes without data the number of the others, and new directories");
   }
   if (table.views.size() < own.count) {
-    known.remark = table.cluster.backup == 0 ? explain_founding(own, table, hosts, known) : explain_restoring(known);
+    found.about(own.id).add(finding_code::chains_not_formed, table.cluster.backup == 0
+                                                                 ? explain_founding(own, table, hosts, known)
+                                                                 : explain_restoring(known));
     return known;
   }
-  if (const std::string lost = name_chains(known, [](const chain_status& each) { return each.copies == 0; });
-      !lost.empty()) {
-    known.remark = "no replica serves " + lost +
-                   ". Start the nodes that held the data, and wait for them. Only if it is lost for good, `artillery "
-                   "chain restart --chain N` begins a "
-                   "chain again with the copy of one node, or empty. If no node that runs has a replica of it, first "
-                   "drain the lost nodes";
-  }
+  examine_copies(own, known);
+  found.add(finding_code::stop_unsafe, why_not_to_stop(known, own.replicas_min));
   if (own.hosts_replicas && own.copies != known.copies)
-    known.warnings.push_back("the cluster was founded with " + std::to_string(known.copies) +
-                             " copies, and stays so: this node's setting has no effect");
-  warn_of_few_copies(own, known);
+    found.about(own.id).add(finding_code::settings_differ,
+                            "the cluster was founded with " + std::to_string(known.copies) +
+                                " copies, and stays so: this node's setting has no effect");
   warn_of_outsiders(table, hosts, now, known);
   if (!own.id.is_none()) warn_of_placement(own, placement{table, hosts, now - own.replace_after}, known);
   return known;
 }
 
-std::vector<std::string> problems_of_replicas(const facts& here, const host_list& hosts) {
-  std::vector<std::string> found;
-  for (const auto& [chain, own] : here.replicas) {
-    const auto add = [&found, number = chain](const std::string& text) {
-      found.push_back("the replica of chain " + std::to_string(number) + " at this node" + text);
-    };
-    for (const std::string& each : own.status.alarms) add(": " + each);
-    if (!own.failure.empty()) {
-      add(" has ended: " + own.failure + ". Repair that and restart the node, or drain it");
-      continue;
-    }
-    if (!own.status.disk_remark.empty()) add(": " + own.status.disk_remark);
-    for (const replication::learner_status& each : own.status.learners) {
-      if (each.slows_writes) add(": " + replication::describe_slowed_writes(hosts.name_of(each.id.node)));
-    }
-  }
-  return found;
-}
-
-std::string explain_refused_writes(const status& known, std::size_t replicas_min) {
-  const std::string names =
-      name_chains(known, [&](const chain_status& each) { return each.copies != 0 && each.copies < replicas_min; });
-  if (names.empty()) return {};
-  return "writes to " + names + " are refused, since `replicas_min` requires " + std::to_string(replicas_min) +
-         " replicas: start more nodes, or lower it (artillery agent --replicas-min)";
-}
-
-std::string why_not_to_stop(const status& known, std::size_t replicas_min) {
-  if (!known.remark.empty()) return known.remark;
-  if (known.copies == 1) return "each chain has only one copy";
-  if (known.copies <= replicas_min)
-    return "writes would stop: `replicas_min` is " + std::to_string(replicas_min) + ", and each chain has " +
-           std::to_string(known.copies) + " copies";
-  const std::string lacking = name_chains(known, [&](const chain_status& each) { return each.copies < known.copies; });
-  return lacking.empty() ? lacking : "fewer than " + std::to_string(known.copies) + " replicas serve " + lacking;
+finding refused_write_finding(const node_id& self, const std::string& error) {
+  return detail::make_finding(finding_code::table_refuses_writes, self,
+                              "the table of views refuses writes, so no chain can replace a replica: " + error);
 }
 
 }  // namespace artillery::chains

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,14 +38,11 @@ using survey_answers = std::map<node_id, node_report>;
 
 /// Returns the lowest `chain_status::copies` of `status_of` without a survey.
 [[nodiscard]] std::size_t fewest_copies(const settings& own, const table_rows& table, const host_list& hosts) noexcept;
-/// `answers` is null without a survey.
+/// Returns the state of the chains, with the findings about their copies and placement. `answers` is null without a
+/// survey; then the chains in `dead` count as not serving. The remark and the warnings are not rendered yet.
 [[nodiscard]] status status_of(const settings& own, const table_rows& table, const host_list& hosts,
-                               const survey_answers* answers, time_point now);
-/// Returns the warnings about this node's replicas.
-[[nodiscard]] std::vector<std::string> problems_of_replicas(const facts& here, const host_list& hosts);
-/// Returns why no node should be stopped now; empty if any one can.
-[[nodiscard]] std::string why_not_to_stop(const status& known, std::size_t replicas_min);
-/// Names the chains that serve with fewer than `replicas_min` replicas; empty if there are none.
-[[nodiscard]] std::string explain_refused_writes(const status& known, std::size_t replicas_min);
+                               const survey_answers* answers, time_point now, const std::set<std::size_t>& dead = {});
+/// Returns the finding about a table that has refused a write with this error.
+[[nodiscard]] finding refused_write_finding(const node_id& self, const std::string& error);
 
 }  // namespace artillery::chains

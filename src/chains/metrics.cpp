@@ -17,9 +17,9 @@ void visit_chains(const status& known, const counters& counted, const node_id& s
   const host_status here = own == known.hosts.end() ? host_status{} : *own;
   for (const metric& each :
        {gauge("chains.configured", known.chains.size(), "Chains of the cluster"),
-        gauge("chains.problem", known.remark.empty() ? 0 : 1, "1 if this node cannot serve all chains, else 0"),
+        gauge("chains.problem", known.health.is_ready() ? 0 : 1, "1 if this node cannot serve all chains, else 0"),
         gauge("chains.unavailable", count(known.chains, [](const auto& one) { return one.copies == 0; }),
-              "Chains without a replica at a present node"),
+              "Chains that no replica serves"),
         gauge("chains.short_of_copies", count(known.chains, [&](const auto& one) { return one.copies < known.copies; }),
               "Chains with too few replicas at present nodes"),
         gauge("chains.moving", count(known.chains, &chain_status::is_moving),

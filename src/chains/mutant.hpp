@@ -13,17 +13,19 @@ using detail::mutant;
 /// Mistakes in the rules of many chains, as mutants. `./dev sim chains` must find each of them.
 enum class chains_mutation : std::uint8_t {
   none,
-  joins_sent_read,      ///< a request for a lease is answered by a read that was sent before it
-  renews_from_cache,    ///< a lease is granted from the views that were read last, although the stamp has changed
-  renews_by_weak_read,  ///< the root is read with eventual consistency
-  stamps_later,         ///< the stamps are written in a second transaction, after the view
-  trusts_absent_stamp,  ///< a stamp that is still absent counts as unchanged; only the explorer finds this
-  ignores_rollback,     ///< a node goes on with a table that went back in time
-  withdraws_early,      ///< a replica that moves away leaves its chain before the new one has joined
-  erases_early,         ///< a node deletes a replica as soon as it is not wanted there
-  erases_uncompared,    ///< a node deletes a replica that has no alarm, but has not compared its data with the chain
-  hides_dropped_copy,   ///< a restart ignores the copies of nodes that the chain has dropped
-  merges_past_page,     ///< a merged scan continues behind the last key of a chain that has more
+  joins_sent_read,       ///< a request for a lease is answered by a read that was sent before it
+  renews_from_cache,     ///< a lease is granted from the views that were read last, although the stamp has changed
+  renews_by_weak_read,   ///< the root is read with eventual consistency
+  stamps_later,          ///< the stamps are written in a second transaction, after the view
+  trusts_absent_stamp,   ///< a stamp that is still absent counts as unchanged; only the explorer finds this
+  ignores_rollback,      ///< a node goes on with a table that went back in time
+  withdraws_early,       ///< a replica that moves away leaves its chain before the new one has joined
+  erases_early,          ///< a node deletes a replica as soon as it is not wanted there
+  erases_uncompared,     ///< a node deletes a replica that has no alarm, but has not compared its data with the chain
+  hides_dropped_copy,    ///< a restart ignores the copies of nodes that the chain has dropped
+  health_ignores_table,  ///< no finding shows that the table does not answer, or that the node has halted
+  health_keeps_outage,   ///< a finding about stopped writes stays after they have resumed
+  merges_past_page,      ///< a merged scan continues behind the last key of a chain that has more
 };
 
 inline constexpr std::size_t chains_mutations = static_cast<std::size_t>(chains_mutation::merges_past_page) + 1;

@@ -5,6 +5,8 @@
 
 #include "artillery/error.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/table/table_writes.hpp"
+#include "node/diagnosis/findings.hpp"
 
 namespace artillery::chains {
 
@@ -26,14 +28,16 @@ void operator_calls::update(table_copy& copy, const host_list& hosts, const std:
     const std::string silence = problem.empty() ? "the table of views has not answered in time" : problem;
     std::optional<call_result> result;
     if (drains && is_late) {
-      result = {call, open.writing == 0 ? errc::timed_out : errc::outcome_unknown, silence};
+      result = {call, open.writing == 0 ? errc::timed_out : errc::outcome_unknown,
+                open.refusal.empty() ? silence : open.refusal};
     } else if (drains && has_copy) {
       result = drain(call, open, copy, hosts, at);
     } else if (!drains && (has_copy || is_late || !problem.empty())) {
       result = survey(call, open, copy, hosts, at);
-      if (result && !has_copy) result->surveyed.remark = silence;
-      if (result && open.asked.what == kind::check_stop)
-        result->text = why_not_to_stop(result->surveyed, at.settings.replicas_min);
+      if (result && !has_copy) {
+        std::vector<finding>& found = result->surveyed.health.findings;
+        found.insert(found.begin(), detail::make_finding(finding_code::table_unavailable, at.settings.id, silence));
+      }
     }
     if (result) {
       at.out.results.push_back(*std::move(result));
@@ -54,10 +58,15 @@ std::optional<call_result> operator_calls::survey(call_id call, open_call& open,
     if (others.size() > named_members_max) others.clear();
     const duration timeout = std::clamp(open.asked.deadline - at.now(), answer_time_min, answer_time_max);
     if (!open.answers) at.act(action::ask_members{call, std::move(others), timeout});
+    // Stopping a node needs a write to the table.
+    if (open.asked.what == kind::check_stop && at.settings.probes_table && copy.is_from(open.needs_copy_from))
+      open.writing = at.probe(table_writes::probe(), timeout);
   }
-  if (!open.answers) return std::nullopt;
+  if (!open.answers || open.writing != 0) return std::nullopt;
   (*open.answers)[at.settings.id] = report_of(at.facts);
-  return call_result{call, open.error, {}, status_of(at.settings, copy.rows(), hosts, &*open.answers, at.now())};
+  status known = status_of(at.settings, copy.rows(), hosts, &*open.answers, at.now());
+  if (!open.refusal.empty()) known.health.findings.push_back(refused_write_finding(at.settings.id, open.refusal));
+  return call_result{call, open.error, {}, std::move(known)};
 }
 
 void operator_calls::on_answers(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {
@@ -98,11 +107,12 @@ std::optional<call_result> operator_calls::drain(call_id call, open_call& open, 
 }
 
 /// The next copy shows the outcome.
-void operator_calls::on_written(request_id write, table_copy& copy, const step& at) {
+void operator_calls::on_written(request_id write, const table_reply& reply, table_copy& copy, const step& at) {
   for (auto& [call, open] : calls_) {
     if (open.writing != write) continue;
     open.writing = 0;
-    open.needs_copy_from = copy.refresh(at);
+    open.refusal = !reply.error ? "" : reply.problem.empty() ? reply.error.message() : reply.problem;
+    if (open.asked.what != kind::check_stop) open.needs_copy_from = copy.refresh(at);
   }
 }
 

@@ -27,7 +27,7 @@ public:
   void update(table_copy& copy, const host_list& hosts, const std::string& problem, step& at);
   void on_answers(call_id call, std::error_code error, const std::vector<membership::answer>& answers);
   [[nodiscard]] bool empty() const noexcept { return calls_.empty(); }
-  void on_written(request_id write, table_copy& copy, const step& at);
+  void on_written(request_id write, const table_reply& reply, table_copy& copy, const step& at);
 
 private:
   struct open_call {
@@ -37,6 +37,7 @@ private:
     bool has_asked_members = false;
     std::optional<survey_answers> answers{};
     std::error_code error{};
+    std::string refusal{};  ///< the error of its last write
   };
 
   // These return the result when the call has ended.

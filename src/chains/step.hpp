@@ -37,7 +37,12 @@ struct settings {
   bool hosts_replicas = true;
   bool stores_objects = true;  ///< its replicas write to their directories
   std::size_t replicas_min = 1;
+  std::size_t store_bytes_max = 0;  ///< of each replica
+  bool probes_table = false;        ///< see `table_writes`
 };
+
+/// The clients of the chains that this node has used, by chain.
+using client_states = std::map<std::size_t, replication::client_status>;
 
 struct hosted_facts {
   replication::replica_status status{};
@@ -68,6 +73,7 @@ struct write_table {
   request_id request = 0;
   table_write what;
   duration timeout{};
+  bool is_probe = false;  ///< it changes nothing, and is not counted
 };
 /// Ends a question of a replica. Without an answer, the replica asks again.
 struct answer_replica {
@@ -145,7 +151,7 @@ using any_action = std::variant<action::read_table, action::write_table, action:
 struct call_result {
   call_id call = 0;
   std::error_code error{};
-  std::string text{};         ///< the cause of the error; of a stop check, why no node should be stopped
+  std::string text{};         ///< the cause of the error; of a survey or stop check, why no node should be stopped
   chains::status surveyed{};  ///< of a survey
 };
 
@@ -175,6 +181,10 @@ struct step {
 
   request_id read(std::vector<std::string> keys, duration timeout) {
     act(action::read_table{next_request, std::move(keys), timeout});
+    return next_request++;
+  }
+  request_id probe(table_write what, duration timeout) {
+    act(action::write_table{next_request, std::move(what), timeout, true});
     return next_request++;
   }
   request_id write(table_write what, duration timeout) {

@@ -3,6 +3,8 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   data_holders.cpp directory_check.cpp node_step.cpp root_tags.cpp types.cpp
   diagnosis/advice.cpp diagnosis/chain_health.cpp diagnosis/chain_keys.cpp diagnosis/diagnosis.cpp
   diagnosis/replica_answer.cpp diagnosis/replica_metrics.cpp diagnosis/replica_survey.cpp diagnosis/slow_machines.cpp
+  diagnosis/finding_codec.cpp diagnosis/finding_survey.cpp diagnosis/findings.cpp diagnosis/node_findings.cpp
+  diagnosis/replica_findings.cpp diagnosis/status_texts.cpp
   diagnosis/status_report.cpp diagnosis/write_remark.cpp diagnosis/log_copies.cpp procedures/machine_census.cpp
   procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
   procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp

@@ -33,6 +33,7 @@ public:
   chain_lives(const std::vector<membership::member>& members, const replication::replica_id& own,
               std::vector<key_mismatch> mismatches = {}, std::vector<replication::replica_id> lost_votes = {});
 
+  [[nodiscard]] const node_id& own() const noexcept { return own_.node; }
   [[nodiscard]] bool is_own(const node_id& who) const noexcept { return who == own_.node; }
   [[nodiscard]] replica_fate fate_of(const replication::replica_id& who) const noexcept;
   /// Returns true if the node is a member and not suspected.

@@ -1,10 +1,12 @@
 #include "node/core.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <variant>
 
 #include "node/diagnosis/advice.hpp"
+#include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/keys_tag.hpp"
@@ -105,6 +107,7 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::replace: return replace_.on_reply(reply);
     case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
+    case ticket::owner::findings: return remote_.on_reply(std::move(reply));
     case ticket::owner::census: leave_.on_census(reply); return replace_.on_census(reply);
   }
 }
@@ -143,6 +146,7 @@ void node_core::check_stop(call_id call, duration timeout) {
 
 void node_core::survey(call_id call) {
   survey_.begin(call);
+  remote_.begin();
   needs_update_ = true;
 }
 
@@ -150,7 +154,6 @@ void node_core::survey(call_id call) {
 
 void node_core::update(node_facts facts, node_output& out) {
   node_step step{settings_, std::move(facts), out};
-  const std::size_t first_log = out.logs.size();
   needs_update_ = false;
   own_address_ = step.facts.self.at;
   relies_on_other_disks_ =
@@ -163,17 +166,23 @@ void node_core::update(node_facts facts, node_output& out) {
   leave_.update(step);
   answer_queries(step);
   diagnose(step);
-  if (settings_.chains != 0 && settings_.has_own_chain) {
-    qualify_for_root(report_.remark);
-    for (std::size_t i = first_log; i < out.logs.size(); ++i) qualify_for_root(out.logs[i].second);
-  }
-  if (!stop_check_.is_idle()) {
-    node_report known = report_;
-    known.replicas.clear();  // the check asks them again
-    stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark);
-  }
+  if (!stop_check_.is_idle()) check_stops(step);
   if (!report_.remark.empty() || keys_.keeps_out()) step.wake_at(step.now + problem_interval);
   deadline_ = step.deadline();
+}
+
+bool node_core::examines_health() const noexcept {
+  const auto asks = [](const membership::query& each) { return each.payload.text() == findings_question; };
+  return !stop_check_.is_idle() || std::ranges::any_of(queries_, asks);
+}
+
+/// The check asks the other nodes again, and the data chains have a check of their own.
+void node_core::check_stops(node_step& step) {
+  node_report known = report_;
+  known.replicas.clear();
+  known.remote.clear();
+  step.facts.chains = {};
+  stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark);
 }
 
 void node_core::update_chain(node_step& step) {
@@ -211,6 +220,8 @@ void node_core::answer_queries(node_step& step) {
       if (asked.payload.text() == machine_census::question)
         answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};
       if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};
+      if (asked.payload.text() == findings_question)
+        answer = encode_findings(status_of(settings_, report_, step.facts).health.findings, settings_.id);
     }
     // Programs ask without a payload who holds a copy. The other nodes need not answer.
     const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;
@@ -222,11 +233,14 @@ void node_core::answer_queries(node_step& step) {
 
 void node_core::diagnose(node_step& step) {
   twins_.update(step);
-  survey_.update(step);
+  remote_.update(step);
+  survey_.update(step, remote_.is_open());
   if (!settings_.has_own_chain) {
     const std::optional<chain_conflict>& twin = twins_.conflict();
     if (twin && report_.remark.empty()) step.log(log_level::error, twin->explanation);
     report_ = {twin ? chain_state::conflict : chain_state::formed, twin ? twin->explanation : "", {}};
+    report_.code = finding_code::chain_conflict;
+    report_.remote = remote_.findings();
     return;
   }
   const std::vector<std::string> slow = explain_slow_machines(survey_.figures(), step.facts.replica, step.lives);
@@ -234,8 +248,8 @@ void node_core::diagnose(node_step& step) {
   diagnosis_.update({formation_.bootstrap(), formation_.former_cluster(), formation_.conflict(), recovery_.conflict(),
                      twins_.conflict(), contact_.is_serving(), recovery_.is_returning(step.now), slow},
                     step);
-  report_ = {diagnosis_.state(),    diagnosis_.remark(), leave_.remark(), formation_.bootstrap().malformed(),
-             contact_.is_serving(), survey_.figures()};
+  report_ = {diagnosis_.state(),    diagnosis_.remark(), leave_.remark(),   formation_.bootstrap().malformed(),
+             contact_.is_serving(), survey_.figures(),   diagnosis_.code(), remote_.findings()};
 }
 
 }  // namespace artillery::detail

@@ -8,6 +8,7 @@
 
 #include "base/random.hpp"
 #include "node/diagnosis/diagnosis.hpp"
+#include "node/diagnosis/finding_survey.hpp"
 #include "node/diagnosis/replica_survey.hpp"
 #include "node/diagnosis/status_report.hpp"
 #include "node/diagnosis/twin_watch.hpp"
@@ -60,6 +61,8 @@ public:
 
   [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
+  /// Whether the next update needs the facts that only concern health.
+  [[nodiscard]] bool examines_health() const noexcept;
   void update(node_facts facts, node_output& out);
 
   /// The result of the last update.
@@ -72,6 +75,7 @@ private:
   void publish_tags(node_step& step);
   void answer_queries(node_step& step);
   void diagnose(node_step& step);
+  void check_stops(node_step& step);
 
   node_settings settings_;
   formation formation_;
@@ -84,6 +88,7 @@ private:
   replace_procedure replace_;
   stop_check stop_check_;
   replica_survey survey_;
+  finding_survey remote_;
   twin_watch twins_;
   diagnosis diagnosis_;
 

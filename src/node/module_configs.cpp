@@ -54,7 +54,8 @@ node_settings settings_of(const node_config& node) {
           .chain = own_chain_of(node),
           .chains = node.chains.count,
           .has_own_chain = node.chains.count == 0 || node.chains.has_root,
-          .replicas_min = node.expect == 0 ? 1 : node.replicas_min};
+          .replicas_min = node.expect == 0 ? 1 : node.replicas_min,
+          .needs_chain = node.needs_chain};
 }
 
 replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas) {

@@ -19,6 +19,9 @@ enum class node_mutation : std::uint8_t {
   ignores_other_folder,     ///< a node starts with an `expect` that hides the data in its directory
   client_leaves_lone_node,  ///< a client changes from a lone node to a shared chain that runs beside it
   refuses_older_copy,       ///< no chain can be forced with a copy that a later view has dropped
+  health_ignores_log,       ///< no finding shows that the state machine of a node has failed or is catching up
+  health_ignores_outage,    ///< no finding is critical while a node has no chain
+  health_counts_spares,     ///< a finding about missing copies stays as long as the cluster has a spare node
   client_uses_any_chain,    ///< the client of a node adopts each view with a higher epoch, even one of another chain
 };
 

@@ -20,7 +20,18 @@ using call_id = std::uint64_t;
 
 /// Identifies an action that has a result. The driver returns it in a `node_reply`.
 struct ticket {
-  enum class owner : std::uint8_t { formation, contact, recovery, leave, force, replace, stop_check, survey, census };
+  enum class owner : std::uint8_t {
+    formation,
+    contact,
+    recovery,
+    leave,
+    force,
+    replace,
+    stop_check,
+    survey,
+    census,
+    findings
+  };
 
   owner to{};
   std::uint64_t number = 0;  ///< has a meaning only for the owner

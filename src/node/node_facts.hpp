@@ -31,10 +31,17 @@ struct node_settings {
   std::size_t chains = 0;     ///< `chain_layout::count`
   bool has_own_chain = true;  ///< false if the views of all chains are in an outside table
   std::size_t replicas_min = 1;
+  bool needs_chain = true;
 
   [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }
   /// Whether the node runs a `quorum_authority`. It need not be a voter of its chain.
   [[nodiscard]] bool has_register() const noexcept { return expect > 1; }
+};
+
+/// What the component `chains` contributes to the health of a node.
+struct data_chains_health {
+  chain_state state = chain_state::formed;
+  std::vector<finding> findings{};
 };
 
 /// The state of a node's modules at one moment. A module that the node lacks leaves its members empty.
@@ -67,6 +74,12 @@ struct node_facts {
   endpoint voter_at;  ///< bound address
   replication::view client_view;
   replication::client_status client;
+
+  // --- only for `status_of`, and while `node_core::examines_health` ---
+  std::string address_remark;
+  std::size_t incomplete_maps = 0;
+  std::optional<replication::log_status> log;
+  data_chains_health chains;
 };
 
 }  // namespace artillery::detail

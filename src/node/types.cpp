@@ -17,6 +17,11 @@ constexpr std::array<std::pair<timing_preset, std::string_view>, 3> preset_names
 
 constexpr std::size_t value_size_most = std::size_t{64} << 20U;
 
+struct setting_problem {
+  std::string_view setting;
+  std::string text;
+};
+
 std::string out_of_range(std::string_view option, std::size_t value, std::size_t least, std::size_t most) {
   return std::string{option} + " is " + std::to_string(value) + "; " + std::to_string(least) + " to " +
          std::to_string(most) + " are allowed";
@@ -37,47 +42,96 @@ std::string problem_of_tags(const node_config& config) {
   return {};
 }
 
-std::string problem_of_addresses(const node_config& config) {
-  if (config.bind.is_multicast()) return "bind is " + to_string(config.bind) + "; a multicast address is not allowed";
+setting_problem problem_of_addresses(const node_config& config) {
+  if (config.bind.is_multicast())
+    return {"bind", "bind is " + to_string(config.bind) + "; a multicast address is not allowed"};
   if (config.advertise != endpoint{}) {
     const bool is_chosen = !config.advertise_interface.empty();  // then only the port is given
     if ((config.advertise.is_any() && !is_chosen) || config.advertise.is_multicast())
-      return "advertise is " + to_string(config.advertise) + "; expected an address that other nodes can reach";
+      return {"advertise",
+              "advertise is " + to_string(config.advertise) + "; expected an address that other nodes can reach"};
     const bool takes_both = config.bind.is_v6() && config.bind.is_any();
     if (!takes_both && config.advertise.is_v6() != config.bind.is_v6())
-      return "advertise is " + to_string(config.advertise) + "; it must be of the same family as bind, " +
-             to_string(config.bind);
+      return {"advertise", "advertise is " + to_string(config.advertise) + "; it must be of the same family as bind, " +
+                               to_string(config.bind)};
   }
   if (config.seeds.size() > membership::config{}.seeds_max)
-    return out_of_range("number of seeds", config.seeds.size(), 0, membership::config{}.seeds_max);
+    return {"seeds", out_of_range("number of seeds", config.seeds.size(), 0, membership::config{}.seeds_max)};
   for (const endpoint& seed : config.seeds) {
     if (seed.is_none() || seed.is_any() || seed.is_multicast())
-      return "seeds: " + to_string(seed) + " is invalid; expected the address of a node, with a port";
+      return {"seeds", "seeds: " + to_string(seed) + " is invalid; expected the address of a node, with a port"};
   }
   if (config.replication_port != 0 && config.replication_port == config.bind.port())
-    return "replication_port is " + std::to_string(config.replication_port) +
-           ", the port of bind; membership listens there, choose another one";
+    return {"replication_port", "replication_port is " + std::to_string(config.replication_port) +
+                                    ", the port of bind; membership listens there, choose another one"};
   if (config.relay || !config.remote_links.empty()) {
-    const std::string option = config.relay ? "relay" : "remote_links";
+    const std::string_view setting = config.relay ? "relay" : "remote_links";
+    const std::string option{setting};
     if (!config.discover)
-      return option +
-             " is set, but discovery does not use the links of this machine; set discover (artillery agent: "
-             "add --provider links)";
+      return {setting,
+              option +
+                  " is set, but discovery does not use the links of this machine; set discover (artillery agent: "
+                  "add --provider links)"};
     if (config.bind.is_loopback())
-      return option + " is set, but discovery uses only loopback, since bind is " + to_string(config.bind) +
-             "; bind to an address in one of the networks";
+      return {setting, option + " is set, but discovery uses only loopback, since bind is " + to_string(config.bind) +
+                           "; bind to an address in one of the networks"};
   }
   if (config.discover && config.discovery_port == 0)
-    return "discovery_port is 0; 1 to 65535 are allowed, the same one at all nodes";
+    return {"discovery_port", "discovery_port is 0; 1 to 65535 are allowed, the same one at all nodes"};
   discovery::config on_links;
   on_links.interfaces = config.discovery_interfaces;
-  if (const std::string problem = on_links.validate(); !problem.empty()) return "discovery_" + problem;
+  if (const std::string problem = on_links.validate(); !problem.empty())
+    return {"discovery_interfaces", "discovery_" + problem};
   const auto& providers = config.discovery_providers;
   if (providers.size() > discovery::config::providers_max)
-    return out_of_range("number of discovery_providers", providers.size(), 0, discovery::config::providers_max);
+    return {"discovery_providers",
+            out_of_range("number of discovery_providers", providers.size(), 0, discovery::config::providers_max)};
   if (std::find(providers.begin(), providers.end(), nullptr) != providers.end())
-    return "discovery_providers has a null pointer; expected objects";
+    return {"discovery_providers", "discovery_providers has a null pointer; expected objects"};
   return {};
+}
+
+setting_problem first_problem_of(const node_config& config) {
+  if (config.cluster.empty() || config.cluster.size() > node_config::cluster_size_max)
+    return {"cluster", out_of_range("length of cluster", config.cluster.size(), 1, node_config::cluster_size_max)};
+  if (config.name.size() > membership::name_size_max)
+    return {"name", out_of_range("length of name", config.name.size(), 0, membership::name_size_max)};
+  if (config.expect > node_config::expect_max)
+    return {"expect", out_of_range("expect", config.expect, 0, node_config::expect_max)};
+  if (config.replicas_min == 0 || config.replicas_min > node_config::expect_max)
+    return {"replicas_min", out_of_range("replicas_min", config.replicas_min, 1, node_config::expect_max)};
+  if (config.chains.count == 0 && config.expect != 0 && config.replicas_min > config.expect)
+    return {"replicas_min", "replicas_min is " + std::to_string(config.replicas_min) + ", but expect is " +
+                                std::to_string(config.expect) +
+                                ", so no write could succeed; lower replicas_min, or form a chain of more nodes"};
+  if (config.value_size_max == 0 || config.value_size_max > value_size_most)
+    return {"value_size_max", out_of_range("value_size_max", config.value_size_max, 1, value_size_most)};
+  if (config.events_max < 16 || config.events_max > 1'000'000)
+    return {"events_max", out_of_range("events_max", config.events_max, 16, 1'000'000)};
+  if (config.command_steps_max == 0)
+    return {"command_steps_max", "command_steps_max is 0; a command needs at least one step"};
+  if (config.watches_max == 0) return {"watches_max", "watches_max is 0; it must be at least 1"};
+  if (config.waiting_calls_max == 0 || config.waiting_calls_max > 1'000'000)
+    return {"waiting_calls_max", out_of_range("waiting_calls_max", config.waiting_calls_max, 1, 1'000'000)};
+  if (config.clients_max == 0) return {"clients_max", "clients_max is 0; at least 1 is needed, for this node itself"};
+  if (config.leases == replication::lease_mode::endless)
+    return {"leases", "leases is endless; timed and none are allowed"};
+  if (config.start_patience < duration{0} || config.start_patience > std::chrono::hours{1})
+    return {"start_patience", "start_patience must be from 0 to one hour"};
+  if (config.beat_min < duration{0} || config.beat_min > std::chrono::hours{1})
+    return {"beat_min", "beat_min must be from 0 to one hour"};
+  if (config.keys && config.keys->list().empty())
+    return {"keys",
+            "keys has only certificates, which protect no datagrams: pass the cluster's key as the second argument of "
+            "use_certificates"};
+  if ((config.chains.count != 0) != (config.chains.factory != nullptr))
+    return {"chains", "chains is incomplete: assign the result of chains::layout"};
+  if (!config.needs_chain && (config.expect != 0 || config.chains.count != 0))
+    return {"needs_chain",
+            "needs_chain is false (artillery agent --no-chain), but the node is set up for a chain; set expect to 0, "
+            "and leave chains unset"};
+  if (std::string problem = problem_of_tags(config); !problem.empty()) return {"tags", problem};
+  return problem_of_addresses(config);
 }
 
 }  // namespace
@@ -149,34 +203,11 @@ std::vector<std::string_view> node_config::reserved_tags(bool has_keys) {
 }
 
 std::string node_config::validate() const {
-  if (cluster.empty() || cluster.size() > cluster_size_max)
-    return out_of_range("length of cluster", cluster.size(), 1, cluster_size_max);
-  if (name.size() > membership::name_size_max)
-    return out_of_range("length of name", name.size(), 0, membership::name_size_max);
-  if (expect > expect_max) return out_of_range("expect", expect, 0, expect_max);
-  if (replicas_min == 0 || replicas_min > expect_max) return out_of_range("replicas_min", replicas_min, 1, expect_max);
-  if (chains.count == 0 && expect != 0 && replicas_min > expect)
-    return "replicas_min is " + std::to_string(replicas_min) + ", but expect is " + std::to_string(expect) +
-           ", so no write could succeed; lower replicas_min, or form a chain of more nodes";
-  if (value_size_max == 0 || value_size_max > value_size_most)
-    return out_of_range("value_size_max", value_size_max, 1, value_size_most);
-  if (events_max < 16 || events_max > 1'000'000) return out_of_range("events_max", events_max, 16, 1'000'000);
-  if (command_steps_max == 0) return "command_steps_max is 0; a command needs at least one step";
-  if (watches_max == 0) return "watches_max is 0; it must be at least 1";
-  if (waiting_calls_max == 0 || waiting_calls_max > 1'000'000)
-    return out_of_range("waiting_calls_max", waiting_calls_max, 1, 1'000'000);
-  if (clients_max == 0) return "clients_max is 0; at least 1 is needed, for this node itself";
-  if (leases == replication::lease_mode::endless) return "leases is endless; timed and none are allowed";
-  if (start_patience < duration{0} || start_patience > std::chrono::hours{1})
-    return "start_patience must be from 0 to one hour";
-  if (beat_min < duration{0} || beat_min > std::chrono::hours{1}) return "beat_min must be from 0 to one hour";
-  if (keys && keys->list().empty())
-    return "keys has only certificates, which protect no datagrams: pass the cluster's key as the second argument of "
-           "use_certificates";
-  if ((chains.count != 0) != (chains.factory != nullptr))
-    return "chains is incomplete: assign the result of chains::layout";
-  if (std::string problem = problem_of_tags(*this); !problem.empty()) return problem;
-  return problem_of_addresses(*this);
+  return first_problem_of(*this).text;
+}
+
+std::string_view node_config::invalid_setting() const {
+  return first_problem_of(*this).setting;
 }
 
 }  // namespace artillery

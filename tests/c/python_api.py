@@ -44,6 +44,17 @@ class Test(unittest.IsolatedAsyncioTestCase):
         self.assertTrue(await node.erase(key, if_version=second))
         self.assertIsNone(await node.get(key))
 
+    async def test_health(self):
+        content = await (await self.node(expect=0, needs_chain=False)).health()
+        self.assertTrue(content.is_healthy and content.is_ready)
+        client = await self.node(expect=0, name="client")
+        health = await client.health()
+        self.assertFalse(health.is_healthy or health.is_ready)
+        found = health.findings[0]
+        self.assertEqual((found.code, found.severity, found.node, found.node_name, found.chain, found.is_remote),
+                         ("no_chain", artillery.Severity.CRITICAL, client.members()[0].id, "client", None, False))
+        self.assertIn("needs_chain", found.remedy)
+
     async def test_many_chains(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         first = await self.node(chains=4, copies=2, expect=2, directory=folder + "/a")

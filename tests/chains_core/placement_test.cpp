@@ -222,21 +222,3 @@ TEST_CASE("a lost node is replaced by one that still has the replica, if all oth
   REQUIRE(next);
   CHECK(std::ranges::count(next->nodes, all[held.at(next->chain).back()]) == 1);
 }
-
-TEST_CASE("a node warns of its replica that slows the writes for a new one, or has ended", "[chains][placement]") {
-  ideal_fleet fleet{4, 3};
-  const node_id learner = add_nodes(fleet, 3).back();
-  artillery::chains::facts here{};
-  here.replicas[2].status.learners = {{.id = {learner, 1}}};
-  const auto problems = [&] { return artillery::chains::problems_of_replicas(here, fleet.hosts()); };
-  CHECK(problems().empty());
-
-  here.replicas[2].status.learners.front().slows_writes = true;
-  REQUIRE(problems().size() == 1);
-  CHECK_THAT(problems().front(), Contains("chain 2 at this node: writes are slowed") &&
-                                     Contains("the new replica " + fleet.hosts().name_of(learner)));
-
-  here.replicas[2].failure = "the disk is gone";
-  REQUIRE(problems().size() == 1);
-  CHECK_THAT(problems().front(), Contains("chain 2 at this node has ended: the disk is gone"));
-}

@@ -8,6 +8,7 @@
 #include "chains/diagnosis.hpp"
 #include "chains/placement/planner.hpp"
 #include "fuzz/targets.hpp"
+#include "node/diagnosis/finding_codec.hpp"
 
 namespace fuzz {
 namespace {
@@ -98,6 +99,18 @@ std::vector<input> example_reports() {
           copy_of(chains::encode_report({{0, 17, {1000, 64'000, 1'000'000}, false}, {1, 0, {}, true}}))};
 }
 
+void run_findings(bytes_view data) {
+  for (const auto& each :
+       artillery::detail::decode_findings(data, {1, 1}).value_or(std::vector<artillery::finding>{})) {
+    check(!to_string(each.code).empty() && !to_string(each.severity).empty(), "codes and severities are known");
+    check(each.cause.size() <= data.size() && !each.text().empty(), "a finding is in proportion to its input");
+  }
+}
+
+std::vector<input> example_findings() {
+  return {copy_of(artillery::detail::encode_findings({{.chain = 3, .cause = "cause", .remedy = "remedy"}}, {}))};
+}
+
 // --- tags ---
 
 void run_host_tag(bytes_view data) {
@@ -121,6 +134,7 @@ std::vector<input> example_host_tags() {
 }  // namespace
 
 const target chains_report{"chains_report", run_chains_report, example_reports};
+const target findings{"findings", run_findings, example_findings};
 const target host_tag{"host_tag", run_host_tag, example_host_tags};
 const target table_rows{"table_rows", run_table_rows, example_tables};
 

@@ -28,6 +28,7 @@ constexpr std::array every_target{
     &chain_log,
     &chain_tags,
     &chains_report,
+    &findings,
     &client_core,
 #ifdef FUZZ_TLS
     &contact_datagram,

@@ -11,6 +11,7 @@ extern const target backup_file;
 extern const target chain_log;
 extern const target chain_tags;
 extern const target chains_report;
+extern const target findings;
 extern const target client_core;
 extern const target contact_datagram;
 extern const target control_message;

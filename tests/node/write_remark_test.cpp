@@ -36,7 +36,8 @@ struct healthy_chain {
     }
   }
   [[nodiscard]] std::string remark() const {
-    return why_no_writes({node, chain, client, status_time}, chain_lives{members, own});
+    const auto found = why_no_writes({node, chain, client, status_time}, chain_lives{members, own});
+    return found ? found->text() : "";
   }
 };
 
@@ -121,10 +122,5 @@ TEST_CASE("the status names the cause and the remedy when writes are not answere
     all.node.replica.learners = {{.id = learner, .slows_writes = true}};
     CHECK_THAT(all.remark(),
                Catch::Contains("writes are slowed, so that the new replica d (") && !Catch::Contains("head"));
-  }
-  SECTION("there is no chain") {
-    all.node.chain = chain_state::waiting;
-    all.node.chain_remark = "waiting for 2 more";
-    CHECK(all.remark() == "no chain is in force; waiting for 2 more");
   }
 }

@@ -63,12 +63,14 @@ def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
     wait_until("the chain has three replicas", lambda: len(cluster.replicas(head)) == 3)
     cluster.start(*intact)  # as spares
     for node in intact:
-        alarm = wait_until(f"{node.name} has an alarm", lambda: node.advice(r"artillery backup FILE --dir ([^\s`]+)"))
+        own_alarm = r"alarm +this replica .*?artillery backup FILE --dir ([^\s`]+)"
+        alarm = wait_until(f"{node.name} has an alarm", lambda: node.advice(own_alarm))
+        wait_until("another node shows the alarm", lambda: head.advice(f"alarm +at {node.name}: "))
         check(node.metric("replication.alarms") == 1, f"the metrics of {node.name} lack the alarm")
         cluster.run("backup", cluster.folder / f"{node.name}.backup", "--dir", alarm[1], "--yes")
         shutil.rmtree(alarm[1])
         wait_until("the alarm has ended",
-                   lambda: node.metric("replication.alarms") == 0 and not node.advice("artillery backup"))
+                   lambda: node.metric("replication.alarms") == 0 and not node.advice(own_alarm))
     cluster.cut_power()
     reader = cluster.nodes[5]
     for node in intact:

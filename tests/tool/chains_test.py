@@ -3,6 +3,7 @@
 Arguments: the subject, the command, 1 or 0 for whether it has RocksDB and etcd, and the path of etcd's server.
 """
 
+import http.client
 import json
 import os
 import pathlib
@@ -356,6 +357,70 @@ def etcd():
         running.wait()
 
 
+def finding_at(agent, code):
+    return wait_until(lambda: next((one for one in json_of(agent, "status")["findings"] if one["code"] == code), None),
+                      f"the status has the finding {code}")
+
+
+def full_etcd():
+    if not HAS_ETCD or not os.access(sys.argv[5], os.X_OK):
+        skip(f"needs the component etcd, and {sys.argv[5]}, which ./dev test --tier system unpacks")
+    url = free_url()
+    running = subprocess.Popen([sys.argv[5], "--data-dir", f"{cluster.scratch}/etcd", "--listen-client-urls", url,
+                                "--advertise-client-urls", url, "--listen-peer-urls", free_url(),
+                                "--quota-backend-bytes", "2000000"], stderr=subprocess.DEVNULL)
+
+    def is_refused():
+        link = http.client.HTTPConnection(url.removeprefix("http://"), timeout=PATIENCE)
+        link.request("POST", "/v3/kv/put", json.dumps({"key": "AAAA", "value": "AAAA" * 200_000}))
+        return link.getresponse().status != 200
+
+    try:
+        a, _, c = found_cluster("--authority", f"etcd:{url}")
+        text_of(a, "can-stop", "--wait", *WAIT)
+        wait_until(is_refused, "etcd is full")
+        refuses(a, ["can-stop"], 1, "database space exceeded")
+        check("alarm disarm" in finding_at(a, "table_refuses_writes")["cause"], "the status has the remedy")
+        c.kill()
+        a.wait_for("/readyz", 503, "database space exceeded")
+    finally:
+        running.kill()
+        running.wait()
+
+
+def health():
+    options = ("--chains", "3", "--copies", "1", "--in-memory", "--memory-max", "1M")
+    a, _, c = found_cluster(*options)
+    client = start("client", "--chains", "3", expect="0")
+    wait_until(lambda: json_of(client, "status")["healthy"], "the cluster is healthy")
+    large = pathlib.Path(cluster.scratch, "large")
+    large.write_bytes(b"v" * 960_000)
+    text_of(a, "put", "k", "--file", str(large), *WAIT)
+    full = finding_at(client, "memory_full")
+    check(full["remote"] and full["chain"] is not None and "--memory-max" in full["remedy"], f"it is complete: {full}")
+    shows(client, f"at {full['node_name']}: the replica of chain {full['chain']}")
+
+    wait_until(lambda: hosts_at(a)["c"]["replicas"] == 1, "each agent has one chain")
+    c.kill()
+    c = start("c", *options)
+    finding_at(c, "chain_unavailable")
+    for agent in (a, c, client):
+        agent.wait_for("/readyz", 503, "no replica serves chain")
+        agent.wait_for("/readyz/node", 200)
+    wait_until(lambda: c.metric("artillery_chains_unavailable") == 1, "a metric counts the dead chain")
+
+
+def no_chain():
+    content = start("a", "--no-chain", expect="0")
+    check(json_of(content, "status", "--wait", *WAIT)["healthy"], "a cluster that needs no chain is healthy")
+    text_of(content, "can-stop")
+    client = start("b", expect="0")
+    check(not json_of(client, "status")["ready"], "a client of a missing chain is not ready")
+    content.wait_for("/readyz", 200)
+    client.wait_for("/readyz", 503, "no chain")
+    does_not_start(["--no-chain", "--expect", "3"], 2, "--no-chain")
+
+
 with Cluster(artillery) as cluster:
     {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine,
-                                      cloned_directory, unreachable_etcd, etcd)}[subject]()
+                                      cloned_directory, unreachable_etcd, etcd, full_etcd, health, no_chain)}[subject]()

@@ -180,6 +180,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="ArtilleryDataSetAside", severity="critical"}', value: 1}
 
+  - name: only the node of a chain sees that it is dead
+    interval: 1m
+    input_series:
+      - {series: 'artillery_chains_unavailable{cluster="shop", node="b"}', values: 0x25}
+      - {series: 'artillery_chains_absent_nodes{cluster="shop", node="a"}', values: 0x25}
+      - {series: 'artillery_node_finding{cluster="shop", node="a", code="chain_unavailable"}', values: 1x25}
+      - {series: 'artillery_node_findings{cluster="shop", node="a", severity="critical"}', values: 1x25}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"}) > bool 0
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryChainsUnavailable", severity="critical"}', value: 1}
+          - {labels: '{alertname="ArtilleryCriticalFinding", severity="critical"}', value: 1}
+
   - name: no chain can be formed
     interval: 1m
     input_series:

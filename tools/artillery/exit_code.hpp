@@ -2,6 +2,8 @@
 
 #include <stdexcept>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace tool {
 
@@ -29,6 +31,18 @@ public:
 
 private:
   exit_code code_;
+};
+
+/// A wrong value of an option. It lets the agent name the line of its configuration file.
+class wrong_option : public failure {
+public:
+  /// `options`: those involved, such as "--dir", with the most likely cause first.
+  wrong_option(std::vector<std::string> options, const std::string& text)
+      : failure{exit_code::wrong_use, text}, options_{std::move(options)} {}
+  [[nodiscard]] const std::vector<std::string>& options() const noexcept { return options_; }
+
+private:
+  std::vector<std::string> options_;
 };
 
 /// Thrown for --help and --version: carries the text to print.

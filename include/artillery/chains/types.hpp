@@ -12,6 +12,7 @@
 
 #include "artillery/chains/table.hpp"
 #include "artillery/clock.hpp"
+#include "artillery/health.hpp"
 #include "artillery/node_id.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/view.hpp"
@@ -95,6 +96,7 @@ struct status {
   std::vector<std::string> warnings{};  ///< problems that need an operator, in words
   std::vector<chain_status> chains{};   ///< by their index
   std::vector<host_status> hosts{};     ///< by their ids
+  health_report health{};               ///< the findings from which `remark` and `warnings` are rendered
 };
 
 }  // namespace artillery::chains

@@ -14,6 +14,7 @@
 #include "artillery/clock.hpp"
 #include "artillery/discovery/types.hpp"
 #include "artillery/endpoint.hpp"
+#include "artillery/health.hpp"
 #include "artillery/keys.hpp"
 #include "artillery/logging.hpp"
 #include "artillery/membership/types.hpp"
@@ -253,6 +254,9 @@ struct node_config {
   /// chains, it applies to each data chain, and is at most their `copies`. While a chain has fewer replicas, writes
   /// wait until their deadline, and reads continue. Set it alike at all nodes. It has no effect if `expect` is 0.
   std::size_t replicas_min = 1;
+  /// Set it to false, with `expect` 0, in a cluster that uses only membership and shared state. The node is then
+  /// healthy without a chain, as long as no member hosts a replica. Default: true.
+  bool needs_chain = true;
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.
@@ -267,6 +271,8 @@ struct node_config {
   /// Checks the configuration. Returns a description of the first problem, for example "expect is 9; 0 to 7 are
   /// allowed". Returns an empty string if the configuration is valid.
   [[nodiscard]] std::string validate() const;
+  /// Returns the name of the member that `validate` rejects, such as "expect". Empty if the configuration is valid.
+  [[nodiscard]] std::string_view invalid_setting() const;
 };
 
 /// Options of a read, a write or a change of the chain.
@@ -531,6 +537,8 @@ struct node_status {
   /// The replicas from head to tail, then the learners, then the other voters. Call `node::async_survey` first: the
   /// list is empty if there was no survey in the last 5 s.
   std::vector<replica_figures> replicas = {};
+  /// The problems as typed findings. The remarks and warnings above are rendered from them.
+  health_report health = {};
 };
 
 }  // namespace artillery

@@ -696,6 +696,8 @@ struct replica_status {
   /// For a replica of one of many chains that `view` does not list: it has compared its data with the history of that
   /// view's tail, and has durably saved whatever the chain lacks. Its node deletes a replica only then.
   bool is_redundant = false;
+  /// Describes an exception that the store has thrown in the last 10 s, with its text. Empty if there was none.
+  std::string store_remark = {};
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
   /// moment, so use this time to judge whether the authority answers. It gives no right to read.

@@ -70,6 +70,11 @@ private:
   std::string others_;
 };
 
+bool has_own_finding(const node_facts& facts, finding_code code) {
+  return std::ranges::any_of(facts.status.health.findings,
+                             [code](const finding& each) { return each.code == code && !each.is_remote; });
+}
+
 void add_agent_metrics(metrics_writer& to, const node_facts& facts, const server_figures& figures) {
   using artillery::metric_kind;
   using artillery::membership::member_state;
@@ -108,8 +113,8 @@ void add_chain_metrics(metrics_writer& to, const node_facts& facts) {
   std::uint64_t lag = 0;
   for (const auto& learner : replica.learners) lag = std::max(lag, learner.lag);
   to.gauge("chain.learner_lag_records", lag, "Log records that the slowest learner lacks; known only at the tail");
-  to.flag("chain.disk_troubled", facts.status.membership.port() != 0 && !replica.disk_remark.empty(),
-          "1 if the disk of this replica is full, hangs or has failed, else 0");
+  to.flag("chain.disk_troubled", has_own_finding(facts, finding_code::disk_blocked),
+          "1 if the disk of a replica of this node is full, hangs or has failed, else 0");
   if (facts.chain.leases != artillery::replication::lease_mode::timed || replica.role == role::none) return;
   const auto until = std::clamp(replica.lease_until, facts.taken, facts.taken + facts.chain.lease);
   to.single("artillery_chain_lease_remaining_seconds", "gauge", fractional_seconds{until - facts.taken}.count(),
@@ -118,8 +123,7 @@ void add_chain_metrics(metrics_writer& to, const node_facts& facts) {
 
 void add_table_metrics(metrics_writer& to, const node_facts& facts) {
   if (facts.table.chains.empty()) return;
-  const bool is_conflict = facts.status.chain == artillery::chain_state::conflict;
-  to.flag("chains.wrong_table", is_conflict && facts.status.chain_remark == facts.table.remark,
+  to.flag("chains.wrong_table", has_own_finding(facts, finding_code::table_mismatch),
           "1 if this node has halted its chains, since the table was emptied, replaced or restored, else 0");
 }
 

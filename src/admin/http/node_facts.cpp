@@ -1,7 +1,7 @@
 #include "admin/http/node_facts.hpp"
 
 #include <algorithm>
-#include <map>
+#include <set>
 
 namespace artillery::admin::http {
 
@@ -24,12 +24,21 @@ std::string node_facts::why_not_ready() const {
   if (is_leaving) return "the agent is leaving" + (status.leave_remark.empty() ? "" : ": " + status.leave_remark);
   if (status.membership.is_none())
     return "the agent is starting" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);
-  // Writes need no voters while every replica is there, but strong reads do.
-  if (!chain.voters.empty() && 2 * present(chain.voters) <= chain.voters.size())
-    return status.chain_remark.empty() ? "no majority of the chain's voters is available" : status.chain_remark;
-  // This remark stays until another write is answered. A load balancer sends none to an agent that is not ready.
-  if (status.write_remark.starts_with("a write of this node has had no answer")) return {};
-  return status.write_remark;
+  const auto cause = std::ranges::find_if(status.health.findings, &finding::stops_calls);
+  if (cause == status.health.findings.end()) return {};
+  return cause->stops_writes ? status.write_remark : cause->text();
+}
+
+std::string node_facts::why_node_not_ready() const {
+  if (is_leaving) return why_not_ready();
+  std::set<std::size_t> stopped;
+  for (const finding& each : status.health.findings) {
+    // A chain that the table keeps from continuing has a finding of its own.
+    if (!each.stops_calls() || each.code == finding_code::table_refuses_writes) continue;
+    if (!each.chain) return why_not_ready();
+    stopped.insert(*each.chain);
+  }
+  return stopped.size() < table.chains.size() ? "" : why_not_ready();
 }
 
 std::string node_facts::why_no_replica() const {
@@ -50,24 +59,14 @@ bool node_facts::is_replica_of_own_chain() const {
          std::ranges::any_of(chain.replicas, [this](const auto& one) { return one.id == status.replica.self; });
 }
 
-std::string node_facts::why_not_in_place(const artillery::node& node) const {
-  if (status.expect == 0) return {};
-  const bool has_own_chain = table.chains.empty() || chain.epoch != 0;
-  // A view may still list the former process of this node.
-  const bool is_spare = !lists_node(chain, status.id) && present(chain.replicas) >= status.expect &&
-                        status.replica.role != artillery::replication::role::learner;
-  if (has_own_chain && !is_spare && !is_replica_of_own_chain())
-    return std::string{"this agent is not a replica of the "} + (table.chains.empty() ? "chain" : "root") + " yet";
-  if (table.chains.empty()) return {};
-  std::map<std::string, std::uint64_t> epochs;  // of this process's replicas
-  node.visit_metrics([&epochs](const artillery::metric& one) {
-    if (one.name == "chains.replica.epoch") epochs[std::string{one.label_value}] = one.value;
-  });
-  for (std::size_t i = 0; i < table.chains.size(); ++i) {
-    const artillery::chains::chain_status& each = table.chains[i];
-    const bool serves = lists_node(each.view, status.id) && epochs[std::to_string(i)] == each.view.epoch;
-    if (!serves && std::ranges::count(each.wanted, status.id) != 0)
-      return "this agent is not a replica of chain " + std::to_string(i) + " yet";
+std::string node_facts::why_not_in_place() const {
+  const std::vector<finding>& all = status.health.findings;
+  for (const finding& each : all) {
+    if (each.code != finding_code::replica_joining) continue;
+    const auto has = [&](finding_code code) {
+      return std::ranges::any_of(all, [&](const finding& one) { return one.code == code && one.chain == each.chain; });
+    };
+    if (!has(finding_code::chain_unavailable) || has(finding_code::replica_loading)) return each.text();
   }
   return {};
 }

@@ -16,8 +16,11 @@ struct node_facts {
   [[nodiscard]] std::string why_not_ready() const;
   /// Likewise, but the agent must also be a complete replica of the chain.
   [[nodiscard]] std::string why_no_replica() const;
-  /// Explains which replica of this agent is not back in its chain. Empty if all are, or it should have none.
-  [[nodiscard]] std::string why_not_in_place(const artillery::node& node) const;
+  /// Like `why_not_ready`, but outages of data chains count only if no chain serves.
+  [[nodiscard]] std::string why_node_not_ready() const;
+  /// Explains which replica of this agent is not back in its chain. Empty if all are, or it should have none. It
+  /// leaves out chains that no replica serves, once this agent has read its copy.
+  [[nodiscard]] std::string why_not_in_place() const;
   /// Returns how many of these nodes are alive or suspected.
   [[nodiscard]] std::size_t present(const std::vector<artillery::replication::member>& nodes) const;
 

@@ -117,7 +117,7 @@ private:
   void end_survey();
   void survey_chains();
   void release_scrapers();
-  [[nodiscard]] std::string why_rollout_waits();
+  [[nodiscard]] std::string why_rollout_waits(std::string why, bool& has_had_place);
   void ask_to_stop();
   void answer_to_stop(const std::string& missing);
   const node_facts& facts();
@@ -157,6 +157,7 @@ private:
   artillery::chains::status surveyed_chains_;
   artillery::time_point surveys_chains_at_{};  ///< the maximum during a survey
   bool has_had_place_ = false;                 ///< all its replicas have been in their chains
+  bool has_had_live_places_ = false;           ///< likewise, except for chains that no replica served
 
   waiting_clients asking_;       ///< get the answer to the question in progress
   waiting_clients asking_next_;  ///< came after it was sent, so its answer could be outdated for them
@@ -264,9 +265,14 @@ void server::running::route(const client& from, const request& asked) {
                                      : "the node has done nothing for " + std::to_string(silent - 1) +
                                            " s: restart the agent if this lasts"));
   }
+  // Only the nodes of a data chain see that it is dead. The next check has their findings.
+  if (asked.path.starts_with("/readyz") && !facts().table.chains.empty()) survey();
   if (asked.path == "/readyz") return from->respond(verdict(facts().why_not_ready()));
   if (asked.path == "/readyz/replica") return from->respond(verdict(facts().why_no_replica()));
-  if (asked.path == "/readyz/rollout") return from->respond(verdict(why_rollout_waits()));
+  if (asked.path == "/readyz/rollout")
+    return from->respond(verdict(why_rollout_waits(facts().why_not_ready(), has_had_place_)));
+  if (asked.path == "/readyz/node")
+    return from->respond(verdict(why_rollout_waits(facts().why_node_not_ready(), has_had_live_places_)));
   if (asked.path == "/readyz/can-stop") {
     enlist(asking_next_, from);
     return ask_to_stop();
@@ -279,14 +285,13 @@ void server::running::route(const client& from, const request& asked) {
     return asked.after == std::to_string(revision_) ? enlist(viewers_, from) : queue(from, document::state);
   from->respond({.status = 404,
                  .body = "there is no such path; there are /, /metrics, /healthz, /readyz, /readyz/replica, "
-                         "/readyz/rollout and /readyz/can-stop\n"});
+                         "/readyz/node, /readyz/rollout and /readyz/can-stop\n"});
 }
 
 /// Later moves and failures of other agents do not count. They would take healthy agents out of service.
-std::string server::running::why_rollout_waits() {
-  std::string why = facts().why_not_ready();
-  if (why.empty() && !has_had_place_) why = facts().why_not_in_place(node_);
-  has_had_place_ = has_had_place_ || why.empty();
+std::string server::running::why_rollout_waits(std::string why, bool& has_had_place) {
+  if (why.empty() && !has_had_place) why = facts().why_not_in_place();
+  has_had_place = has_had_place || why.empty();
   return why;
 }
 

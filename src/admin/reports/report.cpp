@@ -129,18 +129,6 @@ json seconds_left(std::optional<artillery::duration> time) {
   return time ? json(std::chrono::ceil<std::chrono::seconds>(*time).count()) : json(nullptr);
 }
 
-/// The node's warnings, and one for incomplete maps.
-json warnings_report(const served_node& node, std::vector<std::string> warnings) {
-  const auto maps = node.shared_state().maps();
-  const auto count = std::count_if(maps.begin(), maps.end(), [](const auto& map) {
-    return map.status == artillery::membership::map_status::incomplete;
-  });
-  if (count > 0)
-    warnings.push_back("incomplete maps of other members: " + std::to_string(count) +
-                       ". `artillery state maps` names them. Raise artillery agent --state-memory-max");
-  return warnings;
-}
-
 /// State of the replica, beyond the view.
 json replica_report(const artillery::replication::replica_status& replica) {
   using artillery::replication::tail_state;
@@ -202,6 +190,25 @@ json log_report(const std::optional<artillery::replication::log_status>& log) {
 
 }  // namespace
 
+json findings_report(const health_report& health) {
+  json all = json::array();
+  for (const finding& each : health.findings) {
+    all.push_back({{"code", artillery::to_string(each.code)},
+                   {"severity", artillery::to_string(each.severity)},
+                   {"node", each.node.is_none() ? json(nullptr) : json(artillery::to_string(each.node))},
+                   {"node_name", bytes_to_json(each.node_name)},
+                   {"chain", each.chain ? json(*each.chain) : json(nullptr)},
+                   {"cause", each.cause},
+                   {"remedy", each.remedy},
+                   {"text", each.text()},
+                   {"stops_writes", each.stops_writes},
+                   {"stops_reads", each.stops_reads},
+                   {"forbids_stop", each.forbids_stop},
+                   {"remote", each.is_remote}});
+  }
+  return {{"healthy", health.is_healthy()}, {"ready", health.is_ready()}, {"findings", std::move(all)}};
+}
+
 json status_report(const served_node& node) {
   const artillery::node_status status = node.status();
   const auto& replica = status.replica;
@@ -215,26 +222,28 @@ json status_report(const served_node& node) {
     chain["learners"] = replicas_report(view->learners);
     chain["voters"] = replicas_report(view->voters);
   }
-  return {{"id", artillery::to_string(status.id)},
-          {"name", bytes_to_json(status.name)},
-          {"cluster", bytes_to_json(status.cluster)},
-          {"running", status.running},
-          {"membership", address_report(status.membership)},
-          {"replication", address_report(status.replication)},
-          {"members", status.members},
-          {"expect", status.expect},
-          {"chain", std::move(chain)},
-          {"replica", replica_report(replica)},
-          {"log", log_report(node.log_status())},
-          {"figures", figures_report(status.replicas)},
-          {"write_remark", status.write_remark},
-          {"leave_remark", status.leave_remark},
-          {"stop_remark", status.stop_remark},
-          {"vote_remark", status.vote_remark},
-          {"warnings", warnings_report(node, status.warnings)},
-          {"alarms", status.replica.alarms},
-          {"advertised", address_report(node.self().at)},
-          {"address_remark", status.address_remark}};
+  json made{{"id", artillery::to_string(status.id)},
+            {"name", bytes_to_json(status.name)},
+            {"cluster", bytes_to_json(status.cluster)},
+            {"running", status.running},
+            {"membership", address_report(status.membership)},
+            {"replication", address_report(status.replication)},
+            {"members", status.members},
+            {"expect", status.expect},
+            {"chain", std::move(chain)},
+            {"replica", replica_report(replica)},
+            {"log", log_report(node.log_status())},
+            {"figures", figures_report(status.replicas)},
+            {"write_remark", status.write_remark},
+            {"leave_remark", status.leave_remark},
+            {"stop_remark", status.stop_remark},
+            {"vote_remark", status.vote_remark},
+            {"warnings", status.warnings},
+            {"alarms", status.replica.alarms},
+            {"advertised", address_report(node.self().at)},
+            {"address_remark", status.address_remark}};
+  made.update(findings_report(status.health));
+  return made;
 }
 
 json metrics_report(const served_node& node) {

@@ -24,6 +24,8 @@ struct report {
 /// The ids of the member's keys, first the one in use; null if it publishes none.
 [[nodiscard]] nlohmann::json keys_report(const artillery::membership::member& member);
 [[nodiscard]] nlohmann::json member_report(const artillery::membership::member& member, const artillery::node_id& self);
+/// Returns the members `healthy`, `ready` and `findings` of a status.
+[[nodiscard]] nlohmann::json findings_report(const health_report& health);
 [[nodiscard]] nlohmann::json status_report(const served_node& node);
 /// All metrics, each with its kind and meaning.
 [[nodiscard]] nlohmann::json metrics_report(const served_node& node);

@@ -106,8 +106,7 @@ private:
 
   void fail(std::error_code error, std::string problem) {
     if (error == artillery::errc::too_large && !problem.empty())
-      problem += problem.ends_with("(store_bytes_max)") ? "; see artillery agent --memory-max"
-                                                        : "; see artillery agent --large-value-size-max";
+      problem += "; artillery agent sets the limits with --large-value-size-max and --memory-max";
     refuse(error, problem);
   }
 

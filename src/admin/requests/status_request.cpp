@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -21,6 +22,15 @@ namespace {
 
 using nlohmann::json;
 
+/// A survey of the chains asks which replicas serve, so it may find an outage before any node has noticed it.
+health_report with_outages(health_report known, const health_report& surveyed) {
+  for (const finding& each : surveyed.findings) {
+    const auto is_same = [&each](const finding& one) { return one.code == each.code && one.chain == each.chain; };
+    if (each.stops_calls() && std::ranges::none_of(known.findings, is_same)) known.findings.push_back(each);
+  }
+  return known;
+}
+
 void handle_status(served_node& node, const std::string& socket, const std::function<bool()>& is_leaving,
                    const control::message& request, const reply_handler& done) {
   json reply = status_report(node);
@@ -35,12 +45,15 @@ void handle_status(served_node& node, const std::string& socket, const std::func
   if (known.chains.empty()) return done(std::move(reply), std::nullopt);
   reply["chains"] = chains_report(known);
   if (!flag_field(request.head, "survey")) return done(std::move(reply), std::nullopt);
-  artillery::chains::async_survey(
-      node, node.bind([reply = std::move(reply), done](std::error_code error,
-                                                       const artillery::chains::status& found) mutable {
-        if (!error) reply["chains"] = chains_report(found);
-        done(std::move(reply), std::nullopt);
-      }));
+  artillery::chains::async_survey(node,
+                                  node.bind([reply = std::move(reply), health = node.health(), done](
+                                                std::error_code error, const artillery::chains::status& found) mutable {
+                                    if (!error) {
+                                      reply["chains"] = chains_report(found);
+                                      reply.update(findings_report(with_outages(std::move(health), found.health)));
+                                    }
+                                    done(std::move(reply), std::nullopt);
+                                  }));
 }
 
 void handle_metrics(served_node& node, const control::message&, const reply_handler& done) {

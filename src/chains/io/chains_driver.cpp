@@ -147,7 +147,7 @@ void chains_driver::update() {
   {
     const std::lock_guard guard{mutex_};
     if (parts_.cluster != nullptr && core_.has_old_members()) core_.set_members(parts_.cluster->members(), now.now);
-    if (checks_routes && clients_.is_cut_off(now.now)) core_.doubt_routes();
+    if (checks_routes) core_.set_clients(clients_.states(), now.now);
     core_.update(now, out);
   }
   // A timer that fires too early is set again. That spares a system call for most updates.
@@ -287,10 +287,9 @@ std::size_t chains_driver::fewest_copies() const {
   return core_.fewest_copies();
 }
 
-void chains_driver::describe(node_status& into) const {
-  if (const auto only = chains_.count == 1 ? replica_of(0) : nullptr) into.replica = only->status();
+detail::data_chains_health chains_driver::health() const {
   const std::lock_guard guard{mutex_};
-  core_.describe(into, clock::now());
+  return core_.health(clock::now());
 }
 
 void chains_driver::visit_metrics(const metric_sink& visit) const {

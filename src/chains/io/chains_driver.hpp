@@ -42,7 +42,7 @@ public:
     return router_->route_of(key)->try_read(key);
   }
   [[nodiscard]] std::shared_ptr<replication::replica> replica_of(std::size_t index) const override;
-  void describe(node_status& into) const override;
+  [[nodiscard]] detail::data_chains_health health() const override;
   void visit_metrics(const metric_sink& visit) const override;
   [[nodiscard]] chains::status status() const;
   [[nodiscard]] std::size_t fewest_copies() const;

@@ -69,11 +69,12 @@ void client_pool::close(std::error_code why) {
   std::ranges::fill(chains_, entry{});
 }
 
-bool client_pool::is_cut_off(time_point now) const {
-  return std::ranges::any_of(chains_, [now](const entry& each) {
-    const auto since = each.client == nullptr ? std::nullopt : each.client->status().cut_off_since;
-    return since && *since + std::chrono::seconds{1} <= now;
-  });
+client_states client_pool::states() const {
+  client_states all;
+  for (std::size_t chain = 0; chain < chains_.size(); ++chain) {
+    if (chains_[chain].client != nullptr) all.emplace(chain, chains_[chain].client->status());
+  }
+  return all;
 }
 
 }  // namespace artillery::chains

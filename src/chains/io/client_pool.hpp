@@ -29,8 +29,7 @@ public:
   void close(std::error_code why);
 
   [[nodiscard]] const detour_list& detours_of(std::size_t chain) const { return chains_.at(chain).route.detours; }
-  /// Whether a client has not reached its chain for some time.
-  [[nodiscard]] bool is_cut_off(time_point now) const;
+  [[nodiscard]] client_states states() const;
 
 private:
   struct entry {

@@ -15,11 +15,6 @@ constexpr duration copy_timeout = std::chrono::seconds{5};
 /// A single read may fail in any failover.
 constexpr duration outage_after = std::chrono::seconds{3};
 
-/// There are about as many nodes as chains, and the table grows with both. So the load on it stays the same.
-duration copy_delay_of_bystander(std::size_t chains) noexcept {
-  return std::max<duration>(std::chrono::milliseconds{100}, std::chrono::microseconds{50 * chains * chains});
-}
-
 /// All nodes see a change at the same time. Their copies must not reach the table together.
 time_point some_time_after(time_point start, duration spread, const node_id& self) noexcept {
   detail::random random{self.low ^ static_cast<std::uint64_t>(start.time_since_epoch().count())};
@@ -27,6 +22,11 @@ time_point some_time_after(time_point start, duration spread, const node_id& sel
 }
 
 }  // namespace
+
+/// There are about as many nodes as chains, and the table grows with both. So the load on it stays the same.
+duration copy_delay_of_bystander(std::size_t chains) noexcept {
+  return std::max<duration>(std::chrono::milliseconds{100}, std::chrono::microseconds{50 * chains * chains});
+}
 
 bool table_copy::on_read(request_id request, const table_reply& reply, const table_rows* rows, const step& at) {
   const bool is_own = request == reading_;

@@ -9,6 +9,9 @@
 
 namespace artillery::chains {
 
+/// Returns by how much a node may delay a new copy, if the change does not concern it.
+[[nodiscard]] duration copy_delay_of_bystander(std::size_t chains) noexcept;
+
 /// This node's copy of the whole table. It may be old, so no lease depends on it.
 class table_copy {
 public:

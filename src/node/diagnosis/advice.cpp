@@ -58,14 +58,14 @@ std::string progress_of(const replication::replica_status& here, const node_id& 
 
 }  // namespace
 
-void qualify_for_root(std::string& text) {
-  if (text.find("empty director") != std::string::npos) {
-    text +=
-        ". But this is only about the root: the directories also hold the data chains. Before you empty one, see "
-        "\"If the table is lost\" in docs/guides/many-chains.md";
-  } else if (text.find("copy of the chain's data") != std::string::npos) {
-    text += " (this is about the root)";
-  }
+std::string caveat_for_root(const node_settings& settings) {
+  if (settings.chains == 0) return {};
+  return ". But this is only about the root: the directories also hold the data chains. Before you empty one, see "
+         "\"If the table is lost\" in docs/guides/many-chains.md";
+}
+
+std::string note_on_root(const node_settings& settings) {
+  return settings.chains == 0 ? "" : " (this is about the root)";
 }
 
 // --- founding, and waiting for a chain ---
@@ -181,8 +181,10 @@ std::string describe_copies(const std::vector<node_id>& with_copy, const std::ve
   return text;
 }
 
-std::string explain_lost_data(const lost_copies& lost, const replication::view& chain, const chain_lives& lives,
-                              const std::string& copies, const replication::replica_status& here) {
+std::string explain_lost_data(const lost_copies& lost, const std::string& copies, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const chain_lives& lives = step.lives;
+  const replication::replica_status& here = step.facts.replica;
   std::vector<node_id> away = lost.gone;
   away.insert(away.end(), lost.unseen.begin(), lost.unseen.end());
   const bool is_on_disk = chain.storage != replication::storage_mode::memory;
@@ -197,6 +199,12 @@ std::string explain_lost_data(const lost_copies& lost, const replication::view& 
     text += is_on_disk ? " (start it again with its directory, wait while it reads that, or reconnect it)"
                        : " (reconnect any that still runs)";
   text += copies;
+  // A root that began again would be an older table, and the nodes would stop their chains.
+  if (step.settings.chains != 0) {
+    return text +
+           ". This chain is the root, which cannot be restarted. If its data is lost for good, see \"If the table is "
+           "lost\" in docs/guides/many-chains.md. Keep the directories of all nodes";
+  }
   if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
   text +=
       ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "

@@ -12,8 +12,10 @@
 
 namespace artillery::detail {
 
-/// Texts about the node's own chain may suggest that its directory holds nothing else. With a root, that is wrong.
-void qualify_for_root(std::string& text);
+/// Returns the sentences that follow any advice to empty a directory. Empty unless the node's own chain is a root.
+[[nodiscard]] std::string caveat_for_root(const node_settings& settings);
+/// Returns the words that follow a text about the chain's data. Empty unless the node's own chain is a root.
+[[nodiscard]] std::string note_on_root(const node_settings& settings);
 
 // --- founding, and waiting for a chain ---
 
@@ -67,9 +69,7 @@ inline constexpr std::string_view empty_return_notice =
 /// Names the nodes that have an older copy, and those that have not said whether they do. For `explain_lost_data`.
 [[nodiscard]] std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
                                           const chain_lives& lives);
-[[nodiscard]] std::string explain_lost_data(const lost_copies& lost, const replication::view& chain,
-                                            const chain_lives& lives, const std::string& copies,
-                                            const replication::replica_status& here);
+[[nodiscard]] std::string explain_lost_data(const lost_copies& lost, const std::string& copies, const node_step& step);
 /// `former_vote`: the file with this node's vote for the lost chain, if there is one.
 [[nodiscard]] std::string explain_overtaken_force(const std::string& former_vote);
 

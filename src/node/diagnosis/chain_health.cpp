@@ -146,22 +146,6 @@ std::string explain_separate_data(const chain_lives& lives) {
          std::string{move_data_advice};
 }
 
-std::string explain_few_copies(const replication::view& chain, const node_settings& settings,
-                               const chain_lives& lives) {
-  const std::size_t copies = chain.replicas.size();
-  if (copies != 0 && copies < settings.replicas_min) {
-    return "writes are refused, since the chain has " + std::to_string(copies) + " of the " +
-           std::to_string(settings.replicas_min) +
-           " replicas that `replicas_min` requires: start another node, or lower it (artillery agent --replicas-min)";
-  }
-  if (copies != 1 || std::max(settings.expect, chain.voters.size()) < 2) return {};
-  const bool is_root = settings.chains != 0;
-  return std::string{is_root ? "the root" : "the chain"} + " has only one copy, at " +
-         lives.name_of(chain.replicas.front().id.node) +
-         ", so new writes are lost with that node: start the other nodes" +
-         (is_root ? "" : ". To refuse such writes, set `replicas_min` to 2 (artillery agent --replicas-min)");
-}
-
 std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, const chain_lives& lives) {
   const bool is_short = chain.replicas.size() + chain.learners.size() < wanted;
   if (has_nodes_apart(chain, lives) || (is_short && !unfit_for_chain(chain, lives).empty()))

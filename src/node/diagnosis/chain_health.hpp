@@ -30,10 +30,6 @@ inline constexpr std::string_view but_not_keys =
 /// there are none.
 [[nodiscard]] std::string explain_separate_data(const chain_lives& lives);
 
-/// Returns the warning for a chain with one copy of several, or with fewer than `replicas_min`. Otherwise empty.
-[[nodiscard]] std::string explain_few_copies(const replication::view& chain, const node_settings& settings,
-                                             const chain_lives& lives);
-
 /// Returns why no node of the chain should be stopped now. Empty if any one of them can be stopped without losing data
 /// or service. `wanted` is the number of replicas that the chain should have.
 [[nodiscard]] std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, const chain_lives& lives);

@@ -7,6 +7,7 @@
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/log_copies.hpp"
+#include "node/diagnosis/node_findings.hpp"
 
 namespace artillery::detail {
 
@@ -15,14 +16,14 @@ namespace {
 /// A node that waits longer than this logs what it waits for.
 constexpr duration wait_logged_after = std::chrono::seconds{10};
 
-const std::optional<chain_conflict>& first_conflict(const findings& found) noexcept {
+const std::optional<chain_conflict>& first_conflict(const procedure_results& found) noexcept {
   for (const std::optional<chain_conflict>* one : {&found.refused_founding, &found.lost_data, &found.shared_id}) {
     if (*one) return *one;
   }
   return found.bootstrap.conflict();
 }
 
-chain_state state_of(const findings& found, const node_settings& settings) noexcept {
+chain_state state_of(const procedure_results& found, const node_settings& settings) noexcept {
   if (found.lost_data) return chain_state::conflict;
   const chain_state said = found.bootstrap.state();
   if (said == chain_state::formed && (found.is_serving || settings.expect == 1)) return said;
@@ -32,12 +33,15 @@ chain_state state_of(const findings& found, const node_settings& settings) noexc
 
 }  // namespace
 
-void diagnosis::update(const findings& found, node_step& step) {
+void diagnosis::update(const procedure_results& found, node_step& step) {
   state_ = state_of(found, step.settings);
   report_conflict(first_conflict(found), found, step);
   report_other_expectations(found.bootstrap, step);
   step.settings.expect == 1 ? report_separate_data(step) : report_lost_majority(found.bootstrap, step);
   remark_ = remark_of(found, step);
+  code_ = code_of(found, step);
+  if (!remark_.empty() && (code_ == finding_code::chain_conflict || code_ == finding_code::no_majority))
+    remark_ += caveat_for_root(step.settings);
   if (found.bootstrap.waits_for_own_chain() && !found.former_cluster.empty())
     remark_ = explain_former_cluster(found.former_cluster) + remark_;
   report_waiting(found, step);
@@ -45,7 +49,15 @@ void diagnosis::update(const findings& found, node_step& step) {
     step.log(log_level::warning, std::string{missing_log_notice});
 }
 
-std::string diagnosis::remark_of(const findings& found, const node_step& step) const {
+finding_code diagnosis::code_of(const procedure_results& found, const node_step& step) const {
+  if (step.facts.replica.authority_went_back) return finding_code::votes_rolled_back;
+  if (conflict_)
+    return conflict_->why == chain_conflict::reason::data_lost ? finding_code::data_lost : finding_code::chain_conflict;
+  return lost_majority_.empty() || found.bootstrap.waits_for_own_chain() ? finding_code::no_chain
+                                                                         : finding_code::no_majority;
+}
+
+std::string diagnosis::remark_of(const procedure_results& found, const node_step& step) const {
   const chain_bootstrap& bootstrap = found.bootstrap;
   if (step.facts.replica.authority_went_back) return explain_rolled_back_votes();
   if (state_ == chain_state::conflict || found.shared_id) return conflict_->explanation;
@@ -65,14 +77,16 @@ std::string diagnosis::remark_of(const findings& found, const node_step& step) c
 }
 
 /// The end of a conflict is reported as loudly as its beginning. If the chain serves, `chain_formed` says so again.
-void diagnosis::report_conflict(const std::optional<chain_conflict>& conflict, const findings& found, node_step& step) {
+void diagnosis::report_conflict(const std::optional<chain_conflict>& conflict, const procedure_results& found,
+                                node_step& step) {
   const bool refuses = state_ == chain_state::conflict;
   // It is repeated, because `action::serve_calls` ends a refusal.
   if (std::exchange(refuses_calls_, refuses) || refuses) step.act(action::refuse_calls{refuses});
   if (conflict == conflict_) return;
   const auto before = std::exchange(conflict_, conflict);
   if (conflict) {
-    step.log(log_level::error, conflict->explanation);
+    const bool is_loss = conflict->why == chain_conflict::reason::data_lost;
+    step.log(log_level::error, conflict->explanation + (is_loss ? "" : caveat_for_root(step.settings)));
     step.out.events.emplace_back(*conflict);
     return;
   }
@@ -105,7 +119,7 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   if (missing.empty())
     step.log(log_level::warning, "a majority of the chain's voters is available again");
   else if (lost_majority_.empty())  // the status shows which voters are missing later
-    step.log(log_level::error, missing);
+    step.log(log_level::error, missing + caveat_for_root(step.settings));
   lost_majority_ = missing;
 }
 
@@ -116,9 +130,9 @@ void diagnosis::report_separate_data(node_step& step) {
 
 /// Logs what the node waits for, once it has waited for a while. Conflicts and a lost majority are logged at once. Also
 /// logs the end of these problems, as a warning: a log without infos would otherwise end with the problem.
-void diagnosis::report_waiting(const findings& found, node_step& step) {
+void diagnosis::report_waiting(const procedure_results& found, node_step& step) {
   const bool is_logged = conflict_ || !lost_majority_.empty();
-  const std::string waits_for = is_logged ? std::string{} : remark_;
+  const std::string waits_for = is_logged || is_chainless(step.settings, step.lives) ? std::string{} : remark_;
   if (is_logged) has_logged_problem_ = true;
   if (!is_logged && waits_for.empty() && std::exchange(has_logged_problem_, false))
     step.log(log_level::warning, "the chain can be used now");

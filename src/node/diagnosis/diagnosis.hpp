@@ -11,7 +11,7 @@
 namespace artillery::detail {
 
 /// What the procedures of a node have found in one update.
-struct findings {
+struct procedure_results {
   const chain_bootstrap& bootstrap;
   const std::string& former_cluster;
   const std::optional<chain_conflict>& refused_founding;
@@ -26,22 +26,26 @@ struct findings {
 /// once when it ends.
 class diagnosis {
 public:
-  void update(const findings& found, node_step& step);
+  void update(const procedure_results& found, node_step& step);
 
   [[nodiscard]] chain_state state() const noexcept { return state_; }
   /// See `node_status::chain_remark`.
   [[nodiscard]] const std::string& remark() const noexcept { return remark_; }
+  /// The kind of problem that `remark` describes.
+  [[nodiscard]] finding_code code() const noexcept { return code_; }
 
 private:
-  void report_conflict(const std::optional<chain_conflict>& conflict, const findings& found, node_step& step);
+  void report_conflict(const std::optional<chain_conflict>& conflict, const procedure_results& found, node_step& step);
   void report_other_expectations(const chain_bootstrap& bootstrap, node_step& step);
   void report_lost_majority(const chain_bootstrap& bootstrap, node_step& step);
   void report_separate_data(node_step& step);
-  void report_waiting(const findings& found, node_step& step);
-  [[nodiscard]] std::string remark_of(const findings& found, const node_step& step) const;
+  void report_waiting(const procedure_results& found, node_step& step);
+  [[nodiscard]] std::string remark_of(const procedure_results& found, const node_step& step) const;
+  [[nodiscard]] finding_code code_of(const procedure_results& found, const node_step& step) const;
 
   chain_state state_ = chain_state::waiting;
   std::string remark_;
+  finding_code code_ = finding_code::no_chain;
   std::optional<chain_conflict> conflict_;
   bool refuses_calls_ = false;
   std::string other_expectations_;

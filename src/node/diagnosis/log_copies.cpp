@@ -9,19 +9,6 @@ std::string explain_incomplete_machine(const std::string& name, replication::mac
               : "its machine is not complete. Wait for it, or see the status of its log");
 }
 
-std::vector<std::string> explain_incomplete_machines(const node_status& status, const chain_lives& lives) {
-  std::vector<std::string> texts;
-  const auto add = [&](const node_id& who, const auto& replica) {
-    if (replica.role != replication::role::none && is_incomplete(replica.machine))
-      texts.push_back(explain_incomplete_machine(lives.name_of(who), *replica.machine));
-  };
-  add(status.id, status.replica);
-  for (const replica_figures& each : status.replicas) {
-    if (each.id != status.id) add(each.id, each);
-  }
-  return texts;
-}
-
 std::string advise_on_log(const replication::replica_status& here) {
   if (!here.machine) return {};
   return std::string{". The chain has a replicated log, so continue it only at a node whose machine is complete. "} +

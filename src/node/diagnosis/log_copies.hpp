@@ -18,8 +18,7 @@ namespace artillery::detail {
 }
 
 [[nodiscard]] std::string explain_incomplete_machine(const std::string& name, replication::machine_state state);
-/// Returns that text for this node's replica, and for the others of the last survey.
-[[nodiscard]] std::vector<std::string> explain_incomplete_machines(const node_status& status, const chain_lives& lives);
+
 /// Returns sentences that follow advice to force or restart a chain. Empty if the chain has no log.
 [[nodiscard]] std::string advise_on_log(const replication::replica_status& here);
 

@@ -51,6 +51,14 @@ void fill_survey_rows(std::vector<replica_figures>& rows, const std::map<node_id
 
 }  // namespace
 
+duration replica_survey::timeout_for(const std::vector<node_id>& asked, const node_facts& facts) {
+  duration round_trip{};
+  for (const membership::member& each : facts.members) {
+    if (each.round_trip > round_trip && std::ranges::count(asked, each.id) != 0) round_trip = each.round_trip;
+  }
+  return std::min(survey_timeout_min + 2 * round_trip, survey_timeout_max);
+}
+
 void replica_survey::on_event(const replication::event& what, time_point now) {
   using kind = replication::event::kind;
   if (what.what == kind::replica_slow || what.what == kind::replica_lagging || what.what == kind::disk_slow ||
@@ -58,21 +66,22 @@ void replica_survey::on_event(const replication::event& what, time_point now) {
     watches_until_ = now + watched_for;
 }
 
-void replica_survey::update(node_step& step) {
+void replica_survey::update(node_step& step, bool holds_calls) {
   if (!asked_ && is_due(step)) ask(step);
+  has_new_call_ = false;
   if (reply_) {
     conclude(step);
     log_changes(step);
     step.wake_at(concluded_at_ + interval);
   }
   if (!figures_.empty() && step.has_reached(concluded_at_ + kept_for)) figures_.clear();
-  if (asked_) return;
+  if (asked_ || holds_calls) return;
   for (const call_id each : std::exchange(calls_, {})) step.out.results.push_back({each});
 }
 
 bool replica_survey::is_due(node_step& step) const {
   const bool is_fresh = step.now < concluded_at_ + shared_for && epoch_ == step.newest_view().epoch;
-  if (!calls_.empty() && !is_fresh) return true;
+  if (has_new_call_ && !is_fresh) return true;
   const bool watches = step.now < watches_until_ || !slow_nodes_.empty();
   return watches && step.has_reached(concluded_at_ + interval);
 }
@@ -83,17 +92,16 @@ void replica_survey::ask(node_step& step) {
   answers_.emplace(step.settings.id, replica_answer_of(step.facts.replica));
   const std::vector<replica_figures> rows = survey_rows(*asked_, step.facts);
   std::vector<node_id> others;
-  duration round_trip{};
   for (const membership::member& each : step.facts.members) {
     if (std::ranges::count(rows, each.id, &replica_figures::id) == 0) continue;
     if (step.lives.is_own(each.id) || !step.lives.is_present(each.id)) continue;
     others.push_back(each.id);
-    round_trip = std::max(round_trip, each.round_trip);
   }
   const ticket own{ticket::owner::survey};
   if (others.empty()) return on_reply({own});
+  const duration timeout = timeout_for(others, step.facts);
   step.act(action::ask_members{own, std::string{node_config::ping_topic}, bytes{std::string{replica_answer::question}},
-                               std::move(others), std::min(survey_timeout_min + 2 * round_trip, survey_timeout_max)});
+                               std::move(others), timeout});
 }
 
 /// After an error of the query, the other nodes appear without an answer.
@@ -118,7 +126,7 @@ void replica_survey::log_changes(node_step& step) {
     if (!is_of_chain || !each.is_slow() || (step.lives.is_own(each.id) && each.disk.is_slow)) continue;
     const bool has_new_cause = has_slow_syncs(each) && slow_disks_.note(each.id, step.now);
     if (slow_nodes_.note(each.id, step.now) || has_new_cause)
-      step.log(log_level::warning, explain_slow_machine(each, step.lives));
+      step.log(log_level::warning, explain_slow_machine(each, step.lives.name_of(each.id)));
   }
   static_cast<void>(slow_disks_.expire(step.now));
   for (const node_id& each : slow_nodes_.expire(step.now)) {

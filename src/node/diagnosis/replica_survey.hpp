@@ -24,10 +24,17 @@ public:
   /// Surveys continue for this long after a sign of a slow machine.
   static constexpr duration watched_for = std::chrono::seconds{10};
 
-  void begin(call_id call) { calls_.push_back(call); }
+  /// Returns how long a survey waits for these members.
+  [[nodiscard]] static duration timeout_for(const std::vector<node_id>& asked, const node_facts& facts);
+
+  void begin(call_id call) {
+    calls_.push_back(call);
+    has_new_call_ = true;
+  }
   void on_event(const replication::event& what, time_point now);
   void on_reply(node_reply reply) { reply_ = std::move(reply); }
-  void update(node_step& step);
+  /// With `holds_calls`, no call is completed yet.
+  void update(node_step& step, bool holds_calls = false);
 
   /// See `node_status::replicas`.
   [[nodiscard]] const std::vector<replica_figures>& figures() const noexcept { return figures_; }
@@ -39,6 +46,7 @@ private:
   void log_changes(node_step& step);
 
   std::vector<call_id> calls_;
+  bool has_new_call_ = false;
   std::optional<replication::view> asked_;  ///< the chain of the survey in progress
   std::map<node_id, replica_answer> answers_;
   std::optional<node_reply> reply_;

@@ -26,9 +26,8 @@ bool has_slow_syncs(const replica_figures& of) {
   return of.disk.sync_time >= replication::slow_sync;
 }
 
-std::string explain_slow_machine(const replica_figures& of, const chain_lives& lives) {
+std::string explain_slow_machine(const replica_figures& of, const std::string& name) {
   if (!of.is_slow() && !of.disk.is_stalled && !of.is_disk_blocked) return {};
-  const std::string name = lives.name_of(of.id);
   if (of.is_disk_blocked)
     return "at " + name + ", the disk is full, hangs or has failed: the status there says what to do";
   const std::string outlook =
@@ -44,7 +43,8 @@ std::vector<std::string> explain_slow_machines(const std::vector<replica_figures
                                                const replication::replica_status& here, const chain_lives& lives) {
   std::vector<std::string> texts;
   for (const replica_figures& each : with_own_disk(surveyed, here)) {
-    if (std::string text = explain_slow_machine(each, lives); !text.empty()) texts.push_back(std::move(text));
+    if (std::string text = explain_slow_machine(each, lives.name_of(each.id)); !text.empty())
+      texts.push_back(std::move(text));
   }
   return texts;
 }
@@ -59,7 +59,7 @@ std::string explain_slow_writes(const node_status& node, const replication::view
   for (replica_figures& each : with_own_disk(node.replicas, node.replica)) {
     if (!lists_node(chain.replicas, each.id)) continue;
     if (has_slow_syncs(each)) each.disk.is_slow = true;
-    if (const std::string text = explain_slow_machine(each, lives); !text.empty())
+    if (const std::string text = explain_slow_machine(each, lives.name_of(each.id)); !text.empty())
       all += (all.empty() ? "" : "; ") + text;
   }
   return all;

@@ -14,7 +14,7 @@ namespace artillery::detail {
 [[nodiscard]] bool has_slow_syncs(const replica_figures& of);
 
 /// Names the machine, the cause and the remedy. Empty if the figures show no problem.
-[[nodiscard]] std::string explain_slow_machine(const replica_figures& of, const chain_lives& lives);
+[[nodiscard]] std::string explain_slow_machine(const replica_figures& of, const std::string& name);
 
 /// Returns such a text for each machine with a problem. This node's own disk needs no survey.
 [[nodiscard]] std::vector<std::string> explain_slow_machines(const std::vector<replica_figures>& surveyed,

@@ -17,10 +17,15 @@ struct node_report {
   std::size_t malformed_tags = 0;
   bool is_serving = false;
   std::vector<replica_figures> replicas{};
+  finding_code code = finding_code::no_chain;  ///< of `remark`
+  std::vector<finding> remote{};               ///< of other nodes, from the last survey
 };
 
 /// Returns the view that `node::chain` returns.
 [[nodiscard]] std::optional<replication::view> served_view(const node_report& report, const node_facts& facts);
+
+/// Returns the status of a node whose modules are not up. `why` explains that.
+[[nodiscard]] node_status status_while_down(const node_id& self, const std::string& why);
 
 /// Returns the status of a node that is up, without the members that describe its sockets.
 [[nodiscard]] node_status status_of(const node_settings& settings, const node_report& report, const node_facts& facts);

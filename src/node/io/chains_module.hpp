@@ -9,6 +9,7 @@
 #include "artillery/node.hpp"
 #include "net/strand.hpp"
 #include "node/io/strand_handlers.hpp"
+#include "node/node_facts.hpp"
 #include "replication/interface/io/object_access.hpp"
 
 // All that a node knows of the component `chains`. A program with one chain links none of its code.
@@ -52,8 +53,7 @@ public:
   [[nodiscard]] virtual replication::local_read try_read(std::string_view key) const = 0;
   /// Returns this node's replica of a chain; null if it has none.
   [[nodiscard]] virtual std::shared_ptr<replication::replica> replica_of(std::size_t index) const = 0;
-  /// Adds the state of the chains to a status that describes the root.
-  virtual void describe(node_status& status) const = 0;
+  [[nodiscard]] virtual data_chains_health health() const = 0;
   virtual void visit_metrics(const metric_sink& visit) const = 0;
 
 protected:

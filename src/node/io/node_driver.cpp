@@ -12,6 +12,7 @@
 #include "membership/io/embedding.hpp"
 #include "membership/messaging/event_size.hpp"
 #include "net/driver.hpp"
+#include "node/diagnosis/findings.hpp"
 #include "node/diagnosis/replica_metrics.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
@@ -276,7 +277,7 @@ void node_impl::update_soon() {
 
 void node_impl::update() {
   node_output output;
-  const node_facts facts = modules_.facts();
+  const node_facts facts = core_->examines_health() ? modules_.facts_with_health(*observers_) : modules_.facts();
   life_.note_address(facts.self.at);
   core_->update(facts, output);
   if (const auto deadline = core_->next_deadline()) {
@@ -423,6 +424,8 @@ void node_impl::set_remark(std::string remark) {
   const std::lock_guard lock{mutex_};
   snapshot_.is_running = phase_ == phase::running;
   snapshot_.report.remark = std::move(remark);
+  snapshot_.report.code = finding_code::not_running;
+  snapshot_.report.remote.clear();
 }
 
 node_impl::snapshot node_impl::snapshot_now() const {
@@ -445,15 +448,16 @@ node_status node_impl::status() const {
   const node_config& config = modules_.config;
   node_status status;
   if (known.membership.is_none()) {
-    if (modules_.replica != nullptr) status.replica = modules_.replica->status();
-    const bool reads_disk = known.is_running && !status.replica.disk_remark.empty();
-    status.chain_remark = reads_disk ? status.replica.disk_remark : known.report.remark;
-    status.stop_remark = down_remark;
-    status.write_remark = down_remark;
+    replication::replica_status here;
+    if (modules_.replica != nullptr) here = modules_.replica->status();
+    const bool reads_disk = known.is_running && !here.disk_remark.empty();
+    status = status_while_down(config.id, reads_disk ? here.disk_remark : known.report.remark);
+    status.replica = std::move(here);
   } else {
-    status = status_of(settings_of(config), known.report, modules_.facts());
-    status.address_remark = modules_.cluster->address_remark();
-    if (modules_.chains != nullptr) modules_.chains->describe(status);
+    status = status_of(settings_of(config), known.report, modules_.facts_with_health(*observers_));
+    const bool has_one_data_chain = modules_.chains != nullptr && config.chains.count == 1;
+    if (const auto only = has_one_data_chain ? modules_.chains->replica_of(0) : nullptr)
+      status.replica = only->status();
   }
   status.id = config.id;
   status.name = config.name;
@@ -471,6 +475,7 @@ void node_impl::visit_metrics(const metric_sink& visit) const {
   visit(gauge("node.running", known.is_running ? 1 : 0, "1 if the node is running, else 0"));
   visit(gauge("node.chain_formed", is_formed ? 1 : 0, "1 if a chain is in force, else 0"));
   visit(gauge("node.malformed_tags", known.report.malformed_tags, "Members whose tags for the chain cannot be read"));
+  visit_findings(status().health, visit);
   modules_.visit_metrics(visit);
   visit_replica_figures(known.report.replicas, visit);
 }

@@ -96,7 +96,7 @@ force_procedure::progress force_procedure::finish(node_step& step) {
   const bool is_adopted = here.view.epoch >= reply.view.epoch && !here.is_passive;
   if (!is_adopted && !step.has_reached(*attempt_->replied_at + adoption_timeout)) return progress::has_register;
   if (!is_adopted || here.role == replication::role::none) {
-    step.log(log_level::error, explain_overtaken_force(reply.path));
+    step.log(log_level::error, explain_overtaken_force(reply.path) + caveat_for_root(step.settings));
     end(errc::outcome_unknown, step);
     return progress::none;
   }

@@ -110,7 +110,7 @@ void leave_procedure::decide(node_step& step) {
   const departure::step next = decision.next(facts, step.now);
   if (next == departure::step::go) {
     if (facts.has_copy && facts.replicas.empty() && step.facts.replica.last > 0)
-      step.log(log_level::warning, std::string{last_copy_leaves_notice});
+      step.log(log_level::warning, std::string{last_copy_leaves_notice} + note_on_root(step.settings));
     if (request_->has_log && heirs.empty()) step.log(log_level::warning, std::string{last_log_leaves_notice});
     return go(step);
   }
@@ -163,14 +163,14 @@ void leave_procedure::report_wait(std::string text, bool is_logged, node_step& s
   request_->remark = std::move(text);
   if (!is_news || !is_logged) return;
   request_->logged_at = step.now;
-  step.log(log_level::warning, "leaving: " + request_->remark);
+  step.log(log_level::warning, "leaving: " + request_->remark + note_on_root(step.settings));
 }
 
 /// No other node has the data, and the timeout has passed.
 void leave_procedure::abort_leave(node_step& step) {
   for (const node_id& each : request_->notified)
     step.act(action::send_message{each, std::string{topic}, bytes{stays}, membership::send_options{}.timeout});
-  step.log(log_level::error, std::string{last_copy_stays_advice});
+  step.log(log_level::error, std::string{last_copy_stays_advice} + note_on_root(step.settings));
   complete(errc::last_copy, step);
   request_.reset();
 }

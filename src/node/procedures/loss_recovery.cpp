@@ -49,7 +49,7 @@ void loss_recovery::update(node_step& step, bool has_chain) {
   if (!step.has_reached(loss_.returns_by)) return;
   if (loss_.conflict) {
     loss_.conflict = chain_conflict{chain_conflict::reason::data_lost, lost->restarted,
-                                    explain_lost_data(*lost, chain, step.lives, loss_.copies, step.facts.replica)};
+                                    explain_lost_data(*lost, loss_.copies, step)};
   }
   const bool is_settled = loss_.conflict || step.has_reached(*loss_.since + settle_time(*lost, chain));
   if (!inquiry_ && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);

@@ -22,7 +22,8 @@ void stop_check::update(node_step& step, const std::string& stop_remark) {
 }
 
 bool stop_check::advance(check& one, node_step& step, const std::string& stop_remark) {
-  if (!one.answers && stop_remark.empty()) {
+  // A cluster that needs no chain has nobody to ask.
+  if (!one.answers && stop_remark.empty() && step.newest_view().epoch != 0) {
     one.answers.emplace(step.newest_view(), step.settings.id);
     step.act(action::ask_members{{ticket::owner::stop_check, one.call},
                                  std::string{node_config::ping_topic},

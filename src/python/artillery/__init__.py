@@ -7,6 +7,7 @@
 from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, LockLost, MapFull, NoSpace, NotRunning,
                       OutcomeUnknown, SessionEnded, Status, TimedOut)
 from ._library import library_version
+from ._health import Finding, Health, Severity
 from ._node import Node, Watch
 from ._sessions import Lock, Loss, Opening, Session
 from ._state import MapStatus, MapSubscription, MapUpdate, MemberMap, SharedState
@@ -15,8 +16,8 @@ from ._values import (EVENTUAL, STRONG, Change, ChangeKind, Consistency, Data, E
 
 __all__ = [
     "EVENTUAL", "STRONG", "Change", "ChangeKind", "Compacted", "Consistency", "Data", "Error", "Event", "EventKind",
-    "InvalidArgument", "LibraryNotFound", "Lock", "LockLost", "Loss", "MapFull", "MapStatus", "MapSubscription",
-    "MapUpdate", "Member", "MemberMap", "MemberState", "Node", "NoSpace", "NotRunning", "Object", "Opening",
-    "OutcomeUnknown", "Page", "Session", "SessionEnded", "SharedState", "Status", "TimedOut", "Transaction",
-    "TransactionResult", "Version", "Watch", "library_version",
+    "Finding", "Health", "InvalidArgument", "LibraryNotFound", "Lock", "LockLost", "Loss", "MapFull", "MapStatus",
+    "MapSubscription", "MapUpdate", "Member", "MemberMap", "MemberState", "Node", "NoSpace", "NotRunning", "Object",
+    "Opening", "OutcomeUnknown", "Page", "Session", "SessionEnded", "Severity", "SharedState", "Status", "TimedOut",
+    "Transaction", "TransactionResult", "Version", "Watch", "library_version",
 ]

@@ -42,6 +42,12 @@ class Tag(Structure):
     _fields_ = [("key", View), ("value", View)]
 
 
+class Finding(Structure):
+    _fields_ = [("code", c_char_p), ("node", c_char_p), ("node_name", View), ("cause", View), ("remedy", View),
+                ("chain", c_int), ("severity", c_int), ("stops_writes", c_int), ("stops_reads", c_int),
+                ("forbids_stop", c_int), ("is_remote", c_int)]
+
+
 class Member(Structure):
     _fields_ = [("id", c_char_p), ("address", c_char_p), ("name", View), ("tags", POINTER(Tag)),
                 ("tag_count", c_size_t), ("state", c_int), ("is_self", c_int)]
@@ -63,7 +69,7 @@ class Result(Structure):
                 ("user_data", c_void_p), ("value", View), ("version", Version), ("as_of", Version), ("cursor", View),
                 ("count", c_size_t), ("objects", POINTER(POINTER(Object))), ("members", POINTER(POINTER(Member))),
                 ("numbers", POINTER(c_int64)), ("event", POINTER(Event)), ("maps", POINTER(POINTER(Map))),
-                ("revision", c_uint64), ("session", c_int64), ("loss", c_int)]
+                ("revision", c_uint64), ("session", c_int64), ("loss", c_int), ("findings", POINTER(POINTER(Finding)))]
 
 
 class Options(Structure):
@@ -114,6 +120,7 @@ _FUNCTIONS: dict[str, list[Any]] = {
 # Name: the types of the arguments between the node and the options.
 _CALLS: dict[str, list[Any]] = {
     "started": [],
+    "health": [],
     "leave": [Bytes],
     "get": [Bytes],
     "put": [Bytes, Bytes],

@@ -12,6 +12,7 @@ from . import _library as c
 from . import _values as values
 from ._calls import Calls, Outcome, Stream
 from ._errors import InvalidArgument, NotRunning, Status
+from ._health import Health, health_of
 from ._sessions import Lock, Opening, Session, open_with
 from ._state import SharedState
 from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
@@ -207,6 +208,11 @@ class Node:
         """Returns all known members, including this node once it has started."""
         outcome = self._calls.read("members")
         return values.members_of(outcome.result)
+
+    async def health(self) -> Health:
+        """Collects the problems of this node and of the other members."""
+        outcome = await self._calls.call("health")
+        return health_of(outcome.result)
 
     def add_seed(self, seed: str) -> None:
         """Adds "host:port" of another node, through which this node joins the cluster."""

@@ -10,6 +10,7 @@ namespace artillery::replication {
 namespace {
 
 constexpr duration failure_log_pause = std::chrono::seconds{1};
+constexpr duration failure_shown_for = std::chrono::seconds{10};
 
 template <class Copy>
 store_session::copy_result try_copy(Copy copy) {
@@ -67,6 +68,10 @@ void store_session::copy_next(std::uint64_t watermark, std::function<void(copy_i
 
 void store_session::add_to(replica_status& status) const {
   if (own_ != nullptr) status.memory_bytes = own_->bytes_held();
+  const time_point failed_at{duration{failures_told_at_.load(std::memory_order_relaxed)}};
+  if (failures() == 0 || clock::now() >= failed_at + failure_shown_for) return;
+  const std::lock_guard guard{mutex_};
+  status.store_remark = last_failure_;
 }
 
 /// May be called on any thread.
@@ -78,6 +83,10 @@ void store_session::store_threw(std::string_view call, std::string_view key, std
   if (is_told || !failures_told_at_.compare_exchange_strong(told_at, now, std::memory_order_relaxed)) return;
   try {
     std::string line = "the store threw an exception in " + std::string{call};
+    {
+      const std::lock_guard guard{mutex_};
+      last_failure_ = line + ": " + std::string{text};  // without the key, since the status is served by HTTP
+    }
     if (!key.empty()) line += " of " + text_of_key(key);
     line +=
         ": " + std::string{text} + " (exception " + std::to_string(count) +

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <mutex>
 
 #include "artillery/logging.hpp"
 #include "artillery/replication/memory_store.hpp"
@@ -98,6 +99,8 @@ private:
   guarded_store objects_;
   std::atomic<std::uint64_t> failures_{0};
   std::atomic<duration::rep> failures_told_at_{0};  // when a failure was last logged
+  mutable std::mutex mutex_;
+  std::string last_failure_;  // guarded by mutex_
   store_claim claim_;
   std::deque<copy_request> copies_;  // waiting for the store
   bool is_loading_ = false;

@@ -157,9 +157,8 @@ void chain_modules::start_client(const std::vector<endpoint>& contacts) {
   cluster_.hosts().run(at(machine::port::chain_clients), client_, detours_);
 }
 
-bool chain_modules::is_cut_off() const {
-  const auto since = client_ == nullptr ? std::nullopt : client_->core().status().cut_off_since;
-  return since && *since + std::chrono::seconds{1} <= modules_.now();
+replication::client_status chain_modules::client_status() const {
+  return client_ == nullptr ? replication::client_status{} : client_->core().status();
 }
 
 // --- calls ---

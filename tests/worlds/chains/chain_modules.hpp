@@ -38,7 +38,7 @@ public:
   [[nodiscard]] time_point started_at() const noexcept { return replica_ ? started_at_ : time_point::max(); }
   /// Nothing unless the core has started a replica.
   [[nodiscard]] std::optional<chains::hosted_facts> facts() const;
-  [[nodiscard]] bool is_cut_off() const;
+  [[nodiscard]] replication::client_status client_status() const;
 
   // These do nothing unless the replica runs.
   void with_replica(simulated_modules::replica_input input);

@@ -100,7 +100,9 @@ void chains_process::update() {
   if (core_.has_old_members()) core_.set_members(modules_.members(), now);
   if (now >= checks_routes_at_) {
     checks_routes_at_ = now + std::chrono::seconds{1};
-    if (std::ranges::any_of(chains_, &chain_modules::is_cut_off)) core_.doubt_routes();
+    chains::client_states clients;
+    for (std::size_t i = 0; i < chains_.size(); ++i) clients[i] = chains_[i].client_status();
+    core_.set_clients(std::move(clients), now);
   }
   chains::output out;
   core_.update(facts(), out);

@@ -33,6 +33,7 @@ public:
 
   void on_member(const membership::event& what) override;
   void leave(std::function<void()> done) override;
+  [[nodiscard]] detail::data_chains_health health() const override { return core_.health(modules_.now()); }
   [[nodiscard]] const replica_program* replica(std::size_t chain) const override { return chains_[chain].replica(); }
   [[nodiscard]] time_point started_at(std::size_t chain) const override { return chains_[chain].started_at(); }
   void read_own_replica(std::size_t chain, const bytes& key, time_point deadline, answer_handler done) override {

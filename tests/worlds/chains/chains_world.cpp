@@ -56,7 +56,8 @@ constexpr std::array chains_steps{"starts",
                                   "tables_lost",
                                   "roots_lost",
                                   "halts",
-                                  "rests"};
+                                  "rests",
+                                  "healthy_ends"};
 
 class chains_run {
 public:
@@ -99,6 +100,8 @@ public:
     recover();
     routed_.check_stores();
     if (goes_on() && swarm_.loses_table && cluster_.count_of("rests") != 0) loss_.stage(random_for("loss"));
+    if (goes_on() && !swarm_.loses_table && cluster_.count_of("rests") != 0)
+      check_findings_end(world_, cluster_, [this](const finding& each) { return stays_true(each); });
     cluster_.checks().finish();
     for (node_checks& each : cluster_.checks_of_chains()) each.finish();
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
@@ -133,6 +136,29 @@ private:
       if (!std::ranges::binary_search(options_.without, i)) year.next_event(random_for("event " + std::to_string(i)));
     }
     return events;
+  }
+
+  /// The operator adds no machines and no zones, and removes no data that was set aside.
+  [[nodiscard]] bool stays_true(const finding& one) {
+    std::size_t hosts = 0;
+    std::size_t usable = 0;
+    std::set<membership::tag_map> zones;
+    for (const machine& at : cluster_.machines()) {
+      if (at.process == nullptr || at.config.expect == 0) continue;
+      if (one.code == finding_code::data_set_aside && one.node == at.directory.id) {
+        const auto log = at.directory.folder_of(one.chain).log;
+        return log != nullptr && !log->asides().empty();
+      }
+      ++hosts;
+      const auto& rows = chains_process::of(at).core().table().nodes;
+      if (const auto row = rows.find(at.directory.id); row != rows.end() && row->second.is_draining) continue;
+      ++usable;
+      zones.insert(at.config.tags);
+    }
+    const bool lacks_copies = one.code == finding_code::copies_missing || one.code == finding_code::single_copy;
+    if (lacks_copies && !one.chain) return hosts < swarm_.nodes.front().expect;
+    if (lacks_copies || one.code == finding_code::too_few_nodes) return usable < swarm_.chains.copies;
+    return one.code == finding_code::zones_insufficient && zones.size() < swarm_.chains.copies;
   }
 
   // --- M5 ---

@@ -42,6 +42,7 @@ public:
   [[nodiscard]] const ideal_table& table() const noexcept { return table_; }
   [[nodiscard]] const chains::table_rows& rows() const noexcept { return rows_; }
   [[nodiscard]] const chains::host_list& hosts() const noexcept { return hosts_; }
+  [[nodiscard]] const std::vector<membership::member>& members() const noexcept { return members_; }
   [[nodiscard]] std::set<node_id> present() const;
   /// Number of chains that want this node.
   [[nodiscard]] std::size_t replicas_at(const node_id& node) const;

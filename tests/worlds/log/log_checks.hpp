@@ -10,6 +10,7 @@
 
 #include "replication/log_format/window.hpp"
 #include "worlds/log/copy_checks.hpp"
+#include "worlds/nodes/health_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 
 namespace artillery::sim {
@@ -48,6 +49,7 @@ public:
   void on_read(const machine& at, const replication::committed_entry& found);
 
   [[nodiscard]] copy_checks& copies() noexcept { return copies_; }
+  [[nodiscard]] outage_checks& outages() noexcept { return outages_; }
   void finish();
   void fail(const machine& at, const std::string& what) { of_nodes_.fail("the log of " + at.config.name + " " + what); }
 
@@ -75,6 +77,7 @@ private:
   void check_submissions();
 
   node_checks& of_nodes_;
+  outage_checks outages_{of_nodes_};
   copy_checks copies_{of_nodes_};
   progress newest_;
   std::multimap<place, known_batch> batches_;  // by the place before them

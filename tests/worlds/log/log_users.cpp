@@ -24,6 +24,7 @@ log_users::outcome log_users::submit(const machine& at, std::size_t padding) {
       [this, &at, into, number = last_number_](const log_answer& answer) {
         *into = answer;
         if (!answer.error) ++succeeded_.entries;
+        checks_.outages().on_result(at, outage_checks::call::entry, answer.error);
         checks_.on_submitted(log_at(at)->submitter(), number, answer.error, answer.result);
       });
   return into;
@@ -45,6 +46,8 @@ log_users::outcome log_users::try_barrier(const machine& at) {
 log_process::handler log_users::after_barrier(const machine& at, const outcome& into) {
   return [this, &at, into, before = checks_.newest()](const log_answer& answer) {
     *into = answer;
+    // `try_barrier` may always return `busy`.
+    if (answer.error != errc::busy) checks_.outages().on_result(at, outage_checks::call::barrier, answer.error);
     if (answer.error) return;
     ++succeeded_.barriers;
     const hashed_state& state = log_at(at)->workers().state();

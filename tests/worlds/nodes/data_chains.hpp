@@ -15,6 +15,7 @@ public:
   virtual void on_member(const membership::event& what) = 0;
   /// `done` follows if the node may leave.
   virtual void leave(std::function<void()> done) = 0;
+  [[nodiscard]] virtual detail::data_chains_health health() const = 0;
   /// Null unless it runs.
   [[nodiscard]] virtual const replica_program* replica(std::size_t chain) const = 0;
   /// `time_point::max()` unless the replica runs.

@@ -36,6 +36,8 @@ public:
       : world_{where}, machines_{machines}, chain_{chain} {}
 
   [[nodiscard]] chain_choice chain() const noexcept { return chain_; }
+  [[nodiscard]] time_point now() const { return world_.now(); }
+  [[nodiscard]] const std::vector<machine>& machines() const noexcept { return machines_; }
 
   // --- what nodes do ---
   void on_action(const machine& at, const detail::node_action& what);

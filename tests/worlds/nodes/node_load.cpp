@@ -84,6 +84,7 @@ void node_load::write(machine& at, const std::string& key) {
                      answered_call done = call;
                      done.version = answer.write.version;
                      done.epoch = answer.write.version.epoch;
+                     outages_.on_result(machines_[call.machine], outage_checks::call::write, answer.error);
                      if (!answer.error) record(std::move(done));
                    },
                    checks_.chain());
@@ -95,6 +96,7 @@ void node_load::read(machine& at, const std::string& key) {
       [this, call = begin_call(at, key)](const call_answer& answer) {
         answered_call done = call;
         done.epoch = answer.read.as_of.epoch;
+        outages_.on_result(machines_[call.machine], outage_checks::call::read, answer.error);
         if (answer.read.value) {
           done.version = answer.read.version;
           done.value = answer.read.value->text();

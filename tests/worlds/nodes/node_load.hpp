@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "worlds/nodes/health_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 
 namespace artillery::sim {
@@ -42,6 +43,7 @@ private:
   world& world_;
   std::vector<machine>& machines_;
   node_checks& checks_;
+  outage_checks outages_{checks_};
   detail::random random_;
   std::string tag_;  ///< ends each key, so that it belongs to the chain of the checks
   std::uint64_t writes_ = 0;

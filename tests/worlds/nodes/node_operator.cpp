@@ -30,6 +30,20 @@ std::tuple<std::uint64_t, std::uint64_t, std::size_t> extent_of_copy(const machi
   return {here.last_epoch, here.last, ~at->index};
 }
 
+/// Includes the nodes of a lost root, which advise against a restart. The chains must survive that mistake.
+std::vector<machine*> with_lost_data(std::vector<machine*> all) {
+  std::erase_if(all, [](const machine* one) {
+    return !says(*one, "artillery chain restart") && !says(*one, "cannot be restarted");
+  });
+  return all;
+}
+
+bool has_later_copy(const machine& at) {
+  if (at.config.chains.count == 0) return says(at, "run the command at another node");
+  const detail::node_facts known = at.process->modules().facts();
+  return known.replica.last_epoch > std::max(known.replica.view.epoch, known.client_view.epoch);
+}
+
 std::vector<machine*> with_copy(std::vector<machine*> all) {
   std::erase_if(all, [](const machine* one) {
     const replication::replica_status here = one->process->status().replica;
@@ -87,8 +101,8 @@ bool node_operator::follow_advice(bool are_all_up) {
     empty_directories({restored.begin() + 1, restored.end()});
   } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
     run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
-  } else if (auto lost = saying("artillery chain restart"); !lost.empty()) {
-    while (lost.size() > 1 && says(*lost.front(), "run the command at another node")) lost.erase(lost.begin());
+  } else if (auto lost = with_lost_data(saying("")); !lost.empty()) {
+    while (lost.size() > 1 && has_later_copy(*lost.front())) lost.erase(lost.begin());
     cluster_.checks().on_restart_command(*lost.front());
     run_command("chain_restarts", *lost.front(), are_all_up,
                 [](node_process& node, auto done) { node.restart_chain(done); });

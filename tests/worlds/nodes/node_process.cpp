@@ -61,6 +61,20 @@ node_status node_process::status() const {
   return detail::status_of(settings_, core_.report(), modules_.facts());
 }
 
+health_report node_process::health() const {
+  return detail::status_of(settings_, core_.report(), facts_with_health()).health;
+}
+
+detail::node_facts node_process::facts_with_health() const {
+  detail::node_facts known = modules_.facts();
+  if (log_) known.log = log_->core().status();
+  if (chains_ != nullptr) known.chains = chains_->health();
+  // The real driver adds this remark.
+  if (modules_.replica() != nullptr && modules_.replica()->core().lacks_space())
+    known.replica.disk_remark = "the disk is full";
+  return known;
+}
+
 // --- the core ---
 
 void node_process::update_soon() {
@@ -74,7 +88,7 @@ void node_process::update_soon() {
 void node_process::update() {
   if (has_stopped_) return;
   detail::node_output output;
-  core_.update(modules_.facts(), output);
+  core_.update(core_.examines_health() ? facts_with_health() : modules_.facts(), output);
   const auto deadline = core_.next_deadline();
   ARTILLERY_INVARIANT(!deadline || *deadline > modules_.now());
   if (deadline && (!timer_ || *deadline < *timer_)) {
@@ -147,6 +161,11 @@ void node_process::leave() {
     update_soon();
   };
   chains_ == nullptr ? leave_cluster() : chains_->leave(leave_cluster);
+}
+
+void node_process::survey(result_handler done) {
+  core_.survey(expect_result(std::move(done)));
+  update_soon();
 }
 
 void node_process::force(bool accepts_older_copy, result_handler done) {

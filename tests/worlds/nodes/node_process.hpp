@@ -33,7 +33,10 @@ public:
   [[nodiscard]] data_chains* chains() const noexcept { return chains_.get(); }
   void set_chains_tag(std::string rest);
   void end(bool loses_power);
+  /// Describes only the node's own chain.
   [[nodiscard]] node_status status() const;
+  /// Also covers the log and the data chains.
+  [[nodiscard]] health_report health() const;
   /// Returns the genesis of the chain that the node's register knows; 0: none.
   [[nodiscard]] std::uint64_t chain() const { return modules_.facts().votes.genesis; }
   [[nodiscard]] simulated_modules& modules() noexcept { return modules_; }
@@ -50,11 +53,13 @@ public:
   void read(const bytes& key, time_point deadline, const answer_handler& done, chain_choice chain = {});
   void call(const simulated_modules::client_input& input, const answer_handler& done, chain_choice chain = {});
   void leave();
+  void survey(result_handler done);
   void force(bool accepts_older_copy, result_handler done);
   void replace(const node_id& gone, const node_id& by, result_handler done);
   void restart_chain(result_handler done);
 
 private:
+  [[nodiscard]] detail::node_facts facts_with_health() const;
   void update_soon();
   void update();
   void carry_out(detail::node_output output);

@@ -46,7 +46,8 @@ constexpr std::array counted_steps{"starts",
                                    "machines_emptied",
                                    "databases_swapped",
                                    "logs_moved_away",
-                                   "logs_lost"};
+                                   "logs_lost",
+                                   "healthy_ends"};
 
 class nodes_run {
 public:
@@ -84,6 +85,7 @@ public:
     if (cluster_.checks().violations().empty()) check_service();
     if (cluster_.checks().violations().empty()) log_.settle([this] { check_service(); });
     if (cluster_.checks().violations().empty() && !swarm_.has_damage && swarm_.log.empty()) stage_slowness();
+    if (cluster_.checks().violations().empty() && has_whole_logs()) check_findings_end(world_, cluster_);
     cluster_.checks().finish();
     cluster_.checks_of_log().finish();
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
@@ -93,6 +95,15 @@ public:
 private:
   void start_all() {
     for (machine& each : cluster_.machines()) cluster_.start(each);
+  }
+
+  /// Some runs end with a log that is lost or damaged on purpose.
+  [[nodiscard]] bool has_whole_logs() {
+    return std::ranges::all_of(cluster_.machines(), [](const machine& at) {
+      const replication::log_status log = log_status_at(&at);
+      return at.log.kind == log_kind::none ||
+             (log.state == replication::machine_state::complete && log.problem.empty());
+    });
   }
 
   /// Lets a busy chain shrink below `replicas_min`, so that writes are in flight then.

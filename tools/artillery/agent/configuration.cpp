@@ -1,6 +1,7 @@
 #include "agent/configuration.hpp"
 
 #include <algorithm>
+#include <array>
 #include <asio/io_context.hpp>
 #include <cstdint>
 #include <filesystem>
@@ -30,18 +31,22 @@ void check_option(const agent_options& options, const std::string& name, Check c
   }
 }
 
-/// The option that a text of `node_config::validate` is about: the first one that it names.
-std::string option_named_in(std::string problem, const config_source& source) {
-  std::replace(problem.begin(), problem.end(), '_', '-');
-  std::string first;
-  std::size_t first_at = std::string::npos;
-  for (const auto& [name, line] : source.lines) {
-    if (const std::size_t at = problem.find(name); at < first_at) {
-      first = name;
-      first_at = at;
-    }
+/// Returns the option that sets this member of `node_config`.
+std::string option_for(std::string_view setting) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 7> renamed{
+      {{"tags", "tag"},
+       {"keys", "key"},
+       {"remote_links", "remote-link"},
+       {"discovery_interfaces", "discovery-interface"},
+       {"discovery_providers", "provider"},
+       {"start_patience", "start-timeout"},
+       {"needs_chain", "no-chain"}}};
+  for (const auto& [member, option] : renamed) {
+    if (member == setting) return "--" + std::string{option};
   }
-  return first;
+  std::string option = "--" + std::string{setting};
+  std::ranges::replace(option, '_', '-');
+  return option;
 }
 
 /// Otherwise the agent would wait for a port that it uses itself.
@@ -52,8 +57,9 @@ void require_distinct_ports(const agent_options& options) {
     for (const auto& [other, there] : used) {
       const bool overlaps = at.is_v6() == there.is_v6() && (at == there || at.is_any() || there.is_any());
       if (at.port() != 0 && at.port() == there.port() && overlaps)
-        throw failure{exit_code::wrong_use, option + " and " + other + " have the same port, " +
-                                                std::to_string(at.port()) + ": choose another one"};
+        throw wrong_option{
+            {option, other, "--replication-port"},
+            option + " and " + other + " have the same port, " + std::to_string(at.port()) + ": choose another one"};
     }
     used.emplace_back(option, at);
   };
@@ -107,6 +113,7 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.timings = options.preset;
   config.beat_min = options.beat_min;
   config.expect = options.expect;
+  config.needs_chain = !options.no_chain;
   config.replicas_min = options.replicas_min;
   config.value_size_max = options.value_size_max;
   config.large_value_size_max = options.large_value_size_max;
@@ -122,7 +129,8 @@ artillery::node_config configuration_of(const agent_options& options, std::share
     config.log = [to = std::move(log)](artillery::log_level level, std::string_view component,
                                        std::string_view message) { to->write_for_node(level, component, message); };
   }
-  if (std::string problem = config.validate(); !problem.empty()) throw failure{exit_code::wrong_use, problem};
+  if (std::string problem = config.validate(); !problem.empty())
+    throw wrong_option{{option_for(config.invalid_setting())}, problem};
   return config;
 }
 
@@ -154,8 +162,11 @@ void check_file(const agent_options& options, std::shared_ptr<artillery::cluster
   });
   try {
     static_cast<void>(configuration_of(options, nullptr, std::move(keys)));
-  } catch (const failure& failed) {
-    check_option(options, option_named_in(failed.what(), options.config), [] { throw; });
+  } catch (const wrong_option& failed) {
+    for (const std::string& each : failed.options()) {
+      if (options.config.lines.contains(each.substr(2))) check_option(options, each.substr(2), [] { throw; });
+    }
+    throw;
   }
 }
 

@@ -41,18 +41,19 @@ std::string engine_in_directory(const agent_options& options) {
 void require_matching_directory(const agent_options& options) {
   if (options.directory.empty() || options.expect == 0) return;
   if (!options.has_table() && path_exists(options.directory + "/chains/layout")) {
-    throw failure{exit_code::wrong_use,
-                  "--dir: " + options.directory +
-                      " belongs to a cluster with a table of chains; nothing was changed. Start the agent with the "
-                      "--chains and --authority that it had: the file chains/layout there shows them"};
+    throw wrong_option{
+        {"--dir", "--engine"},
+        "--dir: " + options.directory +
+            " belongs to a cluster with a table of chains; nothing was changed. Start the agent with the "
+            "--chains and --authority that it had: the file chains/layout there shows them"};
   }
   if (options.engine == engine_kind::rocksdb || options.in_memory) return;
   // A short log can be read without its engine. But the engine would then no longer match it.
   if (const std::string engine = engine_in_directory(options); !engine.empty()) {
-    throw failure{exit_code::wrong_use,
-                  "--dir: " + engine +
-                      " holds objects in RocksDB; nothing was changed. Start the agent with --engine rocksdb. To "
-                      "keep the objects in memory, replace this agent by one with an empty directory"};
+    throw wrong_option{{"--dir", "--engine"},
+                       "--dir: " + engine +
+                           " holds objects in RocksDB; nothing was changed. Start the agent with --engine rocksdb. To "
+                           "keep the objects in memory, replace this agent by one with an empty directory"};
   }
 }
 
@@ -66,7 +67,7 @@ std::string option_without_directory(const agent_options& options) {
 
 artillery::chain_layout layout_of(const agent_options& options) {
   if (const std::string option = option_without_directory(options); !option.empty())
-    throw failure{exit_code::wrong_use, option + ": an agent that holds replicas needs a directory: add --dir"};
+    throw wrong_option{{option}, option + ": an agent that holds replicas needs a directory: add --dir"};
   if (options.engine == engine_kind::rocksdb) require_engine();
   require_matching_directory(options);
   if (!options.has_table()) return {};

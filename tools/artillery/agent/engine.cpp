@@ -26,9 +26,10 @@ std::shared_ptr<artillery::replication::store> open_engine(const std::string& pa
 #else
 
 void require_engine() {
-  throw failure{exit_code::wrong_use,
-                "--engine: this program was built without RocksDB. Install it (Debian: librocksdb-dev) and build the "
-                "program again, or use --engine memory"};
+  throw wrong_option{
+      {"--engine"},
+      "--engine: this program was built without RocksDB. Install it (Debian: librocksdb-dev) and build the "
+      "program again, or use --engine memory"};
 }
 
 std::shared_ptr<artillery::replication::store> open_engine(const std::string& /*path*/, std::size_t /*cache_bytes*/,

@@ -230,6 +230,7 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       "Number of agents that form the chain, the same at each; 1: a chain of this agent alone; 0: never a replica")
       ->type_name("N")
       ->default_str("1");
+  app.add_flag("--no-chain", options.no_chain, "With --expect 0: the cluster has no chain, and is healthy without one");
   add_parsed_option(
       app, "--replicas-min", options.replicas_min, number_between<std::size_t>(1, artillery::node_config::expect_max),
       "1 to " + std::to_string(artillery::node_config::expect_max),

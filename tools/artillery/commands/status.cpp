@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 
 #include "byte_json.hpp"
 #include "command_line/program.hpp"
@@ -42,9 +43,17 @@ std::string chain_remark(const json& status) {
   return own.empty() ? field_text(status.value("chains", json::object()), "remark") : own;
 }
 
-/// A formed chain has a remark while it does not serve.
+/// Agents up to 0.3 have no findings. Each of two chains is ready, but has a remark.
 bool is_serving(const json& status) {
-  return is_formed(status) && chain_remark(status).empty();
+  return status.value("ready", is_formed(status)) && (!is_formed(status) || chain_remark(status).empty());
+}
+
+std::string why_not_serving(const json& status) {
+  if (std::string remark = chain_remark(status); !remark.empty()) return remark;
+  for (const json& each : status.value("findings", json::array())) {
+    if (each.value("stops_writes", false) || each.value("stops_reads", false)) return field_text(each, "text");
+  }
+  return {};
 }
 
 std::string remark_of(bool is_formed, const std::string& remark) {
@@ -92,7 +101,7 @@ std::optional<json> wait_at(const std::string& path, const status_options& optio
       if (is_serving(status)) status = ask_status(agent, options);
       const bool is_leaving = status.value("leaving", false);
       if (!is_leaving && is_serving(status)) return status;
-      const std::string remark = chain_remark(status);
+      const std::string remark = why_not_serving(status);
       if (is_leaving && agent.wait_for_close(deadline)) return std::nullopt;
       if (artillery::clock::now() >= deadline)
         throw failure{exit_code::timed_out, is_leaving ? "the agent is leaving" : remark_of(is_formed(status), remark)};
@@ -136,18 +145,43 @@ void list_node(output::listing& listing, const json& status) {
   listing.add("replication", field_text(status, "replication"));
 }
 
+/// Returns the highest severity with the codes for the troubleshooting page, or "ok".
+std::string health_line(const json& findings) {
+  std::set<std::string> seen;
+  std::string codes;
+  bool is_critical = false;
+  for (const json& each : findings) {
+    const std::string severity = field_text(each, "severity");
+    const std::string code = field_text(each, "code");
+    is_critical = is_critical || severity == "critical";
+    if (severity != "notice" && seen.insert(code).second) codes += (codes.empty() ? "" : ", ") + code;
+  }
+  return codes.empty() ? "ok" : (is_critical ? "critical: " : "degraded: ") + codes;
+}
+
+/// Shows each text once. Agents up to 0.3 have only alarms and warnings.
 void list_problems(output::listing& listing, const json& status) {
-  for (const json& alarm : status.value("alarms", json::array())) listing.add("alarm", alarm.get<std::string>());
-  const json warnings = status.value("warnings", json::array());
-  for (const json& warning : warnings) listing.add("warning", warning.get<std::string>());
-  for (const json& surveyed : status.value("chains", json::object()).value("warnings", json::array())) {
-    if (std::find(warnings.begin(), warnings.end(), surveyed) == warnings.end())
-      listing.add("warning", surveyed.get<std::string>());
+  std::set<std::string> shown{chain_remark(status), field_text(status, "address_remark")};
+  if (!status.contains("chains")) shown.insert(field_text(status, "write_remark"));
+  const auto add = [&](const char* label, const std::string& text) {
+    if (shown.insert(text).second) listing.add(label, text);
+  };
+  if (status.contains("findings")) listing.add("health", health_line(status.at("findings")));
+  for (const json& alarm : status.value("alarms", json::array())) add("alarm", alarm.get<std::string>());
+  for (const json& each : status.value("findings", json::array())) {
+    // The line of the chain's state has this agent's findings about a missing chain, with their possible causes.
+    const bool is_in_state = !is_formed(status) && !each.value("remote", false);
+    if (field_text(each, "severity") != "notice" && !is_in_state)
+      add(field_text(each, "code") == "data_set_aside" ? "alarm" : "warning", field_text(each, "text"));
+  }
+  for (const json& part : {status, status.value("chains", json::object())}) {
+    for (const json& warning : part.value("warnings", json::array())) add("warning", warning.get<std::string>());
   }
   if (const std::string leaving = field_text(status, "leave_remark"); !leaving.empty()) listing.add("leaving", leaving);
 }
 
 std::string chain_state_line(const json& status) {
+  if (!is_formed(status) && status.value("ready", false)) return "none, and none is needed";
   const std::string remark = chain_remark(status);
   return field_text(status.value("chain", json::object()), "state") + (remark.empty() ? "" : ": " + remark);
 }
@@ -169,6 +203,9 @@ void list_only_chain(output::listing& listing, const json& status) {
     listing.add("commit", field_text(replica, "commit"));
     listing.add("dirty", field_text(replica, "dirty_objects") + " objects");
   }
+  if (const json log = status.value("log", json{}); log.is_object())
+    listing.add("log", field_text(log, "state") + ", " + field_text(log, "applied") + " of " +
+                           field_text(log, "committed") + " entries applied");
   if (chain.contains("epoch")) listing.add("writes", writes_text(status));
   for (const json& one : status.value("figures", json::array())) listing.add("machine", figures_text(one));
 }
@@ -209,8 +246,7 @@ void add_status_command(CLI::App& app, std::optional<command>& chosen) {
   artillery status
   artillery status --wait --timeout 1m        wait until the agent serves reads and writes
   artillery status -o json | jq .replica.commit)");
-  status->add_flag("--wait", options->wait,
-                   "Wait until the agent has started and its chain is in force, at most --timeout");
+  status->add_flag("--wait", options->wait, "Wait until the agent has started and is ready, at most --timeout");
   status->add_flag("--counters", options->counters, "Also show all metrics");
   add_timeout_option(*status, options->common);
   add_common_options(*status, options->common);

@@ -72,6 +72,7 @@ struct agent_options {
   std::size_t memory_max = 0;  ///< 0: no limit
   std::size_t state_memory_max = std::size_t{256} << 20U;
   bool in_memory = false;
+  bool no_chain = false;
   std::vector<artillery::endpoint> remote_links;
   std::optional<artillery::endpoint> redis;  ///< where clients of Redis connect
   std::optional<artillery::endpoint> http;   ///< where metrics, health checks and the live page are served

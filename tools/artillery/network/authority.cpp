@@ -21,12 +21,12 @@ std::shared_ptr<artillery::chains::table> open_authority(const authority_options
   try {
     return artillery::etcd::open_table(config);
   } catch (const std::invalid_argument& wrong) {
-    throw failure{exit_code::wrong_use, std::string{"--authority: "} + wrong.what()};
+    throw wrong_option{{"--authority"}, std::string{"--authority: "} + wrong.what()};
   }
 #else
-  throw failure{exit_code::wrong_use,
-                "--authority: this program was built without the component etcd. Build it with that component, or "
-                "leave the option out: the agents then keep the views themselves"};
+  throw wrong_option{{"--authority"},
+                     "--authority: this program was built without the component etcd. Build it with that component, or "
+                     "leave the option out: the agents then keep the views themselves"};
 #endif
 }
 

@@ -144,7 +144,7 @@ provider_set make_providers(const std::vector<provider_choice>& chosen, const in
     try {
       made.others.push_back(kind->make(one.argument, interfaces));
     } catch (const std::exception& refused) {
-      throw failure{exit_code::wrong_use, "--provider " + one.name + ':' + one.argument + ": " + refused.what()};
+      throw wrong_option{{"--provider"}, "--provider " + one.name + ':' + one.argument + ": " + refused.what()};
     }
   }
   return made;
@@ -152,7 +152,8 @@ provider_set make_providers(const std::vector<provider_choice>& chosen, const in
 
 void check_remote_links(const std::vector<artillery::endpoint>& remote_links, bool uses_links) {
   if (!remote_links.empty() && !uses_links)
-    throw failure{exit_code::wrong_use, "--remote-link has no effect without --provider links: add that option"};
+    throw wrong_option{{"--remote-link", "--provider"},
+                       "--remote-link has no effect without --provider links: add that option"};
 }
 
 }  // namespace tool

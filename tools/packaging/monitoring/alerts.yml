@@ -63,7 +63,10 @@ groups:
           summary: "{{ $value }} chains of {{ $labels.cluster }} lack copies. Start the absent agents, or new ones."
 
       - alert: ArtilleryChainsUnavailable
-        expr: min by (cluster) (artillery_chains_unavailable) > 0
+        # Only the nodes of a chain see that its replicas run without data. An agent that is cut off does not count.
+        expr: >
+          min by (cluster) (artillery_chains_unavailable) > 0
+          or max by (cluster) (artillery_node_finding{code="chain_unavailable"} and ignoring (code) artillery_chains_absent_nodes == 0) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -113,8 +116,18 @@ groups:
         annotations:
           summary: "{{ $labels.node }} held committed writes that the chain does not have. `artillery status` there says where they are."
 
+      - alert: ArtilleryCriticalFinding
+        expr: max by (cluster, node) (artillery_node_findings{severity="critical"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Calls fail or data is in danger at {{ $labels.node }}. `artillery status` at any agent shows the cause and the remedy."
+
       - alert: ArtilleryNeedsAttention
-        expr: max by (cluster, node) (artillery_agent_warnings + artillery_chain_troubled + artillery_chain_conflict) > 0
+        # The second part is for agents up to 0.3, which have no findings.
+        expr: >
+          max by (cluster, node) (artillery_node_findings{severity="warning"}) > 0
+          or max by (cluster, node) (artillery_agent_warnings + artillery_chain_troubled + artillery_chain_conflict) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -84,18 +84,21 @@ const notice = (tone, title, text) => text && make(`li.${tone}`, make("strong", 
 function showHeader(state) {
   const isFormed = state.chain.state === "formed";
   const isWaiting = !isFormed && state.chain.state !== "conflict";
-  const remark = state.not_ready.includes(state.chain.remark) ? "" : state.chain.remark;
   const fragile = !state.not_ready && state.expect > 1 && state.stop_remark;
-  const warnings = [remark, state.not_ready ? "" : state.write_remark, state.address_remark, ...state.warnings].filter(text => text);
+  // `not_ready` has the text of the first finding that stops calls. Findings about several chains share one text.
+  const cause = state.findings.find(one => one.stops_writes || one.stops_reads);
+  const problems = state.findings.filter(one => one.severity !== "notice" && one.text !== cause?.text);
+  const warnings = [...new Map(problems.map(one => [one.text, one])).values()];
   const [tone, verdict] = state.not_ready ? (isWaiting ? ["warn", "Waiting"] : ["bad", "Not serving"])
       : fragile ? ["warn", "Degraded"] : warnings.length ? ["warn", "Needs attention"] : ["good", "Healthy"];
   showVerdict(tone, verdict);
   document.title = `${verdict} · ${printable(state.cluster)} · artillery`;
   fill(byId("cluster"), printable(state.cluster));
-  fill(byId("agent"), "as seen by ", isolated(state.name), state.advertised && ` at ${state.advertised}`);
+  fill(byId("agent"), "as seen by ", isolated(state.name), state.advertised && ` at ${state.advertised}`,
+       state.log && ` · log ${state.log.state}, ${state.log.applied} of ${state.log.committed} entries applied`);
   fill(byId("version"), `artillery ${state.version}`);
   fill(byId("notices"), notice(tone, "Not ready", state.not_ready), notice("warn", "Do not stop any agent", fragile),
-       warnings.map(text => notice("warn", "Warning", text)));
+       warnings.map(one => notice(one.severity === "critical" ? "bad" : "warn", one.code, one.text)));
 }
 
 const fact = (name, value) => make("p.fact", make("span", name), make("span", value));

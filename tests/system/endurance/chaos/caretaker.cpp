@@ -58,7 +58,8 @@ void caretaker::run_drain(const demo::agent& one, const char* option) const {
 }
 
 std::string caretaker::look_after(const demo::agent& one, bool expects_alarms) {
-  const json status = ask(one, {{"op", "status"}});
+  json status = ask(one, {{"op", "status"}});
+  status.erase("findings");  // they may include the alarms of other agents
   const advice advised = advice_in(status.dump());
   if (!advised.set_aside.empty()) {
     if (!expects_alarms)

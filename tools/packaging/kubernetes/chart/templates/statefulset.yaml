@@ -103,7 +103,7 @@ spec:
           ports:
             - {name: http, containerPort: 7980}
           readinessProbe:
-            httpGet: {path: /readyz/rollout, port: http}
+            httpGet: {path: /readyz/node, port: http}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3

@@ -1,0 +1,265 @@
+#include "node/diagnosis/node_findings.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "node/chain_role.hpp"
+#include "node/diagnosis/advice.hpp"
+#include "node/diagnosis/chain_health.hpp"
+#include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/replica_findings.hpp"
+#include "node/diagnosis/slow_machines.hpp"
+#include "node/diagnosis/write_remark.hpp"
+#include "node/mutant.hpp"
+#include "node/node_names.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+bool has_finding(const finding_sink& found, finding_code code) {
+  return std::ranges::count(found.all, code, &finding::code) != 0;
+}
+
+/// Adds what the core has found. A chain may serve in spite of it, as each of two chains does.
+void examine_formation(const examined_node& node, const finding_sink& found) {
+  const bool is_missing = node.settings.has_own_chain && !node.has_chain();
+  if (node.report.remark.empty() && !is_missing) return;
+  found.add(node.report.code,
+            node.report.remark.empty() ? "waiting for a replica of the chain to answer" : node.report.remark);
+  finding& added = found.all.back();
+  if (added.code == finding_code::not_running) return;
+  const bool is_expected = (added.code == finding_code::no_chain && is_chainless(node.settings, node.lives)) ||
+                           mutant(node_mutation::health_ignores_outage);
+  if (is_expected) added.severity = finding_severity::notice;
+  added.stops_writes = added.forbids_stop = is_missing && !is_expected;
+  added.stops_reads = added.stops_writes || added.code == finding_code::no_majority;
+}
+
+void examine_directory(const examined_node& node, const finding_sink& found) {
+  const node_facts& facts = node.facts;
+  if (facts.votes.voted_genesis != 0 && !facts.votes.votes)
+    found.add(finding_code::vote_unwritable, "this node cannot vote, since it cannot write to its directory",
+              "free space there, or see the log");
+  for (const std::string& each : facts.unused_logs) found.add(finding_code::data_unused, explain_unused_log(each));
+  if (facts.had_damaged_log && !facts.replica.has_copy) {
+    found.add(finding_code::data_damaged, std::string{damaged_log_notice});
+    if (node.has_chain()) found.all.back().severity = finding_severity::notice;  // a spare node gets no new copy
+  }
+  if (facts.lacked_log) found.add(finding_code::data_missing, std::string{missing_log_notice});
+}
+
+/// Several clusters may share a link. So nodes of another cluster that only discovery found are mentioned only while
+/// this node waits for others.
+void examine_other_clusters(const examined_node& node, const finding_sink& found) {
+  std::set<std::string> hosts;
+  for (const endpoint& at : node.facts.foreign_members) hosts.insert(host_of(at));
+  if (node.report.chain == chain_state::waiting && !is_chainless(node.settings, node.lives)) {
+    for (const endpoint& at : node.facts.foreign_on_links) hosts.insert(host_of(at));
+  }
+  if (hosts.empty()) return;
+  std::string cause = "nodes of another cluster were found at ";
+  for (const std::string& each : hosts) cause += (each == *hosts.begin() ? "" : ", ") + each;
+  found.add(finding_code::other_cluster, std::move(cause), "if they belong here, give all nodes the same cluster name");
+}
+
+void examine_membership(const examined_node& node, const finding_sink& found) {
+  found.add(finding_code::key_file_unusable, node.facts.key_file_problem);
+  const std::string missing_key = explain_missing_key(node.chain, node.lives);
+  found.add(finding_code::key_mismatch, missing_key.empty() ? explain_refusals(node.chain, node.lives) : missing_key);
+  examine_other_clusters(node, found);
+  if (node.settings.expect == 1) found.add(finding_code::data_separate, explain_separate_data(node.lives));
+  found.add(finding_code::address_doubtful, node.facts.address_remark);
+  found.add(finding_code::leaving, node.report.leave_remark);
+  if (node.facts.incomplete_maps != 0)
+    found.add(
+        finding_code::maps_incomplete,
+        "incomplete maps of other members: " + std::to_string(node.facts.incomplete_maps),
+        "`artillery state maps` names them. Raise artillery agent --state-memory-max (in a program: maps_bytes_max)");
+}
+
+/// `examine_replica` has judged this node's disk, but only the others see that the node lags.
+void examine_figures(const examined_node& node, const finding_sink& found) {
+  const bool knows_own_cause =
+      has_finding(found, finding_code::replica_slow) || has_finding(found, finding_code::disk_blocked);
+  for (replica_figures each : node.report.replicas) {
+    if (node.lives.is_own(each.id)) {
+      if (knows_own_cause) continue;
+      each.disk = node.facts.replica.disk;
+      each.is_disk_blocked = false;
+    }
+    found.about(each.id).add(finding_code::replica_slow, explain_slow_machine(each, node.lives.name_of(each.id)));
+  }
+}
+
+void examine_own_place(const examined_node& node, const finding_sink& found) {
+  const replication::replica_status& here = node.facts.replica;
+  const std::vector<replication::member>& replicas = node.chain.replicas;
+  // While its lease lasts, it may be about to learn of the view.
+  const bool is_outdated =
+      here.view.epoch != 0 && here.view.epoch < node.chain.epoch && here.confirmed_until() <= node.facts.now;
+  if (is_outdated && !has_finding(found, finding_code::replica_slow) &&
+      !has_finding(found, finding_code::disk_blocked)) {
+    found.add(finding_code::replica_outdated,
+              "the chain's voters do not answer this node, so its replica is out of date, and other replicas answer "
+              "its reads",
+              "let firewalls pass UDP and TCP between the nodes of the chain");
+  }
+  // A view may still list the former process of this node.
+  const replication::role role = node.status.replica.role;
+  const auto present =
+      std::ranges::count_if(replicas, [&](const auto& each) { return node.lives.is_present(each.id.node); });
+  const bool is_spare = !lists_node(replicas, node.settings.id) &&
+                        std::cmp_greater_equal(present, node.settings.expect) && role != replication::role::learner;
+  const bool is_replica =
+      role != replication::role::none && std::ranges::count(replicas, here.self, &replication::member::id) != 0;
+  if (node.settings.has_replica() && !is_spare && !is_replica)
+    found.add(finding_code::replica_joining, std::string{"this node is not a replica of the "} +
+                                                 (node.settings.chains == 0 ? "chain" : "root") + " yet");
+}
+
+/// Names a voter that is gone, or says that one is missing, and a spare node that could vote in its place.
+void examine_spare_voters(const examined_node& node, const finding_sink& found) {
+  const replication::view& chain = node.chain;
+  const chain_lives& lives = node.lives;
+  const auto spares = lives.possible_voters(chain);
+  const auto spare = std::ranges::find_if(spares, [&](const auto& one) {
+    return lives.is_alive(one.node) && lives.keeps_vote(one.node) && !lists_node(chain.voters, one.node);
+  });
+  if (spare == spares.end()) return;
+  const std::string by = to_short_string(spare->node);
+  for (const replication::member& each : chain.voters) {
+    const node_id& voter = each.id.node;
+    if (lives.is_present(voter) || lives.is_own(voter)) continue;
+    // The command finds a member by the start of its id, and other nodes only by their complete one.
+    const std::string gone = lives.is_gone(voter) ? to_short_string(voter) : to_string(voter);
+    return found.about(voter).add(finding_code::voter_missing, "the voter " + lives.name_of(voter) + " is gone",
+                                  "If it will not return, let " + lives.name_of(spare->node) +
+                                      " vote in its place: artillery chain replace " + gone + " " + by);
+  }
+  if (chain.voters.empty() || chain.voters.size() >= node.settings.expect) return;
+  found.about({}).add(finding_code::voter_missing,
+                      "the chain has " + std::to_string(chain.voters.size()) + " of " +
+                          std::to_string(node.settings.expect) + " voters",
+                      "Let " + lives.name_of(spare->node) + " vote, too: artillery chain replace " + by + " " + by);
+}
+
+/// A complete chain gives a returning voter no replica, so that it cannot vote again. Another replica can.
+std::string advise_on_lost_vote(const node_id& voter, const examined_node& node) {
+  const replication::view& chain = node.chain;
+  const std::string command = ": artillery chain replace " + to_short_string(voter) + ' ';
+  std::optional<node_id> heir;
+  for (const replication::member& each : chain.replicas) {
+    if (!lists_node(chain.voters, each.id.node) && (!heir || node.lives.keeps_vote(each.id.node))) heir = each.id.node;
+  }
+  const bool is_complete = chain.replicas.size() >= std::max(node.settings.expect, chain.voters.size());
+  if (!heir || !is_complete || lists_node(chain.replicas, voter))
+    return "Once it has a replica, let it vote again" + command + to_short_string(voter);
+  return "Let " + node.lives.name_of(*heir) + " vote in its place" + command + to_short_string(*heir);
+}
+
+void examine_voters(const examined_node& node, const finding_sink& found) {
+  const chain_lives& lives = node.lives;
+  found.about({}).add(finding_code::vote_in_memory, explain_votes_without_directory(node.chain, lives));
+  if (!has_majority(node.chain, lives)) {
+    if (!node.chain.voters.empty() && !has_finding(found, finding_code::no_majority))
+      found.add(finding_code::voters_unseen, "no majority of the chain's voters is available");
+    return;
+  }
+  examine_spare_voters(node, found);
+  for (const replication::member& each : node.chain.voters) {
+    const node_id& voter = each.id.node;
+    if (!lives.is_present(voter) || !lives.has_lost_vote(each) || lives.is_of_other_chain(voter)) continue;
+    found.about(voter).add(finding_code::vote_lost,
+                           "the voter " + lives.name_of(voter) + " has lost its vote with its directory",
+                           advise_on_lost_vote(voter, node));
+  }
+}
+
+void examine_copies(const examined_node& node, const finding_sink& found) {
+  const node_settings& settings = node.settings;
+  const std::size_t copies = node.chain.replicas.size();
+  std::size_t wanted = settings.has_register() ? settings.expect : node.chain.voters.size();
+  if (mutant(node_mutation::health_counts_spares)) wanted = node.lives.other_hosts().size() + 1;
+  const auto code = judge_copies(copies, wanted, settings.replicas_min);
+  const bool is_root = settings.chains != 0;
+  const std::string subject = is_root ? "the root" : "the chain";
+  if (code == finding_code::too_few_replicas) {
+    found.add(*code,
+              "writes are refused, since the chain has " + std::to_string(copies) + " of the " +
+                  std::to_string(settings.replicas_min) + " replicas that `replicas_min` requires",
+              "start another node, or lower it (artillery agent --replicas-min)");
+  } else if (code == finding_code::single_copy) {
+    found.add(*code,
+              subject + " has only one copy, at " + node.lives.name_of(node.chain.replicas.front().id.node) +
+                  ", so new writes are lost with that node",
+              std::string{"start the other nodes"} +
+                  (is_root ? "" : ". To refuse such writes, set `replicas_min` to 2 (artillery agent --replicas-min)"));
+  } else if (code == finding_code::copies_missing) {
+    found.add(*code, subject + " has " + std::to_string(copies) + " of " + std::to_string(wanted) + " replicas");
+  }
+}
+
+void examine_stop(const examined_node& node, const finding_sink& found) {
+  const replication::view& chain = node.chain;
+  std::string why = why_not_to_stop(chain, node.settings.expect, node.lives);
+  if (why.empty() && chain.replicas.size() <= node.settings.replicas_min)
+    why = "writes would stop: `replicas_min` is " + std::to_string(node.settings.replicas_min) +
+          ", and the chain has " + std::to_string(chain.replicas.size()) + " replicas";
+  if (why.empty()) return;
+  // Waiting does not help a node that cannot join.
+  const auto older = std::ranges::find(found.all, finding_code::older_release, &finding::code);
+  if (older != found.all.end() && chain.storage != replication::storage_mode::memory &&
+      chain.replicas.size() + chain.learners.size() < node.settings.expect)
+    why = "a copy of the chain's data is missing: " + older->text();
+  // A missing replica is the cause of an incomplete log.
+  found.all.insert(std::ranges::find_if(found.all, &finding::forbids_stop),
+                   make_finding(finding_code::stop_unsafe, {}, std::move(why)));
+}
+
+/// The cause may be among the findings already.
+void examine_own_writes(const examined_node& node, const finding_sink& found) {
+  auto why = why_no_writes({node.status, node.chain, node.facts.client, node.facts.now}, node.lives);
+  if (!why || (why->code == finding_code::write_unanswered && node.facts.replica.short_of_replicas)) return;
+  const auto known = std::ranges::find(found.all, why->code, &finding::code);
+  if (known == found.all.end()) return found.all.push_back(*std::move(why));
+  known->severity = why->severity;
+  known->stops_writes = true;
+}
+
+}  // namespace
+
+bool is_chainless(const node_settings& settings, const chain_lives& lives) {
+  return !settings.needs_chain && lives.possible_copies().empty();
+}
+
+std::vector<finding> examine_node(const examined_node& node) {
+  std::vector<finding> all;
+  const finding_sink found{all, node.settings.id};
+  examine_formation(node, found);
+  const examined_replica own{.status = node.facts.replica,
+                             .node = node.settings.id,
+                             .now = node.facts.now,
+                             .copies = node.settings.expect,
+                             .store_bytes_max = node.settings.store_bytes_max,
+                             .log = node.facts.log ? &*node.facts.log : nullptr};
+  std::ranges::move(examine_replica(own, lookup_in(node.lives)), std::back_inserter(all));
+  examine_figures(node, found);
+  examine_directory(node, found);
+  examine_membership(node, found);
+  if (node.has_chain()) {
+    examine_own_writes(node, found);
+    examine_stop(node, found);
+  }
+  if (node.chain.epoch != 0) {
+    examine_own_place(node, found);
+    examine_voters(node, found);
+    examine_copies(node, found.about({}));
+  }
+  return all;
+}
+
+}  // namespace artillery::detail

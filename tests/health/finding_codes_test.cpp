@@ -1,0 +1,270 @@
+// Produces each code from the state that causes it, and compares the codes with the troubleshooting page.
+#include <fstream>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "health/chains_host.hpp"
+#include "node/chain_tags.hpp"
+#include "node/diagnosis/finding_codec.hpp"
+#include "node/diagnosis/findings.hpp"
+#include "sim/log_scene.hpp"
+
+namespace artillery::health_tests {
+namespace {
+
+using enum finding_code;
+using replication::machine_state;
+
+/// What node 1 knows: it is the head of a healthy chain with the nodes 2 and 3. Node 4 is a spare.
+struct known_node {
+  detail::node_settings settings;
+  detail::node_report report;
+  detail::node_facts facts;
+  replication::replica_status& own = facts.replica;
+
+  known_node() {
+    settings.id = {0, 1};
+    settings.expect = 3;
+    settings.store_bytes_max = 1000;
+    report.chain = chain_state::formed;
+    report.is_serving = true;
+    facts.now = time_point{1h};
+    for (std::uint8_t low = 1; low <= 4; ++low) {
+      membership::member& one = facts.members.emplace_back();
+      one.id = {0, low};
+      one.at = endpoint::v4(10, 0, 0, low, 7000);
+      one.tags["replica"] = to_string(detail::replica_tag{one.at, low, 3, 7001});
+      one.tags["chain"] = to_string(detail::chain_tag{{}, 99});
+      if (low <= 3) own.view.replicas.push_back({{one.id, low}, one.at});
+    }
+    facts.self = facts.members.front();
+    own.view.epoch = 2;
+    own.view.voters = own.view.replicas;
+    own.self = own.view.replicas.front().id;
+    own.role = replication::role::head;
+  }
+  void fail(std::size_t low) { facts.members.at(low - 1).state = membership::member_state::failed; }
+  /// Takes the report of a new core, after these events at intervals of 5 s.
+  void run_core(const std::vector<replication::event::kind>& events = {}) {
+    detail::node_core core{settings, {}, {}, facts, detail::random{1}};
+    detail::node_output out;
+    for (const auto each : events) core.on_event(replication::event{each, 2, {}}, facts.now += 5s, out);
+    core.update(facts, out);
+    report = core.report();
+  }
+  [[nodiscard]] health_report health() const { return detail::status_of(settings, report, facts).health; }
+};
+
+const std::map<finding_code, void (*)(known_node&)> causes_at_node{
+    {other,
+     [](known_node& at) {
+       at.report.remote = detail::decode_findings(as_bytes("\1\1\xff\1\1\1c\1r"), {0, 2}).value();
+     }},
+    {leaving, [](known_node& at) { at.report.leave_remark = "waiting for a copy"; }},
+    {no_chain, [](known_node& at) { at.run_core(); }},
+    {finding_code::chain_conflict,
+     [](known_node& at) { at.run_core({2, replication::event::kind::node_id_contested}); }},
+    {no_majority,
+     [](known_node& at) {
+       at.fail(2);
+       at.fail(3);
+     }},
+    {voters_unseen, [](known_node& at) { at.facts.members.resize(1); }},
+    {votes_rolled_back,
+     [](known_node& at) {
+       at.own.authority_went_back = true;
+       at.run_core();
+     }},
+    {chain_stopped, [](known_node& at) { at.own.stopped = true; }},
+    {head_unreachable, [](known_node& at) { at.facts.client.cut_off_since = at.facts.now - 2s; }},
+    {write_unanswered, [](known_node& at) { at.facts.client.unanswered_since = at.facts.now - 2s; }},
+    {too_few_replicas,
+     [](known_node& at) {
+       at.settings.replicas_min = 3;
+       at.own.view.replicas.pop_back();
+     }},
+    {single_copy, [](known_node& at) { at.own.view.replicas.resize(1); }},
+    {copies_missing, [](known_node& at) { at.own.view.replicas.pop_back(); }},
+    {stop_unsafe, [](known_node& at) { at.fail(3); }},
+    {voter_missing, [](known_node& at) { at.fail(3); }},
+    {vote_lost, [](known_node& at) { at.facts.votes.lost = {at.own.view.voters.back().id}; }},
+    {vote_in_memory,
+     [](known_node& at) {
+       at.facts.members[1].tags["replica"] =
+           to_string(detail::replica_tag{at.facts.members[1].at, 2, 3, 7001, true, false});
+     }},
+    {vote_unwritable, [](known_node& at) { at.facts.votes.voted_genesis = 99; }},
+    {replica_joining, [](known_node& at) { at.own.role = replication::role::none; }},
+    {replica_outdated,
+     [](known_node& at) {
+       at.facts.client_view = at.own.view;
+       ++at.facts.client_view.epoch;
+     }},
+    {readmission_delayed,
+     [](known_node& at) {
+       at.own.view.replicas.pop_back();
+       at.own.readmissions = {{{0, 3}, at.facts.now + 9s}};
+     }},
+    {older_release, [](known_node& at) { at.own.without_storage = {at.own.view.replicas.back().id}; }},
+    {data_unused, [](known_node& at) { at.facts.unused_logs = {"alone"}; }},
+    {data_damaged, [](known_node& at) { at.facts.had_damaged_log = true; }},
+    {data_missing, [](known_node& at) { at.facts.lacked_log = true; }},
+    {data_separate, [](known_node& at) { at.settings.expect = 1; }},
+    {state_machine_failed, [](known_node& at) { at.facts.log = {.state = machine_state::failed}; }},
+    {state_machine_stalled, [](known_node& at) { at.facts.log = {.state = machine_state::stalled}; }},
+    {log_incomplete, [](known_node& at) { at.own.machine = machine_state::absent; }},
+    {log_catching_up, [](known_node& at) { at.facts.log.emplace(); }},
+    {log_problem, [](known_node& at) { at.facts.log = {.problem = "no snapshot can be written"}; }},
+    {log_unavailable,
+     [](known_node& at) {
+       at.facts.log = {.state = machine_state::failed,
+                       .others = {{{0, 2}, machine_state::failed}, {{0, 3}, machine_state::stalled}}};
+     }},
+    {finding_code::key_mismatch,
+     [](known_node& at) { at.facts.key_mismatches.emplace_back().at = endpoint::v4(10, 0, 0, 9, 1); }},
+    {key_file_unusable, [](known_node& at) { at.facts.key_file_problem = "read-only file system"; }},
+    {other_cluster, [](known_node& at) { at.facts.foreign_members = {endpoint::v4(10, 0, 0, 9, 1)}; }},
+    {address_doubtful, [](known_node& at) { at.facts.address_remark = "others see another address"; }},
+    {maps_incomplete, [](known_node& at) { at.facts.incomplete_maps = 1; }}};
+
+using replication::replica_status;
+const std::map<finding_code, void (*)(replica_status&)> causes_at_any_replica{
+    {replica_slow, [](replica_status& own) { own.disk = {.sync_time = 1s, .is_slow = true}; }},
+    {writes_slowed, [](replica_status& own) { own.learners.emplace_back().slows_writes = true; }},
+    {learner_unreachable, [](replica_status& own) { own.learners.emplace_back().reachable = false; }},
+    {memory_full, [](replica_status& own) { own.memory_bytes = 950; }},
+    {disk_blocked, [](replica_status& own) { own.disk_remark = "Input/output error"; }},
+    {store_failing, [](replica_status& own) { own.store_remark = "the store threw"; }},
+    {data_set_aside, [](replica_status& own) { own.alarms = {"see aside-1"}; }}};
+
+const std::map<finding_code, void (*)(chains_host&)> causes_with_many_chains{
+    {replica_loading,
+     [](chains_host& at) {
+       at.facts.replicas[1] = {};
+       at.facts.replicas[1].status.disk_remark = "reading";
+     }},
+    {replica_failed, [](chains_host& at) { at.facts.replicas[1].failure = "Corruption"; }},
+    {chains_not_formed, [](chains_host& at) { at.table = {}; }},
+    {chain_unavailable, [](chains_host& at) { at.facts.replicas[1].status.role = replication::role::none; }},
+    {table_unavailable, [](chains_host& at) { at.read_reply.error = errc::timed_out; }},
+    {table_refuses_writes, [](chains_host& at) { at.write_error = "no space"; }},
+    {table_mismatch,
+     [](chains_host& at) {
+       at.run_for(1s);
+       at.table = {};
+     }},
+    {table_warning, [](chains_host& at) { at.read_reply.problem = "this release loses writes"; }},
+    {settings_differ, [](chains_host& at) { at.settings.copies = 2; }},
+    {too_few_nodes, [](chains_host& at) { at.fail(2); }},
+    {nodes_absent,
+     [](chains_host& at) {
+       at = chains_host{4};
+       at.fail(2);
+     }},
+    {zones_insufficient, [](chains_host& at) { at.members[1].tags["zone"] = "a"; }}};
+
+/// The chain shrinks to one replica, which then loses its directory.
+health_report health_after_loss() {
+  log_scenarios::log_scene scene{sim::log_kind::none, [](sim::machine&) {}};
+  for (std::size_t i = 0; i < 2; ++i) scene.cluster.stop(scene.at(i));
+  scene.cluster.lose_directory(scene.at(2));
+  scene.restart_all();
+  scene.world.run_for(20s);
+  return scene.at(0).process->health();
+}
+
+health_report health_with(finding_code code) {
+  if (code == not_running) return detail::status_while_down({}, "binding the sockets").health;
+  if (code == data_lost) return health_after_loss();
+  if (causes_with_many_chains.contains(code)) {
+    chains_host host;
+    causes_with_many_chains.at(code)(host);
+    return host.health_after(16s);
+  }
+  known_node node;
+  if (causes_at_node.contains(code)) causes_at_node.at(code)(node);
+  if (causes_at_any_replica.contains(code)) causes_at_any_replica.at(code)(node.own);
+  return node.health();
+}
+
+TEST_CASE("a healthy node has no findings", "[health]") {
+  CHECK(known_node{}.health().findings.empty());
+  CHECK(chains_host{}.health_after(30s).findings.empty());
+}
+
+TEST_CASE("each code is produced by its cause, with a remedy", "[health]") {
+  const auto code = static_cast<finding_code>(GENERATE(range(std::size_t{0}, detail::finding_codes)));
+  INFO(to_string(code));
+  const health_report health = health_with(code);
+  REQUIRE(health.find(code) != nullptr);
+  CHECK_FALSE(health.find(code)->cause.empty());
+  CHECK_FALSE(health.find(code)->remedy.empty());
+}
+
+TEST_CASE("the replica of a data chain has the same findings as that of the only chain", "[health]") {
+  for (const auto& [code, cause] : causes_at_any_replica) {
+    INFO(to_string(code));
+    chains_host host;
+    host.settings.store_bytes_max = 1000;
+    cause(host.facts.replicas[2].status);
+    const health_report health = host.health_after(1s);
+    REQUIRE(health.findings.size() == 1);
+    CHECK(health.findings[0].code == code);
+    CHECK(health.findings[0].chain == 2U);
+    CHECK_THAT(host.core->status(host.facts.now).warnings.at(0),
+               Catch::StartsWith("the replica of chain 2 at this node: "));
+  }
+}
+
+TEST_CASE("the troubleshooting page has one row for each code, with its severity", "[health]") {
+  std::multiset<std::string> expected;
+  for (std::size_t i = 0; i < detail::finding_codes; ++i) {
+    const finding usual = detail::make_finding(static_cast<finding_code>(i), {}, {});
+    expected.insert("| `" + std::string{to_string(usual.code)} + "` | " + std::string{to_string(usual.severity)});
+  }
+  std::multiset<std::string> rows;
+  std::ifstream page{TROUBLESHOOTING_PAGE};
+  for (std::string line; std::getline(page, line);) {
+    if (line.starts_with("| `")) rows.insert(line.substr(0, line.find(" |", line.find(" | ") + 2)));
+  }
+  CHECK(rows == expected);
+}
+
+TEST_CASE("a write without an answer is reported, and makes the node unready after ten seconds", "[health]") {
+  CHECK(health_with(write_unanswered).is_ready());
+  CHECK_FALSE(health_with(write_unanswered).is_healthy());
+  known_node node;
+  node.facts.client.unanswered_since = node.facts.now - 10s;
+  CHECK_FALSE(node.health().is_ready());
+}
+
+TEST_CASE("a node that does not know replicas_min is unready if it misses a copy, too", "[health]") {
+  known_node node;
+  const bytes answer = detail::encode_findings(health_with(too_few_replicas).findings, {0, 2});
+  node.report.remote = detail::decode_findings(answer, {0, 2}).value();
+  CHECK(node.health().is_ready());
+  node.own.view.replicas.pop_back();
+  CHECK_FALSE(node.health().is_ready());
+}
+
+TEST_CASE("a replica is advised as the voter in place of a spare node that has lost its vote", "[health]") {
+  known_node node;
+  node.facts.members[3].name = "d";
+  node.facts.votes.lost = {node.own.view.voters.back().id};
+  node.own.view.replicas.back().id = {{0, 4}, 4};
+  const health_report health = node.health();
+  REQUIRE(health.find(vote_lost) != nullptr);
+  CHECK_THAT(health.find(vote_lost)->remedy, Catch::StartsWith("Let d ("));
+}
+
+TEST_CASE("the advice for a lost root names the guide, and no restart", "[health]") {
+  known_node node;
+  node.settings.chains = 4;
+  detail::node_output out;
+  CHECK_THAT(detail::explain_lost_data({}, {}, {node.settings, node.facts, out}),
+             Catch::Contains("If the table is lost") && !Catch::Contains("chain restart"));
+}
+
+}  // namespace
+}  // namespace artillery::health_tests
