@@ -31,14 +31,21 @@ private:
   void opened(session_id id, time_point asked_at) {
     const auto alive = chain();
     const time_point now = clock::now();
-    if (alive == nullptr || !done_) return done_(errc::not_running, {});
+    if (alive == nullptr) return done_(errc::not_running, {});
+    if (!done_) return give_up(id, asio::error::operation_aborted);
     if (now < asked_at + time_to_live_ / 2)
       return done_({}, client_session{session_binding::keep(alive, id, time_to_live_, asked_at)});
-    if (std::exchange(was_renewed_, true)) return done_(errc::timed_out, {});
+    if (std::exchange(was_renewed_, true)) return give_up(id, errc::timed_out);
     send(session_renewal{id}, {}, [this, id, now](std::error_code error, const plan_answer&) {
-      if (error) return done_(error, {});
+      if (error) return give_up(id, error);
       opened(id, now);
     });
+  }
+
+  /// The caller never gets this session, so it need not stay for its time to live.
+  void give_up(session_id id, std::error_code why) {
+    send(session_closing{id}, {}, [](std::error_code, const plan_answer&) {});
+    done_(why, {});
   }
 
   duration time_to_live_;
