@@ -121,7 +121,7 @@ void front_ends::note(const node_event& event) {
 
 void front_ends::note_leaving(bool is_leaving) {
   is_leaving_ = is_leaving;
-  if (listener_ && is_leaving) listener_->say_leaving();
+  if (listener_) listener_->say_leaving(is_leaving);
   if (http_) http_->note_leaving(is_leaving);
 }
 

@@ -69,9 +69,10 @@ listener::~listener() {
   ::unlink(lock_path_.c_str());
 }
 
-void listener::say_leaving() const noexcept {
-  const std::string text = std::to_string(::getpid()) + ' ' + leaving;
+void listener::say_leaving(bool is_leaving) const noexcept {
+  const std::string text = std::to_string(::getpid()) + (is_leaving ? std::string{' '} + leaving : "");
   [[maybe_unused]] const ssize_t written = ::pwrite(lock_.number(), text.data(), text.size(), 0);
+  [[maybe_unused]] const int cut = ::ftruncate(lock_.number(), static_cast<off_t>(text.size()));
 }
 
 void listener::lock(artillery::time_point until) {

@@ -21,7 +21,7 @@ public:
   /// Releases the listening descriptor. This object still removes the files.
   [[nodiscard]] int release() noexcept { return socket_.release(); }
   /// Notes in the lock file that this agent is leaving, so that the next one waits for it.
-  void say_leaving() const noexcept;
+  void say_leaving(bool is_leaving) const noexcept;
 
 private:
   void lock(artillery::time_point until);

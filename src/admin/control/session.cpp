@@ -1,5 +1,7 @@
 #include "admin/control/session.hpp"
 
+#include <poll.h>
+
 #include <array>
 #include <asio/buffer.hpp>
 #include <asio/post.hpp>
@@ -33,6 +35,12 @@ control::decoder::limits request_limits(std::size_t value_size_max) {
     return *op == "txn" || *op == "read" ? value_size_max + list_bytes_max : value_size_max;
   };
   return {control::request_line_max, value_size_max, body_max_of};
+}
+
+/// False for a client that has only closed its sending side.
+bool has_hung_up(session::socket_type& socket) {
+  pollfd state{socket.native_handle(), 0, 0};
+  return ::poll(&state, 1, 0) > 0;
 }
 
 }  // namespace
@@ -144,7 +152,9 @@ void session::handle(const control::message& request) {
     admit_ = nullptr;
   }
   if (is_named && !dispatcher_.accepts(op->get_ref<const std::string&>())) {
-    return dispatcher_.wait_for_start([self = shared_from_this(), request] { self->handle(request); });
+    // A command that was interrupted must not take effect minutes later.
+    return dispatcher_.wait_for_start(
+        [self = shared_from_this(), request] { has_hung_up(self->socket_) ? self->stop() : self->handle(request); });
   }
   if (is_named) log_(artillery::log_level::debug, "control", "request " + op->get<std::string>());
   if (op != request.head.end() && *op == "monitor") return monitor(request);
@@ -188,26 +198,34 @@ void session::write(nlohmann::json reply, std::optional<artillery::bytes> body,
 }
 
 void session::back_up(const control::message& request) {
+  const auto has_ended = std::make_shared<bool>(false);
   handle_backup(
       node_, request,
-      [self = shared_from_this(), executor = socket_.get_executor()](
+      [self = shared_from_this(), has_ended, executor = socket_.get_executor()](
           const artillery::bytes& piece, const std::function<void(std::error_code)>& taken) {
-        asio::post(executor, [self, piece, taken] { self->send_backup(piece, taken); });
+        asio::post(executor, [self, has_ended, piece, taken] {
+          *has_ended ? taken(asio::error::operation_aborted) : self->send_backup(piece, taken);
+        });
       },
       stop_backup_.slot(),
-      [self = shared_from_this()](nlohmann::json reply, std::optional<artillery::bytes> body) {
+      [self = shared_from_this(), has_ended](nlohmann::json reply, const std::optional<artillery::bytes>& /*none*/) {
+        *has_ended = true;
         self->stop_backup_.slot().clear();
-        self->answer(std::move(reply), std::move(body));
+        if (!self->sending_) return self->answer(std::move(reply), std::nullopt);
+        self->after_piece_ = [at = self.get(), reply = std::move(reply)] { at->answer(reply, std::nullopt); };
       });
 }
 
 /// Sends a piece of a backup, in several messages if it is large.
 void session::send_backup(const artillery::bytes& piece, const std::function<void(std::error_code)>& taken) {
   constexpr std::size_t body_size = std::size_t{8} << 20U;
+  sending_ = true;
   write({{"ok", true}, {"more", true}}, piece.slice(0, body_size),
         [self = shared_from_this(), rest = piece.slice(body_size), taken](std::error_code error) {
-          if (error || rest.empty()) return taken(error);
-          self->send_backup(rest, taken);
+          self->sending_ = false;
+          if (!error && !rest.empty() && !self->after_piece_) return self->send_backup(rest, taken);
+          if (const auto reply = std::exchange(self->after_piece_, nullptr); reply && !error) reply();
+          taken(error);
         });
 }
 

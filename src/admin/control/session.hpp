@@ -89,6 +89,7 @@ private:
   std::function<void(const control::message&)> take_;
   std::deque<std::pair<std::string, std::function<void()>>> queued_;  ///< the first one is being sent
   asio::cancellation_signal stop_backup_;
+  std::function<void()> after_piece_;  ///< sends the last reply of a backup that has ended during a write
   bool sending_ = false;
 };
 
