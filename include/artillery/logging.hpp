@@ -14,7 +14,7 @@ enum class log_level {
 };
 
 /// Function that receives the log messages of an object. The library itself prints nothing. If an object has no log
-/// sink, it does not format its messages at all.
+/// sink, it does not format its messages at all. A node always does, since an `admin::server` can show them.
 ///
 /// `component` is the name of the module, such as "membership". `message` is one line without a newline. `component`
 /// and `message` are valid only during the call. The object calls the sink on its strand. The sink must return quickly
