@@ -647,7 +647,7 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   space_.begin_epoch(place_);
   pipeline_.begin_epoch(ledger_, step.now);
   watches_.begin_epoch(from.was_replica, ledger_);
-  health_.begin_epoch(step.now);
+  health_.begin_epoch(step);
   breaks_.begin_epoch();
   probes_.begin_epoch(step);
   reconfiguration_.begin_epoch(from.before, step);
@@ -818,6 +818,8 @@ void core::poll_repair(const replica_step& step) {
   if (auto next = place_.step_after_move()) return propose(std::move(*next), step);
   auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, links_,
                                            settings_, step);
+  // With a slow voter, each change takes long. A new learner must not delay the removal of a failed replica.
+  if (next && next->learners.size() > place_.view().learners.size() && health_.awaits_evidence(step.now)) return;
   if (!next) {
     health_.stop_suspecting(links_, step);
     // Every replica has adopted the first epoch. There may be data from the next one on.

@@ -7,9 +7,12 @@
 
 namespace artillery::replication {
 
-void health_monitor::begin_epoch(time_point now) {
+void health_monitor::begin_epoch(const replica_step& step) {
+  evidence_.suspects_since.reset();
+  const bool has_doubt = suspects_replica(step.place);
   evidence_ = {};
-  send_lapse_at_ = now;
+  if (has_doubt) evidence_.due_at = step.now + step.config.failed_after;
+  send_lapse_at_ = step.now;
 }
 
 void health_monitor::note_failed(const node_id& who) {
@@ -159,6 +162,7 @@ void health_monitor::hash(detail::state_hash& into, time_point now) const {
   for (const node_id& each : evidence_.reported_failed) into.add(each);
   for (const node_since& each : evidence_.missed) into.add(each.who).add(each.since, now);
   into.add(evidence_.suspects_since, now).add(evidence_.seeks_live_peer_since, now).add(answers_.size());
+  if (awaits_evidence(now)) into.add(evidence_.due_at, now);
   for (const node_since& each : answers_) into.add(each.who).add(each.since, now);
 }
 

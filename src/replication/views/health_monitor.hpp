@@ -18,7 +18,7 @@ namespace artillery::replication {
 /// not answer them, and hints of other nodes. All are advisory: a wrong one costs a reconfiguration.
 class health_monitor {
 public:
-  void begin_epoch(time_point now);
+  void begin_epoch(const replica_step& step);
 
   // --- evidence ---
 
@@ -37,6 +37,10 @@ public:
   }
   /// Likewise, without the reports about nodes that are no replicas.
   [[nodiscard]] bool suspects_replica(const placement& place) const noexcept;
+  /// Whether a replica was in doubt when this epoch began, and its links have not had time to show a failure again.
+  [[nodiscard]] bool awaits_evidence(time_point now) const noexcept {
+    return evidence_.due_at && now < *evidence_.due_at;
+  }
   [[nodiscard]] std::vector<replica_id> failed_members(const link_table& links, const join_requests& joins,
                                                        const replica_step& step) const;
   /// Whether a replica other than the accused has answered after this time.
@@ -75,6 +79,7 @@ private:
     std::vector<node_since> missed;            // neighbours that others report as failed, until they answer or time out
     std::optional<time_point> suspects_since;  // it would drop others with no evidence but its own links
     std::optional<time_point> seeks_live_peer_since;  // it looks for live replicas, to yield its node id
+    std::optional<time_point> due_at;                 // see `awaits_evidence`
   };
 
   void note_missed(const node_id& who, const link_table& links, const replica_step& step);
