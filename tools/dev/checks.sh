@@ -110,7 +110,7 @@ check_seeds() {
   done
   build/quick/tests/sim/command/artillery_mutants mutants views --mutant lease_ignores_slew --seeds-max 30 || status=1
   # It also runs this many seeds without a mutant, and these are slow. Each mutant has a noted seed.
-  build/quick/tests/sim/command/artillery_mutants mutants chains --seeds-max 12 || status=1
+  build/quick/tests/sim/command/artillery_mutants mutants chains --seeds-max 30 || status=1
   return "$status"
 }
 
