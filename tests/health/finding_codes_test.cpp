@@ -59,6 +59,7 @@ struct known_node {
 const std::map<finding_code, void (*)(known_node&)> causes_at_node{
     {other,
      [](known_node& at) {
+       at.settings.chains = 1;
        at.report.remote = detail::decode_findings(as_bytes("\1\1\xff\1\1\1c\1r"), {0, 2}).value();
      }},
     {leaving, [](known_node& at) { at.report.leave_remark = "waiting for a copy"; }},

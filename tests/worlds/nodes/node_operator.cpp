@@ -138,6 +138,8 @@ bool node_operator::replace_voter() {
     const std::string names = advice->substr(advice->find(command) + command.size());
     std::vector<node_id> known;
     for (const replication::member& each : cluster_.checks().newest_view().voters) known.push_back(each.id.node);
+    // The newest view may be that of a forced chain that the operator has given up.
+    for (const replication::member& each : status.replica.view.voters) known.push_back(each.id.node);
     for (const machine& each : cluster_.machines()) known.push_back(each.directory.id);
     const auto called = [&known](const std::string& start) {
       const auto found = std::ranges::find_if(known, [&](const auto& id) { return to_string(id).starts_with(start); });
