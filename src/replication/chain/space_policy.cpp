@@ -47,7 +47,12 @@ space_report space_policy::report(const persistence& own, const placement& place
 
 bool space_policy::lacks_space(const persistence& own, const placement& place,
                                const replica_config& config) const noexcept {
-  return own.space().is_full() || (place.wants_feed() && (has_overflowed_ || !may_join(own, place, config)));
+  // Only the next copy ends an overflow, and a complete chain sends none to a spare node.
+  const view& chain = place.view();
+  const bool is_spare =
+      config.replicas_wanted != 0 && chain.replicas.size() >= config.replicas_wanted && chain.learners.empty();
+  return own.space().is_full() ||
+         (place.wants_feed() && ((has_overflowed_ && !is_spare) || !may_join(own, place, config)));
 }
 
 void space_policy::poll(const persistence& own, const replica_step& step) {
