@@ -40,6 +40,8 @@ enum class finding_code : std::uint8_t {
   head_unreachable,
   /// A write of this node has had no answer for a second or more.
   write_unanswered,
+  /// Strong reads of this node have timed out for ten seconds.
+  reads_unanswered,
   /// The chain has fewer replicas than `replicas_min`, and refuses writes.
   too_few_replicas,
   /// Only one of several copies is left.
@@ -96,7 +98,7 @@ enum class finding_code : std::uint8_t {
   state_machine_stalled,
   /// A replica does not count as a copy of the replicated log.
   log_incomplete,
-  /// The replicated log of this node starts, or fetches entries or a snapshot.
+  /// The replicated log of this node starts, fetches entries or a snapshot, or applies entries 5 s late or more.
   log_catching_up,
   /// The replicated log reports another problem.
   log_problem,

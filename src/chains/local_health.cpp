@@ -5,8 +5,8 @@
 #include <string>
 
 #include "chains/mutant.hpp"
-#include "node/diagnosis/write_remark.hpp"
 #include "chains/table/table_copy.hpp"
+#include "node/diagnosis/write_remark.hpp"
 
 namespace artillery::chains {
 
@@ -32,8 +32,8 @@ void local_health::update(const table_rows& table, const host_list& hosts, const
         own.status, self, at.now(), table.cluster.copies, at.settings.store_bytes_max, chain, own.failure};
     std::ranges::move(detail::examine_replica(examined, peers), std::back_inserter(findings_));
     // A replica that has ended, or reads its disk, does not follow the view. The table's copy follows it later.
-const bool follows = own.failure.empty() && own.status.view.epoch != 0;
-const duration delay = follows ? duration{} : copy_delay_of_bystander(at.settings.count);
+    const bool follows = own.failure.empty() && own.status.view.epoch != 0;
+    const duration delay = follows ? duration{} : copy_delay_of_bystander(at.settings.count);
     const replication::view& known = table.view_of(chain);
     const replication::view& newest = own.status.view.epoch > known.epoch ? own.status.view : known;
     if (!takes_part(own) && has_replica_at(newest, self) &&

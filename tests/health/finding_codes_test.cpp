@@ -8,6 +8,8 @@
 #include "node/chain_tags.hpp"
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/findings.hpp"
+#include "replication/client/read_outage.hpp"
+#include "replication/machines/apply_lag.hpp"
 #include "sim/log_scene.hpp"
 
 namespace artillery::health_tests {
@@ -80,6 +82,7 @@ const std::map<finding_code, void (*)(known_node&)> causes_at_node{
     {chain_stopped, [](known_node& at) { at.own.stopped = true; }},
     {head_unreachable, [](known_node& at) { at.facts.client.cut_off_since = at.facts.now - 2s; }},
     {write_unanswered, [](known_node& at) { at.facts.client.unanswered_since = at.facts.now - 2s; }},
+    {reads_unanswered, [](known_node& at) { at.facts.client.reads_failed_at = at.facts.now; }},
     {too_few_replicas,
      [](known_node& at) {
        at.settings.replicas_min = 3;
@@ -230,6 +233,34 @@ TEST_CASE("the troubleshooting page has one row for each code, with its severity
     if (line.starts_with("| `")) rows.insert(line.substr(0, line.find(" |", line.find(" | ") + 2)));
   }
   CHECK(rows == expected);
+}
+
+TEST_CASE("reads that keep timing out make the node unready, and it recovers without traffic", "[health]") {
+  known_node node;
+  const auto now = node.facts.now;
+  artillery::replication::read_outage reads;
+  reads.on_timeout(now - 30s, now - 25s);
+  reads.on_timeout(now - 10s, now - 5s);
+  CHECK_FALSE(reads.failed_at());
+  reads.on_timeout(now - 5s, now);
+  node.facts.client.reads_failed_at = reads.failed_at();
+  CHECK_FALSE(node.health().is_ready());
+  node.facts.now += 5s;
+  CHECK(node.health().is_ready());
+}
+
+TEST_CASE("a node is not ready while its state machine is far behind", "[health]") {
+  known_node node;
+  artillery::replication::machines::apply_lag lag;
+  const auto is_ready_with = [&](std::uint64_t applied, std::uint64_t committed, artillery::duration after) {
+    lag.update(applied, committed, node.facts.now + after);
+    node.facts.log = {.state = machine_state::complete, .applies_late = lag.is_late()};
+    return node.health().is_ready();
+  };
+  CHECK(is_ready_with(0, 1000, 0s));
+  CHECK_FALSE(is_ready_with(500, 1050, 5s));
+  CHECK_FALSE(is_ready_with(1000, 1100, 10s));
+  CHECK(is_ready_with(1100, 1110, 11s));
 }
 
 TEST_CASE("a write without an answer is reported, and makes the node unready after ten seconds", "[health]") {

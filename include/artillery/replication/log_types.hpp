@@ -83,6 +83,7 @@ struct log_status {
   std::uint64_t diverged_at = 0;                     ///< index at which two digests differ; 0: none
   std::string problem{};                             ///< cause and remedy; empty if there is none
   std::vector<machine_status> others{};              ///< the other replicas
+  bool applies_late = false;  ///< its state machine is at least 5 s behind the entries that it knows of
 };
 
 /// Returns the name of an enumerator.

@@ -38,6 +38,8 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {chain_stopped, critical, field::write, "Check the processes, disks and network of the replicas"},
     {head_unreachable, critical, field::write, "Check the network between this node and the replicas"},
     {write_unanswered, critical, field::write, "See the status at the head"},
+    {reads_unanswered, critical, field::warnings,
+     "See the status at each replica: it needs a lease from the voters or the table"},
     {too_few_replicas, critical, field::warnings, "Start another node, drain the absent ones, or lower `replicas_min`"},
     {single_copy, warning, field::warnings, "Start the other nodes"},
     {copies_missing, warning, field::none, "Start the missing nodes or spare ones, and wait for their copies"},
@@ -147,7 +149,7 @@ finding make_finding(finding_code code, const node_id& node, std::string cause, 
           .cause = std::move(cause),
           .remedy = remedy.empty() ? std::string{kind.remedy} : std::move(remedy),
           .stops_writes = is_outage || stops_writes,
-          .stops_reads = is_outage || code == voters_unseen || code == log_catching_up,
+          .stops_reads = is_outage || code == voters_unseen || code == reads_unanswered || code == log_catching_up,
           .forbids_stop = is_outage || code == stop_unsafe || code == chain_stopped || code == log_incomplete ||
                           code == table_refuses_writes};
 }

@@ -92,7 +92,7 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
     found.add(finding_code::log_incomplete, explain_incomplete_machine(peers.name_of(own.node), *own.status.machine));
   if (log == nullptr || log->state == replication::machine_state::absent) return;
   found.add(finding_code::log_problem, log->problem);
-  if (log->state == replication::machine_state::catching_up)
+  if (log->state == replication::machine_state::catching_up || log->applies_late)
     found.add(finding_code::log_catching_up, "the replicated log of this node is catching up: it has applied " +
                                                  std::to_string(log->applied) + " of " +
                                                  std::to_string(log->committed) + " known entries");

@@ -55,6 +55,13 @@ finding why_stopped(const examined_writes& facts, const peer_lookup& peers) {
                       "start or reconnect " + them);
 }
 
+/// The finding expires, since a load balancer sends no reads to a node that is not ready.
+std::optional<finding> examine_reads(const examined_writes& facts) {
+  constexpr duration kept_for = std::chrono::seconds{5};
+  if (!facts.client.reads_failed_at || facts.now >= *facts.client.reads_failed_at + kept_for) return std::nullopt;
+  return make_finding(finding_code::reads_unanswered, facts.node, "strong reads of this node keep timing out");
+}
+
 }  // namespace
 
 std::optional<finding> examine_writes(const examined_writes& facts, const peer_lookup& peers) {
@@ -67,7 +74,7 @@ std::optional<finding> examine_writes(const examined_writes& facts, const peer_l
                             to_string(head.at) + ", nor another replica that passes writes on",
                         "check the network between this node and the replicas");
   }
-  if (!has_lasted(facts.client.unanswered_since, facts.now)) return std::nullopt;
+  if (!has_lasted(facts.client.unanswered_since, facts.now)) return examine_reads(facts);
   const auto seconds = (facts.now - *facts.client.unanswered_since) / std::chrono::seconds{1};
   const std::string cause = "a write of this node has had no answer for " + std::to_string(seconds) + " s";
 

@@ -23,7 +23,7 @@ struct examined_writes {
   std::string slowness{};          ///< explains which replicas keep the writes waiting
 };
 
-/// Returns why writes at this node are not answered at present. No value if no problem is known.
+/// Returns why writes, or else strong reads, at this node are not answered at present. No value if no problem is known.
 [[nodiscard]] std::optional<finding> examine_writes(const examined_writes& facts, const peer_lookup& peers);
 
 /// What a node knows about the writes of its own chain, which is in force.

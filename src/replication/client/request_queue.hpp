@@ -60,6 +60,7 @@ struct client_request {
   time_point act_at = time_point::max();
   detail::backoff rest;
 
+  [[nodiscard]] bool is_strong_read() const noexcept { return is_read && !is_poll && level == strong; }
   [[nodiscard]] std::size_t numbers() const noexcept { return std::max<std::size_t>(puts, 1); }
   /// Whether a replica that speaks this version can decode the request.
   [[nodiscard]] bool suits(std::uint8_t speaks) const noexcept {

@@ -7,10 +7,10 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <mutex>
 
 #include "artillery/logging.hpp"
 #include "artillery/replication/memory_store.hpp"

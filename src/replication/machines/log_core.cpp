@@ -242,6 +242,7 @@ void log_core::flush(const log_context& given) {
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
   }
   peers_.flush(own, step);
+  if (setup_.has_machine) lag_.update(applied(), follower_.bounds().last.index, step.now);
   facts_.stored = stored_position();
   facts_.has_entries = own_position().index > 0;
   facts_.withdraws_in = facts_.is_blocked && peers_.can_spare_incomplete(own, chain_) ? chain_.epoch : 0;
@@ -537,7 +538,8 @@ log_status log_core::status() const {
                  .disk_bytes = log_.stored().journal_bytes + log_.stored().snapshot.value_or(snapshot_info{}).size,
                  .snapshot_bytes_left = repair_.download().bytes_left(),
                  .diverged_at = applier_.outvoted_at() != 0 ? applier_.outvoted_at() : digests_.diverged_at(),
-                 .problem = problem()};
+                 .problem = problem(),
+                 .applies_late = lag_.is_late()};
   applier_.describe(now);
   peers_.describe(now);
   return now;

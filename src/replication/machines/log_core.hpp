@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "replication/machines/applier.hpp"
+#include "replication/machines/apply_lag.hpp"
 #include "replication/machines/backup_source.hpp"
 #include "replication/machines/barriers.hpp"
 #include "replication/machines/compaction.hpp"
@@ -143,6 +144,7 @@ private:
   local_log log_;
   follower follower_;
   applier applier_;
+  apply_lag lag_;
   compaction compaction_;
   gap_repair repair_;
   journal_repair damage_;

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <optional>
+
+#include "artillery/clock.hpp"
+
+namespace artillery::replication {
+
+/// Notices that strong reads keep timing out. Writes do not show that: they need no lease.
+class read_outage {
+public:
+  void on_timeout(time_point asked_at, time_point now) noexcept {
+    if (now - asked_at < wait_min) return;
+    if (!since_ || asked_at > failed_at_ + gap_max) since_ = asked_at;
+    failed_at_ = now;
+  }
+  void reset() noexcept { since_.reset(); }
+
+  /// See `client_status::reads_failed_at`.
+  [[nodiscard]] std::optional<time_point> failed_at() const noexcept {
+    return since_ && failed_at_ - *since_ >= length_min ? std::optional{failed_at_} : std::nullopt;
+  }
+
+private:
+  static constexpr duration wait_min = std::chrono::milliseconds{100};  // a shorter timeout proves nothing
+  static constexpr duration gap_max = std::chrono::seconds{5};  // a local replica may have answered reads meanwhile
+  static constexpr duration length_min = std::chrono::seconds{10};
+
+  std::optional<time_point> since_;
+  time_point failed_at_{};
+};
+
+}  // namespace artillery::replication
