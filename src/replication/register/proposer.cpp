@@ -651,6 +651,7 @@ bool proposer::learns_of_term(const register_reply& answer, time_point now, effe
     begin_term(answer.value, now, out);
     return true;
   }
+  if (own_genesis_ != 0 && answer.genesis != own_genesis_) return false;
   const bool is_asked = round_.what == phase::identify && answer.number == round_.number;
   if (!is_asked && !(survey_ && survey_->is_answer(answer))) return false;
   use(voters_.next(answer.value));

@@ -84,6 +84,8 @@ public:
   /// an address.
   [[nodiscard]] static std::error_code check(const std::vector<member>& voters) noexcept;
 
+  /// This node has a vote in the chain with this genesis. A former voter may be in a later term of another one by now.
+  void stay_with(std::uint64_t genesis) noexcept { own_genesis_ = genesis; }
   /// Sets the voters of a proposer that was configured without any. Until then questions wait. `check(voters)` must
   /// have passed.
   void use_voters(std::vector<member> voters, time_point now, effects<register_event>& out);
@@ -195,6 +197,7 @@ private:
   void go_on_surveying(time_point now, effects<register_event>& out);
 
   proposer_config config_;
+  std::uint64_t own_genesis_ = 0;  // 0: any
   detail::random random_;
   electorate voters_;
   replica_id self_;  // as in its last question

@@ -37,6 +37,7 @@ public:
 
   /// See `proposer::locate`.
   void locate(const std::vector<member>& places) noexcept { proposer_.locate(places); }
+  void stay_with(std::uint64_t genesis) noexcept { proposer_.stay_with(genesis); }
 
   /// Switches to the voters of a chain that replaces the former one. Pending questions get no answer. The voter here,
   /// if any, must not have been founded.
