@@ -102,7 +102,7 @@ enum class finding_code : std::uint8_t {
   log_catching_up,
   /// The replicated log reports another problem.
   log_problem,
-  /// The state machines of all replicas have failed or stalled.
+  /// The state machines of all replicas have failed or stalled, or entries have timed out for ten seconds.
   log_unavailable,
   /// Not all data chains are bootstrapped or restored.
   chains_not_formed,

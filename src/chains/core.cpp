@@ -73,6 +73,7 @@ void core::on_cluster_stored(std::string problem, time_point now) {
 void core::set_clients(client_states clients, time_point now) {
   // Only lasting problems are kept: a write in progress would look older and older.
   std::erase_if(clients, [now](const auto& each) {
+    if (each.second.reads_failed_at) return false;
     return std::min(each.second.cut_off_since.value_or(now), each.second.unanswered_since.value_or(now)) +
                retry_interval >
            now;

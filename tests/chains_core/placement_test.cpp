@@ -28,11 +28,13 @@ void require_rest(ideal_fleet& fleet) {
   REQUIRE(artillery::sim::broken_rule_of_placement(fleet.rows(), fleet.present()) == "");
 }
 
-/// Returns the remark and the warnings.
+/// Returns the texts of all findings but notices.
 std::string advice_of(const ideal_fleet& fleet) {
   const auto known = artillery::chains::status_of(fleet.settings(), fleet.rows(), fleet.hosts(), nullptr, fleet.now());
-  std::string all = known.remark;
-  for (const std::string& each : known.warnings) all += each;
+  std::string all;
+  for (const artillery::finding& each : known.health.findings) {
+    if (each.severity != artillery::finding_severity::notice) all += each.text();
+  }
   return all;
 }
 
@@ -147,7 +149,9 @@ TEST_CASE("nodes with another number of chains are named, and get no replicas", 
   hosts.update({other}, 4, {});
   CHECK_FALSE(hosts.is_present(other.id));
   const auto known = artillery::chains::status_of({.id = {1, 1}, .count = 4}, {}, hosts, nullptr, {});
-  CHECK_THAT(known.warnings.at(0),
+  const artillery::finding* const found = known.health.find(artillery::finding_code::settings_differ);
+  REQUIRE(found != nullptr);
+  CHECK_THAT(found->text(),
              Contains("disagree on the number of chains") && Contains("this node has 4, but eight has 8"));
 }
 

@@ -8,7 +8,7 @@
 #include "node/chain_tags.hpp"
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/findings.hpp"
-#include "replication/client/read_outage.hpp"
+#include "replication/client/timeout_streak.hpp"
 #include "replication/machines/apply_lag.hpp"
 #include "sim/log_scene.hpp"
 
@@ -238,7 +238,7 @@ TEST_CASE("the troubleshooting page has one row for each code, with its severity
 TEST_CASE("reads that keep timing out make the node unready, and it recovers without traffic", "[health]") {
   known_node node;
   const auto now = node.facts.now;
-  artillery::replication::read_outage reads;
+  artillery::replication::timeout_streak reads;
   reads.on_timeout(now - 30s, now - 25s);
   reads.on_timeout(now - 10s, now - 5s);
   CHECK_FALSE(reads.failed_at());

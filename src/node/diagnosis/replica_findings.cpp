@@ -92,6 +92,9 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
     found.add(finding_code::log_incomplete, explain_incomplete_machine(peers.name_of(own.node), *own.status.machine));
   if (log == nullptr || log->state == replication::machine_state::absent) return;
   found.add(finding_code::log_problem, log->problem);
+  if (still_fail(log->entries_failed_at, own.now))
+    found.add(finding_code::log_unavailable, "the entries of this node keep timing out",
+              "see the findings of each replica: one may be unable to store or apply them");
   if (log->state == replication::machine_state::catching_up || log->applies_late)
     found.add(finding_code::log_catching_up, "the replicated log of this node is catching up: it has applied " +
                                                  std::to_string(log->applied) + " of " +

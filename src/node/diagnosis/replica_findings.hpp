@@ -47,4 +47,10 @@ struct examined_replica {
   return state == replication::machine_state::failed || state == replication::machine_state::stalled;
 }
 
+/// Whether calls that last timed out then still count as failing. That must expire, since a load balancer sends no
+/// calls to a node that is not ready.
+[[nodiscard]] inline bool still_fail(std::optional<time_point> failed_at, time_point now) noexcept {
+  return failed_at && now < *failed_at + std::chrono::seconds{5};
+}
+
 }  // namespace artillery::detail

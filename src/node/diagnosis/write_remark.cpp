@@ -55,10 +55,8 @@ finding why_stopped(const examined_writes& facts, const peer_lookup& peers) {
                       "start or reconnect " + them);
 }
 
-/// The finding expires, since a load balancer sends no reads to a node that is not ready.
 std::optional<finding> examine_reads(const examined_writes& facts) {
-  constexpr duration kept_for = std::chrono::seconds{5};
-  if (!facts.client.reads_failed_at || facts.now >= *facts.client.reads_failed_at + kept_for) return std::nullopt;
+  if (!still_fail(facts.client.reads_failed_at, facts.now)) return std::nullopt;
   return make_finding(finding_code::reads_unanswered, facts.node, "strong reads of this node keep timing out");
 }
 

@@ -335,7 +335,7 @@ void client_core::adopt(const bytes& frame, time_point now, client_effects& out)
     return;
   }
   if (chosen->epoch <= view().epoch || peers_.is_of_other_chain(chosen->epoch)) return;
-  read_outage_.reset();
+  read_timeouts_.reset();
   ++counters_.views;
   write_router_.drop_relay();
   // The replica that was asked for a session may no longer be the head. Its answer would then be ignored, so ask again.
@@ -513,7 +513,7 @@ void client_core::read_answered(client_peer& from, const bytes& frame, time_poin
   }
   if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
   ++counters_.reads;
-  if (op->is_strong_read()) read_outage_.reset();
+  if (op->is_strong_read()) read_timeouts_.reset();
   peers_.trust_view();
   if (reply->result.local) ++counters_.local_reads;
   finish(reply->request);
@@ -533,7 +533,7 @@ void client_core::query_answered(client_peer& from, const bytes& frame, time_poi
   } else {
     ++from.stream.reads_answered;
     ++counters_.reads;
-    if (op->is_strong_read()) read_outage_.reset();
+    if (op->is_strong_read()) read_timeouts_.reset();
     finish(reply->request);
     out.answer_query(reply->request, std::move(reply->result));
   }
@@ -745,7 +745,7 @@ void client_core::act(client_request& op, time_point now, client_effects& out) {
   if (op.deadline && *op.deadline <= now) {
     if (!op.is_read) session_.postpone_check(now);
     // A read that names a replica says nothing about the others.
-    if (op.is_strong_read() && op.where.what() != routing::kind::replica) read_outage_.on_timeout(op.asked_at, now);
+    if (op.is_strong_read() && op.where.what() != routing::kind::replica) read_timeouts_.on_timeout(op.asked_at, now);
     return give_up(op, out);
   }
   if (op.act_at > now) return;
@@ -794,7 +794,7 @@ client_status client_core::status() const {
   client_status now{.cut_off_since = write_router_.cut_off_since(peers_),
                     .unanswered_since = session_.unanswered_since(),
                     .other_cluster = other_cluster_,
-                    .reads_failed_at = read_outage_.failed_at()};
+                    .reads_failed_at = read_timeouts_.failed_at()};
   for (const client_request& op : requests_) {
     if (!op.is_read && (!now.unanswered_since || op.asked_at < *now.unanswered_since))
       now.unanswered_since = op.asked_at;

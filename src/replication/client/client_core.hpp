@@ -13,9 +13,9 @@
 #include "artillery/replication/types.hpp"
 #include "base/random.hpp"
 #include "replication/client/peer_table.hpp"
-#include "replication/client/read_outage.hpp"
 #include "replication/client/read_router.hpp"
 #include "replication/client/request_queue.hpp"
+#include "replication/client/timeout_streak.hpp"
 #include "replication/client/write_router.hpp"
 #include "replication/client/write_session.hpp"
 #include "replication/model/query.hpp"
@@ -169,7 +169,7 @@ private:
   request_queue requests_;
   write_session session_;
   read_router read_router_;
-  read_outage read_outage_;
+  timeout_streak read_timeouts_;  // of strong reads, which need a lease, unlike writes
   write_router write_router_;
 
   std::vector<settings_difference> differences_;  // already reported

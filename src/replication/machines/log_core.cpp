@@ -539,7 +539,8 @@ log_status log_core::status() const {
                  .snapshot_bytes_left = repair_.download().bytes_left(),
                  .diverged_at = applier_.outvoted_at() != 0 ? applier_.outvoted_at() : digests_.diverged_at(),
                  .problem = problem(),
-                 .applies_late = lag_.is_late()};
+                 .applies_late = lag_.is_late(),
+                 .entries_failed_at = submissions_.timeouts().failed_at()};
   applier_.describe(now);
   peers_.describe(now);
   return now;

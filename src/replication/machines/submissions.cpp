@@ -31,6 +31,7 @@ void submissions::submit(ticket request, bytes entry, std::optional<time_point> 
   waiting_bytes_ += next.data.size();
   expires_at_ = std::min(expires_at_, next.deadline);
   waiting_.push_back(std::move(next));
+  waiting_.back().asked_at = step.now;
 }
 
 void submissions::trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step) {
@@ -201,7 +202,9 @@ void submissions::answer(item& one, std::error_code error, const std::string& pr
   const ticket request = std::exchange(one.request, 0);
   if (request == 0) return;
   if (!error && unconfirmed_ != 0 && one.index >= unconfirmed_from_)
-    return held_.push_back({request, {}, one.deadline, one.index, std::move(result), problem});
+    return held_.push_back({request, {}, one.deadline, one.index, std::move(result), problem, one.asked_at});
+  if (!error) timeouts_.reset();
+  if (error == errc::timed_out || error == errc::outcome_unknown) timeouts_.on_timeout(one.asked_at, step.now);
   step.out.submitted(request, error, {one.index, std::move(result), problem});
 }
 

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <vector>
 
+#include "replication/client/timeout_streak.hpp"
 #include "replication/machines/log_effects.hpp"
 
 namespace artillery::replication::machines {
@@ -48,6 +49,7 @@ public:
   [[nodiscard]] std::uint64_t trims_before(ticket which) const {
     return trims_.contains(which) ? trims_.at(which).before : 0;
   }
+  [[nodiscard]] const timeout_streak& timeouts() const noexcept { return timeouts_; }
 
 private:
   struct item {
@@ -57,6 +59,7 @@ private:
     std::uint64_t index = 0;
     std::optional<bytes> result{};
     std::string problem{};
+    time_point asked_at{};
   };
   struct open_trim {
     ticket request = 0;
@@ -87,6 +90,7 @@ private:
   time_point expires_at_ = time_point::max();  // no deadline is earlier
   std::string delay_;                          // why entries wait
   std::map<ticket, open_trim> trims_;          // by their appends
+  timeout_streak timeouts_;
 };
 
 }  // namespace artillery::replication::machines

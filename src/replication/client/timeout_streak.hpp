@@ -6,8 +6,8 @@
 
 namespace artillery::replication {
 
-/// Notices that strong reads keep timing out. Writes do not show that: they need no lease.
-class read_outage {
+/// Notices that the calls of one kind keep timing out.
+class timeout_streak {
 public:
   void on_timeout(time_point asked_at, time_point now) noexcept {
     if (now - asked_at < wait_min) return;
@@ -16,14 +16,14 @@ public:
   }
   void reset() noexcept { since_.reset(); }
 
-  /// See `client_status::reads_failed_at`.
+  /// Returns the time of the last timeout, if there were only timeouts for ten seconds.
   [[nodiscard]] std::optional<time_point> failed_at() const noexcept {
     return since_ && failed_at_ - *since_ >= length_min ? std::optional{failed_at_} : std::nullopt;
   }
 
 private:
   static constexpr duration wait_min = std::chrono::milliseconds{100};  // a shorter timeout proves nothing
-  static constexpr duration gap_max = std::chrono::seconds{5};  // a local replica may have answered reads meanwhile
+  static constexpr duration gap_max = std::chrono::seconds{5};  // timeouts further apart may have separate causes
   static constexpr duration length_min = std::chrono::seconds{10};
 
   std::optional<time_point> since_;
