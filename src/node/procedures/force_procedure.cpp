@@ -73,7 +73,7 @@ void force_procedure::ask_register(node_step& step) {
   if (takes_any_copy(attempt_->call, step)) {
     replication::view basis = here.view.epoch != 0 ? here.view : first_view_of(step.settings, {});
     // The mark of a restore is no epoch of a view, and lies days ahead.
-    const std::uint64_t stored = replication::is_epoch_of_restored(here.stored_epoch) ? 0 : here.stored_epoch;
+    const std::uint64_t stored = replication::epoch_of_view(here.stored_epoch);
     basis.epoch = std::max({basis.epoch, here.last_epoch, stored});
     const replication::member survivor{here.self, step.published(step.facts.replica_at)};
     return step.act(action::force_from_copy{reply, {std::move(basis), survivor, here.is_passive, voter_at}});

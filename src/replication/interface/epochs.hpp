@@ -17,6 +17,11 @@ namespace artillery::replication {
 /// epoch.
 [[nodiscard]] bool is_epoch_of_restored(std::uint64_t epoch) noexcept;
 
+/// Returns a stored epoch, or 0 for the mark of a restore, which may lie in the future.
+[[nodiscard]] inline std::uint64_t epoch_of_view(std::uint64_t stored) noexcept {
+  return is_epoch_of_restored(stored) ? 0 : stored;
+}
+
 /// Returns the epoch with which a node that is a chain of its own begins at `time`. `stored` and `incarnation` are on
 /// the disk of its replica; `stored` is 0 if there is none, and may be that of a restored backup.
 [[nodiscard]] std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation,

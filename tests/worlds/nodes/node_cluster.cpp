@@ -31,7 +31,7 @@ std::vector<replication::kept_item> restored_items(const replica_disk& source, s
   using namespace replication;
   chain_store objects;
   const restored data = source.written_content().read_back(objects);
-  const std::uint64_t epoch = std::max(data.epoch, source.last().epoch);
+  const std::uint64_t epoch = std::max(epoch_of_view(data.epoch), source.last().epoch);
   std::vector<kept_item> items{kept_name{incarnation}, kept_copy{data.base, data.sessions},
                                kept_part{{}, objects.scan({}, key_order{}, objects.size())}};
   for (const record& each : data.records) items.emplace_back(kept_record{each});

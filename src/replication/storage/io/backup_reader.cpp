@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "artillery/error.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/wire/message.hpp"
 
 namespace artillery::replication {
@@ -99,11 +100,12 @@ disk_problem backup_reader::open() {
 bool backup_reader::follows(const kept_item& next) {
   if (has_ended_) return false;
   if (const auto* in_force = std::get_if<kept_epoch>(&next)) {
-    epoch_ = std::max(epoch_, in_force->epoch);
+    epoch_ = std::max(epoch_, epoch_of_view(in_force->epoch));
     return !has_begun_;
   }
   if (const auto* copy = std::get_if<kept_copy>(&next)) {
     info_.last = copy->base;
+    epoch_ = std::max(epoch_, info_.last.epoch);
     return !std::exchange(has_begun_, true);
   }
   if (const auto* record = std::get_if<kept_record>(&next)) {
