@@ -40,7 +40,7 @@ enum class finding_code : std::uint8_t {
   head_unreachable,
   /// A write of this node has had no answer for a second or more.
   write_unanswered,
-  /// Strong reads of this node have timed out for ten seconds.
+  /// Strong reads of this node have timed out for six seconds.
   reads_unanswered,
   /// The chain has fewer replicas than `replicas_min`, and refuses writes.
   too_few_replicas,
@@ -102,7 +102,7 @@ enum class finding_code : std::uint8_t {
   log_catching_up,
   /// The replicated log reports another problem.
   log_problem,
-  /// The state machines of all replicas have failed or stalled, or entries have timed out for ten seconds.
+  /// The state machines of all replicas have failed or stalled, or entries have timed out for six seconds.
   log_unavailable,
   /// Not all data chains are bootstrapped or restored.
   chains_not_formed,

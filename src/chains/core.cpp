@@ -73,7 +73,7 @@ void core::on_cluster_stored(std::string problem, time_point now) {
 void core::set_clients(client_states clients, time_point now) {
   // Only lasting problems are kept: a write in progress would look older and older.
   std::erase_if(clients, [now](const auto& each) {
-    if (each.second.reads_failed_at) return false;
+    if (each.second.reads_failed_at || each.second.writes_failed_at) return false;
     return std::min(each.second.cut_off_since.value_or(now), each.second.unanswered_since.value_or(now)) +
                retry_interval >
            now;
@@ -249,7 +249,7 @@ std::size_t core::fewest_copies() const noexcept {
 }
 
 detail::data_chains_health core::health(time_point now) const {
-  detail::data_chains_health known{chain_state::formed, status(now).health.findings};
+  detail::data_chains_health known{chain_state::formed, status(now).health.findings, guard_.cluster()};
   if (!is_formed()) known.state = halt_.empty() ? chain_state::waiting : chain_state::conflict;
   detail::finding_sink{known.findings, settings_.id}.add(finding_code::leaving, departure_.remark());
   if (mutant(chains_mutation::health_ignores_table))

@@ -83,6 +83,9 @@ void add_answers(const survey_answers& answers, const host_list& hosts, std::map
       if (each.epoch >= into.chains[each.chain].view.epoch && each.epoch != 0) ++serving[each.chain][each.epoch];
       // The table may have got a later view since this answer.
       if (each.epoch != 0 && has_replica_at(into.chains[each.chain].view, id)) serving[each.chain].try_emplace(0, 1);
+      if (each.is_disk_blocked && has_replica_at(into.chains[each.chain].view, id))
+        detail::finding_sink{into.health.findings, id, each.chain}.add(
+            finding_code::stop_unsafe, detail::explain_blocked_replica(hosts.name_of(id)));
       if (each.has_failed) {
         detail::finding_sink{into.health.findings, id, each.chain}.add(
             finding_code::replica_failed,
@@ -224,7 +227,8 @@ node_report report_of(const facts& here) {
                       {own.objects, now.memory_bytes, now.disk.log_bytes + own.engine_bytes},
                       !own.failure.empty(),
                       own.failure.empty() && now.view.epoch == 0,
-                      has_copy ? replication::version{now.last_epoch, now.last} : replication::version{}});
+                      has_copy ? replication::version{now.last_epoch, now.last} : replication::version{},
+                      is_replica && !now.disk_remark.empty()});
   }
   return report;
 }
@@ -240,6 +244,7 @@ bytes encode_report(const node_report& report) {
   for (const replica_report& each : report) {
     const replication::version last = each.last.value_or(replication::version{});
     out.put(static_cast<std::uint8_t>(each.is_reading)).put_varint(last.epoch).put_varint(last.seq);
+    out.put(static_cast<std::uint8_t>(each.is_disk_blocked));
   }
   return bytes::copy(encoded);
 }
@@ -259,6 +264,7 @@ std::optional<node_report> decode_report(bytes_view in) {
     for (replica_report& each : report) {
       each.is_reading = body.take<bool>();
       each.last = replication::version{body.take_varint(), body.take_varint()};
+      each.is_disk_blocked = body.take<bool>();
     }
   }
   return body.failed() ? std::nullopt : std::optional{std::move(report)};

@@ -28,6 +28,7 @@ struct replica_report {
   bool is_reading = false;  ///< its folder, so that its data is not known yet
   /// Newest record of its copy; none without a whole copy. No value in an answer of 0.3.
   std::optional<replication::version> last{};
+  bool is_disk_blocked = false;
 };
 using node_report = std::vector<replica_report>;
 using survey_answers = std::map<node_id, node_report>;

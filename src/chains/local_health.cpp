@@ -64,8 +64,11 @@ void local_health::examine_writes(std::size_t chain, const table_rows& table, co
     if (writes.is_stopped && !peers.is_present(each.id.node)) writes.missing.push_back(each.id.node);
   }
   auto found = detail::examine_writes(writes, peers);
-  // The symptoms of one outage may alternate.
-  if (!found || age_of(chain, finding_code::chain_stopped, at.now()) < outage_after) return;
+  if (!found) return;
+  // The symptoms of one outage may alternate. A series of timeouts has lasted long enough already.
+  if (age_of(chain, finding_code::chain_stopped, at.now()) < outage_after &&
+      !detail::still_fail(std::max(client.reads_failed_at, client.writes_failed_at), at.now()))
+    return;
   found->chain = chain;
   found->cause = "chain " + std::to_string(chain) + ": " + found->cause;
   findings_.push_back(*std::move(found));

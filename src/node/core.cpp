@@ -173,7 +173,7 @@ void node_core::update(node_facts facts, node_output& out) {
 
 bool node_core::examines_health() const noexcept {
   const auto asks = [](const membership::query& each) { return each.payload.text() == findings_question; };
-  return !stop_check_.is_idle() || std::ranges::any_of(queries_, asks);
+  return !stop_check_.is_idle() || remote_.has_reply() || std::ranges::any_of(queries_, asks);
 }
 
 /// The check asks the other nodes again, and the data chains have a check of their own.
@@ -217,11 +217,14 @@ void node_core::answer_queries(node_step& step) {
       answer = asks_for_copy ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0) : bytes{};
       if (asks_for_copy && step.is_chain_replica() && is_incomplete(here.machine))
         answer = chain_answers::answer_without_log(*here.machine);
+      if (asks_for_copy && step.is_chain_replica() && !here.disk_remark.empty())
+        answer = bytes{std::string{chain_answers::disk_is_blocked}};
       if (asked.payload.text() == machine_census::question)
         answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};
       if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};
       if (asked.payload.text() == findings_question)
-        answer = encode_findings(status_of(settings_, report_, step.facts).health.findings, settings_.id);
+        answer = encode_findings(status_of(settings_, report_, step.facts).health.findings, settings_.id,
+                                 step.facts.chains.table);
     }
     // Programs ask without a payload who holds a copy. The other nodes need not answer.
     const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;

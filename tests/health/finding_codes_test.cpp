@@ -249,6 +249,63 @@ TEST_CASE("reads that keep timing out make the node unready, and it recovers wit
   CHECK(node.health().is_ready());
 }
 
+TEST_CASE("a new view hides a series of timeouts only until the next timeout", "[health]") {
+  known_node node;
+  const auto now = node.facts.now;
+  artillery::replication::timeout_streak writes;
+  writes.on_timeout(now - 8s, now - 2s);
+  writes.suspend();
+  CHECK_FALSE(writes.failed_at());
+  writes.on_timeout(now - 1s, now);
+  node.facts.client.writes_failed_at = writes.failed_at();
+  CHECK(node.health().find(write_unanswered) != nullptr);
+}
+
+TEST_CASE("no node may stop while the view lists a replica that cannot write", "[health]") {
+  known_node node;
+  CHECK(node.health().find(stop_unsafe) == nullptr);
+  node.own.disk_remark = "No space left on device";
+  CHECK(node.health().find(stop_unsafe) != nullptr);
+
+  chains_host host;
+  host.run_for(1s);
+  host.facts.replicas[2].status.disk_remark = "No space left on device";
+  CHECK_THAT(host.why_not_to_stop(), Catch::Contains("cannot write to its disk"));
+}
+
+TEST_CASE("in a large cluster, a node watches an outage by asking only the member that reported it", "[health]") {
+  known_node node;
+  node.settings.has_own_chain = false;
+  for (std::uint64_t low = 5; low <= 1000; ++low) node.facts.members.emplace_back().id = {0, low};
+  detail::finding_survey survey;
+  const auto actions_after = [&](artillery::duration time) {
+    detail::node_output out;
+    node.facts.now += time;
+    detail::node_step step{node.settings, node.facts, out};
+    survey.update(step);
+    return out.actions;
+  };
+  const node_id reporter{0, 7};
+  const auto answer = [&](const std::vector<finding>& all) {
+    survey.on_reply({.of = {}, .answers = {{reporter, std::string{detail::encode_findings(all, reporter).text()}}}});
+    CHECK(actions_after(1ms).empty());
+  };
+  survey.begin();
+  CHECK(actions_after(0s).size() == 1);
+  answer({detail::make_finding(chain_unavailable, reporter, "no replica serves chain 1")});
+  CHECK(survey.findings().size() == 1);
+  CHECK(std::get<detail::action::ask_members>(actions_after(10s).at(0)).members == std::vector{reporter});
+  answer({});
+  CHECK(survey.findings().empty());
+  CHECK(actions_after(10s).empty());
+}
+
+TEST_CASE("an outage at a member with another table does not make this node unready", "[health]") {
+  const bytes answer = detail::encode_findings({detail::make_finding(chain_unavailable, {0, 2}, "lost")}, {0, 2}, 7);
+  CHECK_FALSE(health_report{detail::decode_findings(answer, {0, 2}, 7).value()}.is_ready());
+  CHECK(health_report{detail::decode_findings(answer, {0, 2}, 8).value()}.is_ready());
+}
+
 TEST_CASE("a node is not ready while its state machine is far behind", "[health]") {
   known_node node;
   artillery::replication::machines::apply_lag lag;

@@ -81,8 +81,10 @@ struct client_status {
   std::optional<time_point> unanswered_since;
   /// The cluster of the replica that last refused this client for its `cluster`. Empty if none did, or it did not say.
   std::string other_cluster = {};
-  /// When the last strong read timed out, if all have done so for ten seconds. An answer or a new view resets it.
+  /// When the last strong read timed out, if all have done so for six seconds. An answer or a new view clears it.
   std::optional<time_point> reads_failed_at = {};
+  /// The same for writes. An answer that comes after the deadline does not clear it.
+  std::optional<time_point> writes_failed_at = {};
 };
 
 /// Counters of a client. They only increase.

@@ -84,7 +84,7 @@ struct log_status {
   std::string problem{};                             ///< cause and remedy; empty if there is none
   std::vector<machine_status> others{};              ///< the other replicas
   bool applies_late = false;  ///< its state machine is at least 5 s behind the entries that it knows of
-  /// When the last entry of this node timed out, if all have done so for ten seconds.
+  /// When the last entry of this node timed out, if all have done so for six seconds.
   std::optional<time_point> entries_failed_at{};
 };
 

@@ -23,7 +23,7 @@ bool is_outage_of_chain(finding_code code) noexcept {
 
 }  // namespace
 
-bytes encode_findings(std::vector<finding> all, const node_id& self) {
+bytes encode_findings(std::vector<finding> all, const node_id& self, std::uint64_t table) {
   std::erase_if(all, [&self](const finding& each) {
     // A node without a replica does not know `replicas_min`.
     return each.is_remote || each.severity == finding_severity::notice ||
@@ -42,10 +42,11 @@ bytes encode_findings(std::vector<finding> all, const node_id& self) {
     out.put_sized(std::string_view{each.cause}.substr(0, sent_text_size_max));
     out.put_sized(std::string_view{each.remedy}.substr(0, sent_text_size_max));
   }
+  if (table != 0) out.put_varint(table);
   return bytes::copy(encoded);
 }
 
-std::optional<std::vector<finding>> decode_findings(bytes_view answer, const node_id& from) {
+std::optional<std::vector<finding>> decode_findings(bytes_view answer, const node_id& from, std::uint64_t table) {
   reader in{answer};
   if (in.take<std::uint8_t>() != findings_format) return std::nullopt;
   std::vector<finding> all(in.take_count(sent_findings_max, sent_finding_size_min));
@@ -63,6 +64,8 @@ std::optional<std::vector<finding>> decode_findings(bytes_view answer, const nod
     if (code != finding_code::chain_unavailable) each.stops_writes = each.stops_reads = each.forbids_stop = false;
     each.is_remote = true;
   }
+  if ((in.left() == 0 ? 0 : in.take_varint()) != table)
+    std::erase_if(all, [](const finding& each) { return is_outage_of_chain(each.code); });
   return in.failed() ? std::nullopt : std::optional{std::move(all)};
 }
 

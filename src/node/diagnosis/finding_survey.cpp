@@ -21,24 +21,34 @@ bool may_stop_calls(const finding& one) noexcept {
 }  // namespace
 
 void finding_survey::update(node_step& step) {
-  if (reply_) conclude(*std::exchange(reply_, std::nullopt), step.now);
+  if (reply_) conclude(*std::exchange(reply_, std::nullopt), step);
   const bool is_called = std::exchange(is_wanted_, false) && step.now >= shared_until_;
   if (is_open_) return;
-  const bool watches = std::ranges::any_of(findings_, may_stop_calls);
-  if (is_called || (watches && step.has_reached(shared_until_ + replica_survey::shared_for))) return ask(step);
-  if (!findings_.empty() && step.has_reached(shared_until_ + replica_survey::kept_for)) findings_.clear();
+  if (is_called) return ask_everyone(step);
+  if (reporters_.empty()) {
+    if (!findings_.empty() && step.has_reached(shared_until_ + replica_survey::kept_for)) findings_.clear();
+    return;
+  }
+  if (!step.has_reached(watches_at_)) return;
+  if (step.now >= shared_until_) return ask_everyone(step);
+  asks_reporters_ = true;
+  ask(reporters_, step);
 }
 
-void finding_survey::ask(node_step& step) {
+void finding_survey::ask_everyone(node_step& step) {
   std::vector<node_id> asked = step.lives.others();
   const std::size_t members = asked.size();
   if (members > named_members_max && step.settings.has_own_chain) asked = step.lives.other_hosts();
+  reporters_.clear();
   if (asked.empty()) return findings_.clear();
+  const std::size_t answers = asked.size() > named_members_max ? members : asked.size();
+  shared_for_ = std::max(replica_survey::shared_for, shared_per_member * static_cast<duration::rep>(answers));
+  ask(std::move(asked), step);
+}
+
+void finding_survey::ask(std::vector<node_id> asked, node_step& step) {
   const duration timeout = replica_survey::timeout_for(asked, step.facts);
-  const bool asks_all = asked.size() > named_members_max;
-  shared_for_ = std::max(replica_survey::shared_for,
-                         shared_per_member * static_cast<duration::rep>(asks_all ? members : asked.size()));
-  if (asks_all) asked.clear();
+  if (asked.size() > named_members_max) asked.clear();
   is_open_ = true;
   step.act(action::ask_members{{ticket::owner::findings},
                                std::string{node_config::ping_topic},
@@ -47,20 +57,31 @@ void finding_survey::ask(node_step& step) {
                                timeout});
 }
 
-void finding_survey::conclude(const node_reply& reply, time_point now) {
+void finding_survey::conclude(const node_reply& reply, const node_step& step) {
   is_open_ = false;
-  shared_until_ = now + shared_for_;
-  findings_.clear();
-  for (const auto& [from, answer] : reply.answers) {
-    for (finding& each : decode_findings(as_bytes(answer), from).value_or(std::vector<finding>{})) {
-      const auto is_same = [&each](const finding& known) {
-        return known.code == each.code && known.chain == each.chain;
-      };
-      // Half of the space is reserved for critical findings.
-      if (findings_.size() >= (each.severity == finding_severity::critical ? findings_max : findings_max / 2)) continue;
-      if (!each.node.is_none() || std::ranges::none_of(findings_, is_same)) findings_.push_back(std::move(each));
-    }
+  watches_at_ = step.now + std::max(2 * replica_survey::shared_for,
+                                    watch_per_member * static_cast<duration::rep>(step.facts.members.size()));
+  if (std::exchange(asks_reporters_, false)) {
+    std::erase_if(findings_, [this](const finding& each) {
+      return may_stop_calls(each) || std::ranges::count(reporters_, each.node) != 0;
+    });
+  } else {
+    shared_until_ = step.now + shared_for_;
+    findings_.clear();
   }
+  reporters_.clear();
+  for (const auto& [from, answer] : reply.answers) {
+    auto found = decode_findings(as_bytes(answer), from, step.facts.chains.table).value_or(std::vector<finding>{});
+    if (reporters_.size() < named_members_max && std::ranges::any_of(found, may_stop_calls)) reporters_.push_back(from);
+    for (finding& each : found) add(std::move(each));
+  }
+}
+
+void finding_survey::add(finding next) {
+  // Half of the space is reserved for critical findings.
+  if (findings_.size() >= (next.severity == finding_severity::critical ? findings_max : findings_max / 2)) return;
+  const auto is_same = [&next](const finding& known) { return known.code == next.code && known.chain == next.chain; };
+  if (!next.node.is_none() || std::ranges::none_of(findings_, is_same)) findings_.push_back(std::move(next));
 }
 
 }  // namespace artillery::detail

@@ -209,6 +209,13 @@ void examine_stop(const examined_node& node, const finding_sink& found) {
   if (why.empty() && chain.replicas.size() <= node.settings.replicas_min)
     why = "writes would stop: `replicas_min` is " + std::to_string(node.settings.replicas_min) +
           ", and the chain has " + std::to_string(chain.replicas.size()) + " replicas";
+  const auto note_blocked = [&](const node_id& who) {
+    if (why.empty() && lists_node(chain.replicas, who)) why = explain_blocked_replica(node.lives.name_of(who));
+  };
+  if (!node.facts.replica.disk_remark.empty()) note_blocked(node.settings.id);
+  for (const replica_figures& each : node.report.replicas) {
+    if (each.is_disk_blocked && !node.lives.is_own(each.id)) note_blocked(each.id);
+  }
   if (why.empty()) return;
   // Waiting does not help a node that cannot join.
   const auto older = std::ranges::find(found.all, finding_code::older_release, &finding::code);

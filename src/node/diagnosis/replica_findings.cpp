@@ -103,6 +103,10 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
 
 }  // namespace
 
+std::string explain_blocked_replica(const std::string& name) {
+  return "the replica at " + name + " cannot write to its disk";
+}
+
 finding broken_machine_finding(const replication::machine_status& of, const std::string& name) {
   const bool has_failed = of.state == replication::machine_state::failed;
   return make_finding(has_failed ? finding_code::state_machine_failed : finding_code::state_machine_stalled, of.node,

@@ -53,4 +53,7 @@ struct examined_replica {
   return failed_at && now < *failed_at + std::chrono::seconds{5};
 }
 
+/// Returns why no node should stop while the view lists a replica that cannot write.
+[[nodiscard]] std::string explain_blocked_replica(const std::string& name);
+
 }  // namespace artillery::detail

@@ -55,9 +55,12 @@ finding why_stopped(const examined_writes& facts, const peer_lookup& peers) {
                       "start or reconnect " + them);
 }
 
-std::optional<finding> examine_reads(const examined_writes& facts) {
-  if (!still_fail(facts.client.reads_failed_at, facts.now)) return std::nullopt;
-  return make_finding(finding_code::reads_unanswered, facts.node, "strong reads of this node keep timing out");
+std::optional<finding> examine_timeouts(const examined_writes& facts) {
+  if (still_fail(facts.client.reads_failed_at, facts.now))
+    return make_finding(finding_code::reads_unanswered, facts.node, "strong reads of this node keep timing out");
+  if (!still_fail(facts.client.writes_failed_at, facts.now)) return std::nullopt;
+  return make_finding(finding_code::write_unanswered, facts.node, "writes of this node keep timing out",
+                      "check the load of this host, and see the status at the head");
 }
 
 }  // namespace
@@ -72,7 +75,7 @@ std::optional<finding> examine_writes(const examined_writes& facts, const peer_l
                             to_string(head.at) + ", nor another replica that passes writes on",
                         "check the network between this node and the replicas");
   }
-  if (!has_lasted(facts.client.unanswered_since, facts.now)) return examine_reads(facts);
+  if (!has_lasted(facts.client.unanswered_since, facts.now)) return examine_timeouts(facts);
   const auto seconds = (facts.now - *facts.client.unanswered_since) / std::chrono::seconds{1};
   const std::string cause = "a write of this node has had no answer for " + std::to_string(seconds) + " s";
 

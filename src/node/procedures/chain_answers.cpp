@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/diagnosis/log_copies.hpp"
+#include "node/diagnosis/replica_findings.hpp"
 
 namespace artillery::detail {
 
@@ -34,12 +35,14 @@ void chain_answers::take(const node_id& from, std::string_view answer) {
   const auto [rest, error] = std::from_chars(answer.data(), answer.data() + answer.size(), epoch);
   const bool is_number = error == std::errc{} && rest == answer.data() + answer.size();
   epochs_[from] = is_number ? std::optional{epoch} : std::nullopt;
+  if (answer == disk_is_blocked) blocked_ = from;
   for (const auto state : {replication::machine_state::absent, replication::machine_state::catching_up}) {
     if (answer == answer_without_log(state).text()) without_log_[from] = state;
   }
 }
 
 std::string chain_answers::why_not_to_stop(std::size_t wanted, const chain_lives& lives) const {
+  if (blocked_) return explain_blocked_replica(lives.name_of(*blocked_));
   std::vector<node_id> silent;
   std::vector<node_id> without_copy;
   for (const node_id& each : nodes()) {

@@ -20,6 +20,8 @@ class chain_answers {
 public:
   /// Payload of the question. Its topic is `node_config::ping_topic`.
   static constexpr std::string_view question = "epoch";
+  /// The answer of a replica that cannot write. Older releases read it as 0.
+  static constexpr std::string_view disk_is_blocked = "0000";
   /// Returns the answer of a node: the epoch of the view in which it has a complete copy; 0 if it has none.
   [[nodiscard]] static bytes answer_of(std::uint64_t epoch);
   /// Returns the answer of a replica that is no copy of the replicated log. Older releases read it as 0.
@@ -41,6 +43,7 @@ private:
   /// No value: the node runs an older version, whose answer only shows that it is present.
   std::map<node_id, std::optional<std::uint64_t>> epochs_;
   std::map<node_id, replication::machine_state> without_log_;
+  std::optional<node_id> blocked_;
 };
 
 }  // namespace artillery::detail

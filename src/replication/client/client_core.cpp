@@ -335,7 +335,8 @@ void client_core::adopt(const bytes& frame, time_point now, client_effects& out)
     return;
   }
   if (chosen->epoch <= view().epoch || peers_.is_of_other_chain(chosen->epoch)) return;
-  read_timeouts_.reset();
+  read_timeouts_.suspend();
+  write_timeouts_.suspend();
   ++counters_.views;
   write_router_.drop_relay();
   // The replica that was asked for a session may no longer be the head. Its answer would then be ignored, so ask again.
@@ -568,7 +569,10 @@ void client_core::write_answered(client_peer& from, const bytes& frame, time_poi
       peers_.ask_view(from, out);
     if (reply->status == reply_status::not_head || reply->status == reply_status::unsettled)
       write_router_.on_refusal(from);
-    if (session_.on_reply(*reply, now, random_)) ++counters_.sessions;
+    if (session_.on_reply(*reply, now, random_)) {
+      ++counters_.sessions;
+      write_timeouts_.suspend();
+    }
     if (reply->status == reply_status::invalid) refuse_writes(errc::invalid_argument, out);  // it may only read
     return pump(now, out);
   }
@@ -607,6 +611,7 @@ void client_core::tail_answered(write_reply reply, time_point now, client_effect
 
 void client_core::written(client_request& op, const write_reply& reply, time_point now, client_effects& out) {
   ++counters_.writes;
+  write_timeouts_.reset();
   peers_.trust_view();
   session_.reset_pause();
   const request_id request = op.key;
@@ -743,7 +748,10 @@ void client_core::expire(time_point now, client_effects& out) {
 
 void client_core::act(client_request& op, time_point now, client_effects& out) {
   if (op.deadline && *op.deadline <= now) {
-    if (!op.is_read) session_.postpone_check(now);
+    if (!op.is_read) {
+      session_.postpone_check(now);
+      write_timeouts_.on_timeout(op.asked_at, now);
+    }
     // A read that names a replica says nothing about the others.
     if (op.is_strong_read() && op.where.what() != routing::kind::replica) read_timeouts_.on_timeout(op.asked_at, now);
     return give_up(op, out);
@@ -794,7 +802,8 @@ client_status client_core::status() const {
   client_status now{.cut_off_since = write_router_.cut_off_since(peers_),
                     .unanswered_since = session_.unanswered_since(),
                     .other_cluster = other_cluster_,
-                    .reads_failed_at = read_timeouts_.failed_at()};
+                    .reads_failed_at = read_timeouts_.failed_at(),
+                    .writes_failed_at = write_timeouts_.failed_at()};
   for (const client_request& op : requests_) {
     if (!op.is_read && (!now.unanswered_since || op.asked_at < *now.unanswered_since))
       now.unanswered_since = op.asked_at;

@@ -170,6 +170,7 @@ private:
   write_session session_;
   read_router read_router_;
   timeout_streak read_timeouts_;  // of strong reads, which need a lease, unlike writes
+  timeout_streak write_timeouts_;
   write_router write_router_;
 
   std::vector<settings_difference> differences_;  // already reported
