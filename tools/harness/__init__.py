@@ -1,0 +1,12 @@
+"""Runs agents, clusters and etcd for tests and benchmarks. tests/README.md has an example."""
+
+from .addresses import free_port, own_host
+from .agent import Agent
+from .checks import TIMEOUT, Failure, check, skip, wait_until
+from .cluster import Cluster
+from .connection import Connection, Json
+from .etcd import Etcd, EtcdMember
+from .processes import Process, Processes, Word, kill, run
+
+__all__ = ["TIMEOUT", "Agent", "Cluster", "Connection", "Etcd", "EtcdMember", "Failure", "Json", "Process", "Processes",
+           "Word", "check", "free_port", "kill", "own_host", "run", "skip", "wait_until"]
