@@ -7,8 +7,9 @@ import socket
 
 from .checks import Failure
 
-# These are below the range from which the kernel assigns ports.
-_PORTS = range(10_000, 27_000)
+# These are below the range from which the kernel assigns ports. They leave gaps, since a node with many chains also
+# listens at the port after its replication port.
+_PORTS = range(10_000, 27_000, 4)
 _turns = itertools.count(random.randrange(len(_PORTS)))
 
 
