@@ -4,19 +4,17 @@ Fails if a target is missed. Six million objects need about 6 GB of memory and 8
 import argparse
 import contextlib
 import itertools
-import json
 import random
 import shutil
-import signal
 import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
 from clusters.chain import ARTILLERY, REDIS_PORT, Chain, command
-from clusters.site import ADDRESSES, Site, executable, new_site, positive, run_program, wait_until
+from clusters.site import ADDRESSES, Site, executable, new_site, positive, run_program
+from harness import Json, kill, wait_until
 
 CLIENTS = 4
 BATCH = 1000  # objects in flight for each client
@@ -106,9 +104,9 @@ class Trial:
         """The tail loses its objects, and keeps its vote."""
         self._wait_for_chain()
         tail = self._chain.members()[-1]
-        self._kill(tail)
+        self._site[tail].kill()
         shutil.rmtree(self._site.folder / tail / "chain")
-        wait_until(lambda: tail not in self._chain.members(), "a view without the tail")
+        wait_until("the tail is dropped", lambda: tail not in self._chain.members())
         epoch, writers, over = max(self._chain.views()), self._writers(), threading.Event()
 
         def has_joined() -> bool:
@@ -117,7 +115,7 @@ class Trial:
         with ThreadPoolExecutor(CLIENTS) as threads:
             writing = [threads.submit(writer.update, self._batches, rate / CLIENTS, over) for writer in writers]
             try:
-                self._chain.start(tail)
+                self._site[tail].launch()
                 while not (joined := has_joined()) and writers[0].seconds < STEP_SECONDS_MAX and not writing[0].done():
                     time.sleep(0.1)
             finally:
@@ -129,20 +127,22 @@ class Trial:
 
     def restart(self) -> bool:
         self._wait_for_chain()
-        self._kill(*ADDRESSES)
+        kill(*self._chain.agents.values())
         began = time.monotonic()
         for name in ADDRESSES:
-            self._chain.start(name)
+            self._site[name].launch()
 
         def first_read() -> float:
-            wait_until(lambda: self._ask("a", op="get", key="k0000000000", timeout_ms=200).get("found"), "a read",
-                       STEP_SECONDS_MAX)
+            wait_until("a read succeeds",
+                       lambda: bool(self._ask("a", op="get", key="k0000000000", timeout_ms=200).get("found")),
+                       STEP_SECONDS_MAX, interval=0.02)
             return time.monotonic() - began
 
         with ThreadPoolExecutor() as threads:
             reading = threads.submit(first_read)
             for name in ADDRESSES:
-                wait_until(lambda: self._has_read_log(name), f"the log of {name}", STEP_SECONDS_MAX)
+                wait_until(f"{name} has read its log", lambda: self._has_read_log(name), STEP_SECONDS_MAX,
+                           interval=0.02)
             slowest = time.monotonic() - began
             served = reading.result()
         self._wait_for_chain()
@@ -172,13 +172,11 @@ class Trial:
         head = self._chain.members()[0]
         return int(self._chain.ask(head, "del", "--from", first, "--to", end, "--timeout", "20m")["erased"])
 
-    def _ask(self, name: str, **request: object) -> Any:
+    def _ask(self, name: str, op: str, **request: object) -> Json:
         """Returns an empty reply if the agent does not listen yet."""
-        with socket.socket(socket.AF_UNIX) as link, contextlib.suppress(FileNotFoundError, ConnectionError):
-            link.settimeout(STEP_SECONDS_MAX)
-            link.connect(f"{self._site.folder / name}.sock")
-            link.sendall(json.dumps(request).encode() + b"\n")
-            return json.loads(link.makefile().readline() or "{}")
+        with contextlib.suppress(FileNotFoundError, ConnectionError):
+            with self._chain.agents[name].connect(STEP_SECONDS_MAX) as connection:
+                return connection.ask(op, None, **request)
         return {}
 
     def _has_read_log(self, name: str) -> bool:
@@ -186,21 +184,14 @@ class Trial:
         return bool(status.get("running")) and "reading the data from disk" not in str(status)
 
     def _wait_for_chain(self) -> None:
-        wait_until(lambda: self._chain.is_whole() and self._ask("a", op="can_stop").get("can_stop"), "three copies",
-                   STEP_SECONDS_MAX)
-
-    def _kill(self, *names: str) -> None:
-        for number, name in itertools.product((signal.SIGSTOP, signal.SIGKILL), names):
-            self._site.processes[name].send_signal(number)
-        for name in names:
-            self._site.processes[name].wait()
+        wait_until("there are three copies",
+                   lambda: self._chain.is_whole() and self._ask("a", op="can_stop").get("can_stop"), STEP_SECONDS_MAX)
 
     def _megabytes(self) -> tuple[float, float]:
         """Returns the most memory and the most disk that any agent uses."""
         memory, disk = [], []
         for name in ADDRESSES:
-            status = Path(f"/proc/{self._site.processes[name].pid}/status").read_text()
-            memory.append(1024 * int(status.split("VmRSS:")[1].split()[0]))
+            memory.append(self._site[name].memory_bytes("VmRSS"))
             disk.append(0)
             for file in (self._site.folder / name).rglob("*"):
                 with contextlib.suppress(FileNotFoundError):

@@ -1,11 +1,12 @@
 """Three durable agents with the default settings for a LAN."""
-import json
 import socket
 from pathlib import Path
 from typing import Any
 
+from harness import Agent, wait_until
+
 from .pulse import Pulse
-from .site import ADDRESSES, Site, run, wait_until
+from .site import ADDRESSES, Site, entering
 
 BUILD = Path(__file__).resolve().parents[2] / "build"
 ARTILLERY = str(BUILD / "release/tools/artillery/artillery")
@@ -20,19 +21,16 @@ class Chain:
     POSITIONS = ["head", "middle", "tail"]
 
     def __init__(self, site: Site, program: str, log_level: str = "warning") -> None:
-        self._site, self._program, self._log_level = site, program, log_level
-        for name in ADDRESSES:
-            self.start(name)
-        wait_until(self.is_whole, "a chain of three")
-
-    def start(self, name: str) -> None:
-        path = self._site.folder / name
-        self._site.start(name, self._program, "agent", "--name", name, "--expect", "3", "--dir", str(path), "--socket",
-                         f"{path}.sock", "--bind", f"{ADDRESSES[name]}:7946", "--replication-port", "7947", "--redis",
-                         ADDRESSES[name], "--insecure", "--log-level", self._log_level, "-o", "jsonl")
+        self.agents = {name: Agent(site, name, program, [
+            "--expect", "3", "--bind", f"{address}:7946", "--replication-port", "7947", "--redis", address,
+            "--insecure", "--log-level", log_level, "-o", "jsonl"], prefix=entering(name))
+            for name, address in ADDRESSES.items()}
+        for agent in self.agents.values():
+            agent.launch()
+        wait_until("the chain has three replicas", self.is_whole)
 
     def ask(self, name: str, *words: str) -> Any:
-        return json.loads(run(self._program, *words, "--socket", f"{self._site.folder / name}.sock", "-o", "json"))
+        return self.agents[name].run_json(*words, timeout=None)
 
     def views(self) -> dict[int, list[str]]:
         """Returns the replicas, head first, of each epoch that an agent has reported. The oldest comes first."""
@@ -65,6 +63,5 @@ class Chain:
 
     def _views_at(self, name: str) -> list[tuple[int, list[str]]]:
         names = {f"{address}:7947": each for each, address in ADDRESSES.items()}
-        events = [json.loads(line) for line in self._site.log(name).split("\n")[:-1]
-                  if '"event":"chain_formed"' in line or '"event":"chain_changed"' in line]
+        events = self.agents[name].events("chain_formed", "chain_changed")
         return [(event["epoch"], [names[one["address"]] for one in event["replicas"]]) for event in events]

@@ -7,10 +7,12 @@ import time
 from datetime import datetime, timezone
 from typing import NamedTuple
 
+from harness import wait_until
+
 from .chain import Chain
 from .etcd import Etcd
 from .pulse import Pulse
-from .site import Site, new_site, wait_until
+from .site import Site, new_site
 
 SIGNALS = {"kill": signal.SIGKILL, "leave": signal.SIGTERM, "stop": signal.SIGSTOP}
 SYNC_SECONDS = {"hang": 600, "slow": 1}
@@ -35,7 +37,7 @@ def note(site: Site, text: str) -> None:
 def strike(site: Site, victim: str, fault: str) -> None:
     note(site, f"{fault} {victim}")
     if fault in SIGNALS:
-        site.processes[victim].send_signal(SIGNALS[fault])
+        site[victim].popen.send_signal(SIGNALS[fault])
     elif fault in SYNC_SECONDS:
         site.delay_syncs(victim, SYNC_SECONDS[fault])
     else:
@@ -45,7 +47,7 @@ def strike(site: Site, victim: str, fault: str) -> None:
 def wait_for_writes(writes: Pulse, after_seconds: float = 0) -> None:
     moment = time.monotonic() + after_seconds
     time.sleep(after_seconds)
-    wait_until(lambda: writes.succeeds_since(moment), "an acknowledged write")
+    wait_until("a write is acknowledged", lambda: writes.succeeds_since(moment))
 
 
 def time_until_normal(writes: Pulse, began: float) -> float:
@@ -57,11 +59,11 @@ def time_until_normal(writes: Pulse, began: float) -> float:
 
 
 def bring_back(site: Site, chain: Chain, victim: str, writes: Pulse) -> Figures:
-    wait_until(lambda: site.processes[victim].poll() is not None, f"the end of {victim}")
+    site[victim].wait()
     note(site, f"start {victim}")
     began = time.monotonic()
-    chain.start(victim)
-    wait_until(chain.is_whole, f"the return of {victim}")
+    site[victim].launch()
+    wait_until(f"{victim} has returned", chain.is_whole, interval=0.02)
     took = time.monotonic() - began
     wait_for_writes(writes)
     return {"return": took, "return_gap": writes.longest_gap(began)}
@@ -72,7 +74,7 @@ def measure(site: Site, trial: Trial, given: argparse.Namespace) -> Figures:
     cluster = chain or Etcd(site, given.etcd)
     if chain and trial.state == "large":
         chain.fill(given.large_mib)
-        wait_until(chain.is_whole, "a chain of three")
+        wait_until("the chain has three replicas", chain.is_whole)
     members = cluster.members()
     victim = members[cluster.POSITIONS.index(trial.position)]
     others = [name for name in members if name != victim]
@@ -96,7 +98,8 @@ def measure(site: Site, trial: Trial, given: argparse.Namespace) -> Figures:
             figures["normal"] = time_until_normal(writes, began)
         else:
             wait_for_writes(writes)
-            wait_until(lambda: not chain or any(victim not in view for view in chain.views().values()), "a new view")
+            wait_until("the view changes",
+                       lambda: not chain or any(victim not in view for view in chain.views().values()))
             wait_for_writes(writes, 0.3)  # a second pause counts, too
         figures["gap"] = writes.longest_gap(began)
         if chain and is_detailed:

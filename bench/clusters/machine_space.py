@@ -7,10 +7,12 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
+from harness import wait_until
+
 from .chain import Chain
 from .machine_report import Row, row_of
 from .machines import OURS, Load, new_machines, rate
-from .site import Site, wait_until
+from .site import Site
 
 ADDED_MIB_MAX = 100
 JOIN_SECONDS_MAX = 600
@@ -18,16 +20,13 @@ NEW = "new"
 
 
 def memory_mib(site: Site, name: str, field: str) -> float:
-    words = Path(f"/proc/{site.processes[name].pid}/status").read_text().split()
-    if f"{field}:" not in words:
-        raise RuntimeError(f"member {name} has ended")
-    return int(words[words.index(f"{field}:") + 1]) / 1024
+    return site[name].memory_bytes(field) / 2**20
 
 
 def take_peak_mib(site: Site, name: str) -> float:
     """Returns the peak of resident memory since the last call, as the kernel has recorded it."""
     peak = memory_mib(site, name, "VmHWM")
-    Path(f"/proc/{site.processes[name].pid}/clear_refs").write_text("5")
+    Path(f"/proc/{site[name].pid}/clear_refs").write_text("5")
     return peak
 
 
@@ -45,12 +44,12 @@ def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:
         head, middle, tail = machines.settle()
         machines.set_loads({head: Load(given.writers)})
         began = machines.state(head)
-        wait_until(lambda: all(one["first"] > 1 for one in machines.states().values()), "a trim of all logs", 300)
+        wait_until("all logs are trimmed", lambda: all(one["first"] > 1 for one in machines.states().values()), 300)
         usual = rate("writes", began, machines.state(head))
         machines.kill(tail)
-        wait_until(lambda: not machines.state(head)["ready"], "a chain of two")
-        written = machines.state(head)["writes"]
-        wait_until(lambda: machines.state(head)["writes"] > written + given.writers, "writes of a chain of two")
+        wait_until("two replicas remain", lambda: not machines.state(head)["ready"])
+        goal: int = machines.state(head)["writes"] + given.writers
+        wait_until("two replicas write", lambda: machines.state(head)["writes"] > goal)
 
         before = {name: memory_mib(machines.site, name, "VmRSS") for name in (head, middle)} | {NEW: 0.0}
         for name in (head, middle):
@@ -64,7 +63,7 @@ def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:
             new = machines.state(NEW)
             return bool(new["ready"] and new["loaded"] and new["count"] > seen[-1]["count"])
 
-        wait_until(has_joined, "the new node to load a snapshot and catch up", JOIN_SECONDS_MAX)
+        wait_until("the new node has loaded a snapshot and caught up", has_joined, JOIN_SECONDS_MAX)
         seen.append(machines.state(head))
         for label, name in (("head", head), ("middle", middle), ("new node", NEW)):
             peak = take_peak_mib(machines.site, name)

@@ -9,10 +9,11 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from harness import wait_until
+
 from .chain import Chain
 from .machine_report import Row, row_of
 from .machines import FLOOR, NO_DISKS, OURS, RAFT, RAFT_GROUPED, THREADS, Load, Machines, new_machines, rate
-from .site import wait_until
 
 WARM_UP_ENTRIES = 40_000  # more than `memory_bytes`, so that each append also erases
 
@@ -70,7 +71,7 @@ def run_round(product: str, given: argparse.Namespace) -> dict[Case, Sample]:
     with new_machines(product, given) as machines:
         head = machines.settle()[0]
         machines.set_loads({head: Load(64)})
-        wait_until(lambda: machines.state(head)["writes"] >= WARM_UP_ENTRIES, "the first writes", 120)
+        wait_until("writes succeed", lambda: machines.state(head)["writes"] >= WARM_UP_ENTRIES, 120)
         return {case: measure(machines, case, given.seconds) for case in cases_of(product, given.only)}
 
 

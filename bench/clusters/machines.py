@@ -2,11 +2,14 @@
 import argparse
 import contextlib
 import select
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from .site import ADDRESSES, HUB, Site, new_site, wait_until
+from harness import wait_until
+
+from .site import ADDRESSES, HUB, Site, entering, new_site
 
 OURS, NO_DISKS, FLOOR, RAFT, RAFT_GROUPED = "ours", "without disks", "bare chain", "libraft", "libraft grouped"
 THREADS = "bare, threads"
@@ -43,16 +46,17 @@ class Machines:
         folder = self.site.folder / name
         folder.mkdir()
         addresses = [f"{each}:{PORT}" for each in (ADDRESSES.get(name, HUB), *ADDRESSES.values())]
-        self.site.start(name, "env", f"TMPDIR={folder}", *self._words, "" if self._product == NO_DISKS else str(folder),
-                        *addresses, piped=True)
+        self.site.start(name, *self._words, "" if self._product == NO_DISKS else folder, *addresses,
+                        prefix=entering(name), environment={"TMPDIR": folder}, stdin=subprocess.PIPE,
+                        stdout=subprocess.PIPE)
         self._loads[name] = Load()
 
     def kill(self, name: str) -> None:
-        self.site.processes[name].kill()
+        self.site[name].kill()
         del self._loads[name]
 
     def state(self, name: str) -> State:
-        process = self.site.processes[name]
+        process = self.site[name].popen
         assert process.stdin and process.stdout
         with contextlib.suppress(BrokenPipeError):
             process.stdin.write(b"%d %d %d\n" % self._loads[name])
@@ -76,7 +80,7 @@ class Machines:
             return all(one["ready"] and one["count"] == sum(each["writes"] for each in states) for one in states)
 
         self.set_loads({})
-        wait_until(is_settled, f"three machines with all acknowledged entries ({self._product})")
+        wait_until(f"three machines have all acknowledged entries ({self._product})", is_settled)
         return sorted(self._loads, key=lambda name: self.state(name)["place"])
 
     def processor_seconds(self) -> float:

@@ -1,36 +1,35 @@
 """Durable agents with many chains and the default settings for a LAN, on loopback."""
-import json
-import subprocess
 import time
 from typing import Any
 
+from harness import Agent, wait_until
+
 from . import batches
 from .batches import Address, Stream
-from .site import Site, run, wait_until
+from .site import Site
 
 
 class ManyChains:
     def __init__(self, site: Site, program: str, nodes: int, chains: int, etcd: str = "") -> None:
         """`etcd` has the URLs of its members. Without it, the views are in a root of three."""
-        self._site, self._program, self._count = site, program, chains
+        self._count = chains
         self._hosts = {f"n{i}": f"127.0.0.{i}" for i in range(1, nodes + 1)}
         self.names = list(self._hosts)
+        options = ["--expect", "3", "--chains", str(chains), "--replication-port", "7947", "--seed", "127.0.0.1:7946",
+                   "--no-discovery", "--preset", "lan", "--log-level", "info",
+                   *(["--authority", f"etcd:{etcd}"] if etcd else [])]
+        self._agents = {name: Agent(site, name, program, options) for name in self.names}
         for name, host in self._hosts.items():
-            path = site.folder / name
-            site.start(name, program, "agent", "--name", name, "--expect", "3", "--chains", str(chains), "--dir",
-                       str(path), "--socket", f"{path}.sock", "--bind", f"{host}:7946", "--replication-port", "7947",
-                       "--redis", host, "--seed", "127.0.0.1:7946", "--no-discovery", "--preset", "lan",
-                       "--log-level", "info", *(["--authority", f"etcd:{etcd}"] if etcd else []))
+            self._agents[name].launch("--bind", f"{host}:7946", "--redis", host)
         self.status: dict[str, Any] = {}
         self.await_rest(nodes)
 
     def ask(self, *words: str) -> str:
-        return run(self._program, *words, "--socket", f"{self._site.folder / self.names[0]}.sock")
+        return self._agents[self.names[0]].run(*words, timeout=None).stdout
 
     def survey(self) -> None:
         """Sets `status`, which is empty until the first agent runs."""
-        words = [self._program, "status", "-o", "json", "--socket", f"{self._site.folder / self.names[0]}.sock"]
-        self.status = json.loads(subprocess.run(words, capture_output=True).stdout or "{}")
+        self.status = self._agents[self.names[0]].run_json("status", codes=None) or {}
 
     def await_rest(self, holders: int) -> None:
         """Waits until that many nodes have replicas, and nothing has moved for longer than the planner's interval."""
@@ -47,7 +46,7 @@ class ManyChains:
                 moved = time.monotonic()
             return time.monotonic() > moved + 1.5
 
-        wait_until(rests, "the placement of the chains", 120)
+        wait_until("the chains are placed", rests, 120)
 
     def chains(self) -> list[list[str]]:
         """Returns the nodes of each chain, head first, as of the last survey."""
@@ -66,7 +65,7 @@ class ManyChains:
         return self._hosts[name], 6379
 
     def pids(self) -> list[list[int]]:
-        return [[self._site.processes[name].pid] for name in self.names]
+        return [[self._agents[name].pid] for name in self.names]
 
     def writes(self) -> list[Stream]:
         """At the head of each chain."""

@@ -1,10 +1,12 @@
 """Redis Cluster on loopback. Each node has a primary, and replicas of the primaries of the two nodes before it."""
 import socket
 
+from harness import wait_until
+
 from . import batches
 from .batches import SLOTS, Stream
 from .chain import BUILD, command
-from .site import Site, wait_until
+from .site import Site
 
 REDIS = str(BUILD / "storage-peers/usr/bin/redis-server")
 COPIES = 3
@@ -32,7 +34,7 @@ class RedisCluster:
                        "--cluster-enabled", "yes", "--appendonly", "yes", "--appendfsync", "always", "--save", "",
                        "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no",
                        "--cluster-replica-no-failover", "yes", "--cluster-node-timeout", "2000")
-        wait_until(lambda: all(ask(port, "PING") == "PONG" for port in everyone), "the start of Redis")
+        wait_until("Redis answers", lambda: all(ask(port, "PING") == "PONG" for port in everyone))
         for node, ports in enumerate(self._ports):
             first, end = (-(-index * SLOTS // nodes) for index in (node, node + 1))
             ask(ports[0], "CLUSTER", "ADDSLOTSRANGE", first, end - 1)
@@ -43,15 +45,16 @@ class RedisCluster:
         for node, ports in enumerate(self._ports):
             for copy in range(1, COPIES):
                 primary = ask(self._ports[node - copy][0], "CLUSTER", "MYID")
-                wait_until(lambda: ask(ports[copy], "CLUSTER", "REPLICATE", primary) == "OK", "a replica of Redis")
-        wait_until(lambda: all("cluster_state:ok" in ask(ports[0], "CLUSTER", "INFO")
+                wait_until("Redis replicates", lambda: ask(ports[copy], "CLUSTER", "REPLICATE", primary) == "OK")
+        wait_until("Redis Cluster is up",
+                   lambda: all("cluster_state:ok" in ask(ports[0], "CLUSTER", "INFO")
                                and ask(ports[0], "INFO", "replication").count("state=online") == COPIES - 1
-                               for ports in self._ports), "Redis Cluster", 60)
+                               for ports in self._ports), 60)
         for port in everyone:  # the default; the shorter time has only sped up the start
             ask(port, "CONFIG", "SET", "cluster-node-timeout", 15000)
 
     def pids(self) -> list[list[int]]:
-        return [[self._site.processes[str(port)].pid for port in ports] for ports in self._ports]
+        return [[self._site[str(port)].pid for port in ports] for ports in self._ports]
 
     def writes(self) -> list[Stream]:
         """A batch counts when both replicas have it."""

@@ -4,12 +4,14 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
+from harness import wait_until
+
 from . import batches, etcd, shares
 from .batches import Load
 from .machine_report import Row, row_of
 from .machines import OURS
 from .many_chains import ManyChains
-from .site import ADDRESSES, Site, new_site, wait_until
+from .site import Site, new_site
 
 NODES = 6
 ETCD_LEASE_MS = 3000
@@ -21,11 +23,11 @@ def gaps_during(cluster: ManyChains, victim: str, event: Callable[[], object]) -
     cluster.names.remove(victim)
     address = cluster.address(cluster.names[-1])
     with Load([batches.single_writes(address, keys[0]) for keys in batches.keys_of(NODES)]) as load:
-        wait_until(lambda: load.has_answers(200), "the first writes")
+        wait_until("writes succeed", lambda: load.has_answers(200))
         began = time.monotonic()
         event()
         ended = time.monotonic()
-        wait_until(lambda: load.has_answers(100, ended), "writes at all chains")
+        wait_until("all chains write", lambda: load.has_answers(100, ended))
         until = time.monotonic()
     return [1000 * stream.longest_gap(began, until) for stream in load.streams]
 
@@ -44,12 +46,10 @@ def keep_logs(site: Site, case: str, given: argparse.Namespace) -> None:
 def crash(case: str, choose: Callable[[ManyChains], str], has_etcd: bool, number: int,
           given: argparse.Namespace) -> tuple[float, float]:
     with new_site(given.dir) as site:
-        if has_etcd:
-            etcd.Etcd(site, given.etcd)
-        urls = ",".join(f"http://{address}:{etcd.PORT}" for address in ADDRESSES.values()) if has_etcd else ""
+        urls = etcd.Etcd(site, given.etcd).servers.urls if has_etcd else ""
         cluster = ManyChains(site, given.artillery, NODES, NODES, urls)
         victim = choose(cluster)
-        pauses = split(gaps_during(cluster, victim, site.processes[victim].kill),
+        pauses = split(gaps_during(cluster, victim, site[victim].popen.kill),
                        [victim in nodes for nodes in cluster.chains()])
         print(f"crash of {victim}, {case}: {pauses[0]:.0f} ms, other chains {pauses[1]:.0f} ms", file=sys.stderr)
         keep_logs(site, f"{case} {number}", given)

@@ -6,13 +6,15 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from harness import wait_until
+
 from . import shares
 from .batches import BATCHES, DEPTH, Load, Stream
 from .machine_report import Row, row_of
 from .machines import OURS
 from .many_chains import ManyChains
 from .redis_cluster import RedisCluster
-from .site import new_site, wait_until
+from .site import new_site
 
 PEER = "Redis Cluster"
 
@@ -28,7 +30,7 @@ def measure(streams: list[Stream], pids: list[list[int]], given: argparse.Namesp
     """Returns the median of the seconds."""
     everyone = [pid for node in pids for pid in node]
     with Load(streams) as load:
-        wait_until(lambda: load.has_answers(BATCHES), "the first batches", 60)  # each key is written now
+        wait_until("all batches are done", lambda: load.has_answers(BATCHES), 60)  # each key is written now
         began, used, own = time.monotonic(), shares.processor_seconds(everyone), time.process_time()
         time.sleep(given.seconds)
         used, own = shares.processor_seconds(everyone) - used, time.process_time() - own

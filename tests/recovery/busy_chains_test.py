@@ -3,7 +3,6 @@
 import contextlib
 import ctypes
 import shutil
-import signal
 import subprocess
 
 from cluster import Skipped, built_file
@@ -21,10 +20,10 @@ def enter_own_network():
 @contextlib.contextmanager
 def firewall_before(node, both_ways):
     """Resets the connections to a replica. With `both_ways`, it cannot learn of a new view, either."""
-    port = node.options[node.options.index("--replication-port") + 1]
+    port = node.replication_port
     rules = ["tcp flags rst accept", f"tcp dport {port} reject with tcp reset"]
     if both_ways:
-        rules += [f"udp dport {port} drop", f"meta skgid {node.group} drop"]
+        rules += [f"udp dport {port} drop", f"meta skgid {node.how['group']} drop"]
     table = "table ip wall { chain out { type filter hook output priority 0; %s; }; }" % "; ".join(rules)
     subprocess.run(["nft", table], check=True)
     try:
@@ -36,7 +35,7 @@ def firewall_before(node, both_ways):
 def reject_connections(cluster, rounds, *options):
     enter_own_network()
     for number, node in enumerate(cluster.nodes):
-        node.group = 1000 + number
+        node.how["group"] = 1000 + number
         node.options += options
     replicas = cluster.found_as_in_lan()
     with Traffic(replicas[0], replicas) as traffic:
@@ -78,8 +77,7 @@ def fail_each_release(cluster, released_count, fail, recover):
 
 
 def stop_each_release(cluster, released_count):
-    fail_each_release(cluster, released_count, lambda node: node.process.send_signal(signal.SIGSTOP),
-                      lambda node: node.process.send_signal(signal.SIGCONT))
+    fail_each_release(cluster, released_count, lambda node: node.pause(), lambda node: node.resume())
 
 
 def test_a_chain_with_one_agent_of_054ca21f_stays_correct_through_kills(cluster):

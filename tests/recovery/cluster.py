@@ -1,15 +1,11 @@
 """The agents of one test, and what tests do to them."""
 
-import json
 import os
-import pathlib
 import re
-import shutil
-import signal
-import subprocess
 import time
 
-from agents import PATIENCE, Agent, Connection, check, free_ports, wait_until
+from harness import TIMEOUT, Agent, Cluster, check, kill, run, wait_until
+
 
 MARK = b"an acknowledged value"
 
@@ -34,21 +30,13 @@ def keep_checking(seconds, checks):
 class Node(Agent):
     """An agent whose options may differ from one start to the next."""
 
-    def __init__(self, program, name, folder, options):
-        super().__init__(name, folder, options)
-        self.program = program
-        self.environment, self.group = {}, None
-        self.delay_file = folder / f"{name}.delay"
+    def __init__(self, processes, name, program):
+        super().__init__(processes, name, program, ["--preset", "local"])
+        self.delay_file = processes.folder / f"{name}.delay"
 
     def launch(self, *options, expect=3, cluster="recovery", has_directory=True):
-        """Starts the process, and returns at once."""
-        words = [self.program, "agent", "--name", self.name, "--socket", self.socket, "--cluster", cluster,
-                 "--expect", str(expect), *self.options, *options]
-        with open(self.log, "a") as log:
-            print("==== started", *options, file=log, flush=True)
-            self.process = subprocess.Popen(words + (["--dir", self.directory] if has_directory else []),
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            env={**os.environ, **self.environment}, group=self.group)
+        self.has_directory = has_directory
+        super().launch("--cluster", cluster, "--expect", expect, *options)
 
     def preload_disk(self):
         """Lets `delay_syncs` work from the next start on."""
@@ -63,19 +51,6 @@ class Node(Agent):
         written.write_text(str(milliseconds))
         written.replace(self.delay_file)
 
-    def wait_for_start(self):
-        self.id = wait_until(f"{self.name} answers", self._status_if_started)["id"]
-
-    def is_running(self):
-        return self.process is not None and self.process.poll() is None
-
-    def ask(self, op, body=None, **members):
-        connection = Connection(self.socket)
-        try:
-            return connection.ask(op, body, **members)
-        finally:
-            connection.close()
-
     def put(self, key, value=MARK):
         """Repeats the write until it is acknowledged. Returns its version."""
         def acknowledged():
@@ -84,11 +59,10 @@ class Node(Agent):
 
     def fill(self, count):
         self.put("key/0", MARK * 5)
-        connection = Connection(self.socket)
-        for number in range(1, count):
-            reply = connection.ask("put", MARK * 5, key=f"key/{number}", timeout_ms=PATIENCE * 1000)
-            check(reply["ok"], f"a write failed: {reply}")
-        connection.close()
+        with self.connect() as connection:
+            for number in range(1, count):
+                reply = connection.put(f"key/{number}", MARK * 5, timeout_ms=TIMEOUT * 1000)
+                check(reply["ok"], f"a write failed: {reply}")
 
     def check_objects(self, count):
         """Waits for the first answer to a strong read, which must find that many objects."""
@@ -100,21 +74,11 @@ class Node(Agent):
 
     def advice(self, pattern):
         """Returns the match of `pattern` in what `artillery status` prints, or None."""
-        return re.search(pattern, self.command("status", codes=range(11)))
-
-    def metric(self, name):
-        values = [each["value"] for each in self.ask("metrics")["metrics"] if each["name"] == name]
-        check(values, f"{self.name} has no metric {name}")
-        return sum(values)
+        return re.search(pattern, self.printed("status", codes=range(11)))
 
     def views(self):
         """Returns the ids of the replicas in each view that an agent of `found_as_in_lan` has reported."""
-        events = re.findall(r'^({.*"event":"chain_(?:formed|changed)".*})\n', self.log.read_text(), re.MULTILINE)
-        return [{each["id"] for each in json.loads(event)["replicas"]} for event in events]
-
-    def memory_bytes(self):
-        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) << 10
+        return [{each["id"] for each in event["replicas"]} for event in self.events("chain_formed", "chain_changed")]
 
     def logs(self):
         """Returns the files of the replica's log, oldest first."""
@@ -124,23 +88,13 @@ class Node(Agent):
         """Returns whether any file in the directory has this value."""
         return any(value in file.read_bytes() for file in self.directory.rglob("*") if file.is_file())
 
-    def lose_directory(self):
-        shutil.rmtree(self.directory)
 
+class RecoveryCluster(Cluster):
+    """The agents `a` to `f`, which are not started yet."""
 
-class Cluster:
-    def __init__(self, program, folder):
-        self.program, self.folder, self.others = program, folder, []
-        # An address for this process alone: tests that run at the same time cannot choose the same port.
-        pid = os.getpid()
-        host = f"127.{1 + (pid >> 16)}.{pid >> 8 & 255}.{pid & 255}"
-        ports = free_ports(host, 12)
-        self.nodes = []
-        for name, port, replication_port in zip("abcdef", ports, ports[6:]):
-            options = ["--preset", "local", "--no-discovery", "--bind", f"{host}:{port}",
-                       "--replication-port", str(replication_port)]
-            options += [f"--seed={host}:{other}" for other in ports[:6] if other != port]
-            self.nodes.append(Node(program, name, folder, options))
+    def __init__(self, processes, program):
+        super().__init__(Node(processes, name, program) for name in "abcdef")
+        self.processes, self.program, self.folder = processes, program, processes.folder
 
     def start(self, *nodes, **how):
         for node in nodes:
@@ -178,11 +132,6 @@ class Cluster:
     def wait_for_drop(self, dropped, asked):
         wait_until(f"the chain continues without {dropped.name}", lambda: dropped not in self.replicas(asked))
 
-    def replicas(self, asked):
-        """Returns the replicas in the view that `asked` knows, head first."""
-        by_id = {node.id: node for node in self.nodes}
-        return [by_id.get(each["id"]) for each in asked.status()["chain"].get("replicas", [])]
-
     def wait_for_chain(self, asked, storage="disk"):
         """Returns the replicas, head first, when three run and any one agent could stop."""
         def whole():
@@ -211,37 +160,17 @@ class Cluster:
 
     def cut_power(self, *nodes):
         """Ends these agents, or all, before any of them can notice the end of another."""
-        nodes = nodes or [node for node in self.nodes if node.is_running()]
-        for node in nodes:
-            node.process.send_signal(signal.SIGSTOP)
-        for node in nodes:
-            node.kill()
+        kill(*nodes or self.nodes)
 
     def run(self, *words):
         """Runs a command that needs no agent, and that must succeed."""
-        done = subprocess.run([self.program, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=PATIENCE, check=False)
-        check(done.returncode == 0, f"`artillery {words[0]}` ended with {done.returncode}: {done.stderr}")
+        run(self.program, *words)
 
     def spawn(self, *words):
-        """Starts a command in the background. The end of the test kills it."""
-        with open(self.folder / "commands.log", "a") as log:
-            self.others.append(subprocess.Popen([self.program, *words], stdin=subprocess.DEVNULL, stdout=log,
-                                                stderr=log))
-        return self.others[-1]
+        """Starts a command in the background."""
+        return self.processes.start("commands", self.program, *words)
 
     def print_logs(self):
-        for log in sorted(self.folder.glob("*.log")):
-            print(f"---- {log.name}", *log.read_text(errors="replace").splitlines()[-25:], sep="\n")
-        for node in self.nodes:
-            if node.is_running():
-                done = subprocess.run([self.program, "status", "--socket", node.socket], capture_output=True,
-                                      text=True, check=False)
-                print(f"---- status of {node.name}\n{done.stdout}{done.stderr}")
-
-    def close(self):
-        for process in self.others:
-            process.kill()
-            process.wait()
-        for node in self.nodes:
-            node.kill()
+        print(self.processes.log_tails())
+        for node in self.running():
+            print(f"---- status of {node.name}", node.printed("status", codes=None), sep="\n")

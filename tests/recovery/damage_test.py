@@ -4,7 +4,8 @@ import os
 import re
 import shutil
 
-from agents import PATIENCE, check, wait_until
+from harness import check, wait_until
+
 
 OBJECTS = 200
 NEXT_STEP = r"(?i)\b(start|give|stop|remove|run|keep)\b"
@@ -78,7 +79,7 @@ def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
         cluster.start(reader, expect=1)
         reader.check_objects(OBJECTS)
         reader.kill()
-        reader.lose_directory()
+        reader.wipe()
 
 
 def test_the_advice_works_if_all_agents_have_lost_their_votes(cluster):
@@ -88,7 +89,7 @@ def test_the_advice_works_if_all_agents_have_lost_their_votes(cluster):
         shutil.rmtree(node.directory / "register")
     cluster.start(a, b, c)
     advice = wait_until("status names a command", lambda: a.advice(r"artillery (chain (repair --force|restart))"))
-    a.command(*advice[1].split(), "--yes")
+    a.run(*advice[1].split(), "--yes")
     for node in (a, b, c):
         node.check_objects(10)
     c.put("after")
@@ -104,14 +105,14 @@ def test_an_agent_with_a_damaged_vote_refuses_each_start(cluster):
         vote.write(b"damage")
     for _ in range(20):
         a.launch()
-        code = a.process.wait(timeout=PATIENCE)
+        code = a.wait()
         check(code == 1, f"the agent ended with {code}, and not with 1")
 
 
 def complaint(node, cause):
     """Waits until the status of an agent names `cause`, or the agent has ended with it. Returns that line."""
     def line():
-        text = node.command("status", codes=range(11)) if node.is_running() else node.log.read_text()
+        text = node.printed("status", codes=range(11)) if node.is_running() else node.log.read_text()
         return re.search(f".*({cause}).*", text)
     return wait_until(f"{node.name} names the cause", line)[0]
 
@@ -125,8 +126,8 @@ def start_with_foreign_directory(cluster, former_cluster, cause):
     wait_until("c has stored the name of its cluster", (c.directory / "register/joined").exists)
     cluster.cut_power()
     c.directory.rename(d.directory)
-    a.lose_directory()
-    b.lose_directory()
+    a.wipe()
+    b.wipe()
     cluster.found()
     a.fill(3)
     d.launch()
@@ -149,10 +150,10 @@ def test_two_different_backups_found_no_chain(cluster):
     a, b, c = cluster.found()
     for node in (a, b):
         a.put(node.name)
-        a.command("backup", str(cluster.folder / f"{node.name}.backup"))
+        a.run("backup", str(cluster.folder / f"{node.name}.backup"))
     cluster.cut_power()
     for node in (a, b, c):
-        node.lose_directory()
+        node.wipe()
     for node in (a, b):
         cluster.run("restore", cluster.folder / f"{node.name}.backup", "--dir", node.directory)
     cluster.start(a, b, c)
@@ -161,7 +162,7 @@ def test_two_different_backups_found_no_chain(cluster):
         check(re.search(NEXT_STEP, said), f"this names no next step: {said}")
     cluster.cut_power()
     check(a.keeps() and b.keeps(), "a restored backup was erased")
-    a.lose_directory()
+    a.wipe()
     cluster.start(a, b, c)
     a.check_objects(2)
 
@@ -220,7 +221,7 @@ def test_no_agent_can_be_stopped_while_a_voter_lacks_its_vote(cluster):
     wait_until("c has a replica", lambda: c.status()["chain"].get("role") == "tail")
     advice = wait_until("status names the vote", lambda: a.advice(r"lost its vote.*artillery (chain replace \w+ \w+)"))
     check(not a.ask("can_stop")["can_stop"], "can-stop counts the lost vote")
-    a.command(*advice[1].split())
+    a.run(*advice[1].split())
     cluster.wait_for_chain(a)
 
 
@@ -258,7 +259,7 @@ def test_a_forced_chain_is_on_disk_from_its_first_view_on(cluster):
     a, b, c = cluster.found_with(5)
     cluster.cut_power(a, b)
     wait_until("status advises a force", lambda: c.advice("repair --force"))
-    c.command("chain", "repair", "--force", "--yes")
+    c.run("chain", "repair", "--force", "--yes")
     cluster.cut_power()
     cluster.start(c)
     c.check_objects(5)

@@ -2,7 +2,8 @@
 
 import contextlib
 
-from agents import check, wait_until
+from harness import check, wait_until
+
 
 # More than the 64 MiB of log that a replica keeps without compacting it.
 FILLED_BYTES = 96 << 20
@@ -18,7 +19,7 @@ def fill_and_erase(cluster):
     for number in range(FILLED_BYTES // size):
         node.put(f"erased/{number}", bytes(size))
     node.put("kept")
-    node.command("del", "--prefix", "erased/")
+    node.run("del", "--prefix", "erased/")
     return node, empty
 
 
@@ -49,7 +50,7 @@ def test_a_chain_at_its_memory_limit_names_it_and_takes_a_smaller_value(cluster)
         node.options += ["--memory-max", "100K"]
     node = cluster.found()[0]
     node.put("large", bytes((100 << 10) - 50))
-    refusal = node.command("put", "new", "v" * 100, codes=range(1, 11))
+    refusal = node.printed("put", "new", "v" * 100, codes=range(1, 11))
     check("--memory-max" in refusal, f"the refusal does not name the limit: {refusal}")
     node.put("large", bytes(1000))
     node.put("new", bytes(100))

@@ -4,14 +4,13 @@ import fcntl
 import os
 import subprocess
 
-from agents import PATIENCE, check, wait_until
 from cluster import Skipped
+from harness import check, wait_until
 from slow_machines_test import HANGS
 
 
 def check_exit(node, warning):
-    node.process.terminate()
-    check(node.process.wait(PATIENCE) == 0, f"the agent ended with {node.process.returncode}")
+    node.stop()
     check(warning in node.log.read_text(), f"the log does not say: {warning}")
 
 

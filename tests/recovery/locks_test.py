@@ -1,6 +1,6 @@
 """`artillery lock` while agents end. cut-off-holder.sh has a further case."""
 
-from agents import PATIENCE, check, wait_until
+from harness import check, wait_until
 
 TIMED_OUT = 4
 LOCK_LOST = 10
@@ -26,9 +26,9 @@ def test_a_holder_notices_the_loss_of_its_lock_after_all_replicas_have_restarted
     d.put("other")
     wait_until("the holder's watch has failed",
                lambda: any(node.metric("replication.watches_compacted") for node in (a, b, c)))
-    check(holder.poll() is None, "the lock did not outlast the restart")
-    a.command("del", "job")
-    check(holder.wait(timeout=PATIENCE) == LOCK_LOST, "the command did not report the loss")
+    check(holder.is_running(), "the lock did not outlast the restart")
+    a.run("del", "job")
+    check(holder.wait() == LOCK_LOST, "the command did not report the loss")
 
 
 def test_an_agent_that_stops_keeps_the_lock_of_a_program_that_still_runs(cluster):
@@ -36,7 +36,7 @@ def test_an_agent_that_stops_keeps_the_lock_of_a_program_that_still_runs(cluster
     a, _, _, d = cluster.nodes[:4]
     d.stop()
     check(a.ask("get", key="job").get("found"), "the lock was released before its program had ended")
-    check(holder.wait(timeout=PATIENCE) == LOCK_LOST, "the command did not report the loss")
+    check(holder.wait() == LOCK_LOST, "the command did not report the loss")
 
 
 def test_a_lock_command_that_begins_during_an_outage_waits_for_the_chain(cluster):
@@ -48,7 +48,7 @@ def test_a_lock_command_that_begins_during_an_outage_waits_for_the_chain(cluster
     wait_until("the first attempts have run out of time",
                lambda: a.metric("replication.client.timed_out") + a.metric("replication.client.outcomes_unknown") >= 2)
     hasty = cluster.spawn("lock", "job", "--wait", "0s", "--timeout", "100ms", "--socket", a.socket, "--", "true")
-    check(hasty.wait(timeout=PATIENCE) == TIMED_OUT, "a command with short limits did not time out")
+    check(hasty.wait() == TIMED_OUT, "a command with short limits did not time out")
     cluster.start(b, c)
     for each in candidates:
-        check(each.wait(timeout=PATIENCE) == 0, f"{each.args} gave up")
+        check(each.wait() == 0, f"{each.words} gave up")

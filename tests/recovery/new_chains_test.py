@@ -1,12 +1,10 @@
 """A new chain takes the place of a lost one: forced, restored, or founded anew."""
 
 import itertools
-import json
-import signal
 import time
 
-from agents import check, wait_until
 from cluster import keep_checking
+from harness import check, wait_until
 
 # Versions rise from one chain to the next if their starts are this many seconds apart (docs/internals/register.md).
 RESOLUTION = 1.1
@@ -30,7 +28,7 @@ def test_the_only_copy_that_is_left_can_be_forced_though_it_is_older(cluster):
         node.stop()
     cluster.start(a)
     wait_until("status advises to force", lambda: a.advice("artillery chain repair --force"))
-    a.command("chain", "repair", "--force", "--yes")
+    a.run("chain", "repair", "--force", "--yes")
     a.check_objects(1)
     a.put("key")
 
@@ -46,8 +44,8 @@ def test_a_force_is_refused_where_another_agent_has_a_more_complete_copy(cluster
     cluster.cut_power()
     cluster.start(c, d)
     wait_until("c knows d", lambda: c.status()["members"] == 2)
-    c.command("chain", "repair", "--force", "--yes", codes=(1,))
-    d.command("chain", "repair", "--force", "--yes")
+    c.run("chain", "repair", "--force", "--yes", codes=(1,))
+    d.run("chain", "repair", "--force", "--yes")
     d.check_objects(30)
 
 
@@ -58,10 +56,10 @@ def test_a_replica_of_the_lost_chain_cannot_vote_in_the_forced_one(cluster):
     d.fill(5)
     last = next(node for node in cluster.wait_for_chain(d) if node in voters)
     cluster.cut_power(*[node for node in voters if node is not last])
-    last.command("chain", "repair", "--force", "--yes")
+    last.run("chain", "repair", "--force", "--yes")
     wait_until("status names both chains", lambda: last.advice("two chains"))
     check(not last.advice("artillery chain replace"), "status advises a voter of another chain")
-    last.command("chain", "replace", "d", "d", codes=(1,))
+    last.run("chain", "replace", "d", "d", codes=(1,))
     cluster.cut_power(d, e)
     last.check_objects(5)
 
@@ -70,7 +68,7 @@ def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
     a, b, c = cluster.found()
     a.put("key", b"old")
     cluster.cut_power(b, c)
-    a.command("chain", "repair", "--force", "--yes")
+    a.run("chain", "repair", "--force", "--yes")
     a.put("key", b"forced")
     cluster.start(b, c)
     values = (f"new {number}".encode() for number in itertools.count())
@@ -84,9 +82,9 @@ def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
 
     keep_checking(1, reads_its_write)
     # b and c are a majority of the old voters. They restart the old chain once a, with its newer log, does not answer.
-    a.process.send_signal(signal.SIGSTOP)
+    a.pause()
     wait_until("the old chain serves", lambda: all(node.status()["replica"]["lease_ms"] for node in (b, c)))
-    a.process.send_signal(signal.SIGCONT)
+    a.resume()
     a.put("other")
     keep_checking(3, reads_its_write)
 
@@ -94,20 +92,20 @@ def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
 def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):
     a, b, c = cluster.found()
     backup = str(cluster.folder / "backup")
-    a.command("backup", backup)
+    a.run("backup", backup)
     tokens = []
     for is_last in (False, False, False, True):
         founded_by = time.monotonic()
         holder = cluster.spawn("lock", "job", "--socket", a.socket, "--", "sh", "-c",
                                'echo "$ARTILLERY_LOCK_TOKEN" >"$0"', cluster.folder / "token")
-        check(holder.wait(timeout=40) == 0, "the lock was not taken")
+        check(holder.wait() == 0, "the lock was not taken")
         tokens.append(numbers((cluster.folder / "token").read_text()))
         check(tokens == sorted(tokens), f"a later holder got a lower token: {tokens}")
         if is_last:
             break
         end_chain(cluster, founded_by + (STEPS_AFTER_BACKUP * RESOLUTION if len(tokens) == 1 else 0))
         for node in (a, b, c):
-            node.lose_directory()
+            node.wipe()
         cluster.run("restore", backup, "--dir", a.directory)
         cluster.found()
 
@@ -123,9 +121,9 @@ def test_versions_rise_each_time_a_backup_is_restored_at_a_single_agent(cluster)
         versions.append(numbers(a.put("key")))
         is_first = len(versions) == 1
         if is_first:
-            a.command("backup", backup)
+            a.run("backup", backup)
         end_chain(cluster, time.monotonic() + (STEPS_AFTER_BACKUP * RESOLUTION if is_first else 0))
-        a.lose_directory()
+        a.wipe()
     check(all(one < later for one, later in zip(versions, versions[1:])), f"the versions do not rise: {versions}")
 
 
@@ -135,10 +133,10 @@ def test_a_position_of_a_former_chain_is_refused_as_compacted(cluster):
         a, _, _ = cluster.found(has_directory=False)
         founded_by = time.monotonic()
         a.fill(5)
-        position = json.loads(a.command("scan", "-o", "json"))["as_of"]
+        position = a.run_json("scan")["as_of"]
         a.fill(30)
         for former in positions:
-            a.command("changes", "--prefix", "key/", "--after", former, "--count", "1", codes=(COMPACTED,))
+            a.run("changes", "--prefix", "key/", "--after", former, "--count", "1", codes=(COMPACTED,))
             check(numbers(former) < numbers(position), f"the versions went from {former} back to {position}")
         positions.append(position)
         if not is_last:

@@ -1,7 +1,7 @@
 """Agents restart with intact directories."""
 
-from agents import check
 from cluster import MARK, keep_checking
+from harness import check
 
 
 def test_spares_that_start_first_wait_for_their_chain(cluster):
@@ -48,13 +48,13 @@ def test_two_disks_keep_all_writes_if_an_agent_in_memory_stops_last(cluster):
     c.put("first")
     a.stop()
     c.put("second")
-    b.process.terminate()
+    b.popen.terminate()
     acknowledged = {"first", "second"}
     for number in range(3):  # while b leaves, and afterwards
         if c.ask("put", MARK, key=f"late/{number}", timeout_ms=500)["ok"]:
             acknowledged.add(f"late/{number}")
     c.stop()
-    check(b.process.wait(timeout=40) == 0, "b did not stop in order")
+    check(b.wait() == 0, "b did not stop in order")
     start_all()
     a.put("after")
     for key in acknowledged:

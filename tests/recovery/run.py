@@ -6,23 +6,25 @@ import os
 import pathlib
 import signal
 import sys
-import tempfile
 import time
 import traceback
+
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+from cluster import RecoveryCluster, Skipped  # noqa: E402
+from harness import Processes  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 
 
 def passes(test, program):
     """Returns None if the test is skipped."""
-    clusters = importlib.import_module("cluster")
     began = time.monotonic()
-    with tempfile.TemporaryDirectory(prefix="artillery-recovery.") as folder:
-        os.environ["TMPDIR"] = folder  # a killed agent cannot remove its temporary directory
-        cluster = clusters.Cluster(program, pathlib.Path(folder))
+    with Processes() as processes:
+        cluster = RecoveryCluster(processes, program)
         try:
             test(cluster)
-        except clusters.Skipped as reason:
+        except Skipped as reason:
             print(f"skipped: {test.__name__}: {reason}")
             return None
         except Exception as error:
@@ -30,15 +32,11 @@ def passes(test, program):
             cluster.print_logs()
             print(f"WRONG: {test.__name__}: {error}")
             return False
-        finally:
-            cluster.close()
     print(f"right: {test.__name__} ({time.monotonic() - began:.1f} s)")
     return True
 
 
 def main():
-    sys.dont_write_bytecode = True
-    sys.path.append(str(HERE.parent / "system" / "released"))  # for agents.py
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     word = sys.argv[1] if len(sys.argv) > 1 else ""
     modules = [importlib.import_module(file.stem) for file in sorted(HERE.glob("*_test.py"))]

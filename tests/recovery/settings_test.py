@@ -1,12 +1,12 @@
 """Agents start with other settings than their data has, or require several copies."""
 
-from agents import PATIENCE, check, wait_until
+from harness import check, wait_until
 
 
 def check_refusal(node, text, *options, **how):
     node.launch(*options, **how)
-    check(node.process.wait(PATIENCE) == 1, f"{node.name} does not exit with code 1")
-    check(text in node.log.read_text().rpartition("==== started")[2], f"{node.name} does not say: {text}")
+    check(node.wait() == 1, f"{node.name} does not exit with code 1")
+    check(text in node.output(), f"{node.name} does not say: {text}")
 
 
 def start_with(nodes, *options, **how):
@@ -27,13 +27,13 @@ def grow_by_backup(cluster, *options):
     start_with([b, c, d], *options)
     for node in (b, c, d):
         shows(node, r"would lack the data of a ")
-    a.command("backup", backup)
+    a.run("backup", backup)
     for node in (b, c, d, a):
         node.stop()
     check_refusal(a, "restore", *options)
     check(a.keeps(), "a refused start has erased data")
     for node in (a, b, c):
-        node.lose_directory()
+        node.wipe()
     cluster.run("restore", backup, "--dir", a.directory, *options)
     start_with([a, b, c], *options)
     c.check_objects(5)
@@ -54,9 +54,9 @@ def test_settings_of_three_agents_change_to_one_by_a_backup(cluster):
     check_refusal(a, "belongs to a chain of several nodes", expect=1)
     cluster.start(a)
     cluster.wait_for_chain(a)
-    a.command("backup", backup)
+    a.run("backup", backup)
     cluster.cut_power()
-    a.lose_directory()
+    a.wipe()
     cluster.run("restore", backup, "--dir", a.directory)
     cluster.start(a, expect=1)
     a.check_objects(5)
@@ -70,12 +70,12 @@ def test_settings_of_three_agents_change_to_five_by_restarts(cluster):
     cluster.start(*added, expect=5)
     added[0].check_objects(5)
     for node in voters:
-        node.command("can-stop", "--wait")
+        node.run("can-stop", "--wait")
         node.stop()
         cluster.start(node, expect=5)
     wait_until("all agents are replicas", lambda: len(cluster.replicas(voters[0])) == 5)
     for node in added:
-        voters[0].command("chain", "replace", node.name, node.name)
+        voters[0].run("chain", "replace", node.name, node.name)
     cluster.cut_power(*voters[:2])
     added[1].put("later")
     added[0].check_objects(6)
@@ -114,10 +114,10 @@ def require_copies(cluster, *options):
     options += ("--replicas-min", "3")
     start_with([a, b, c], *options)
     a.put("key")
-    wait_until("no agent can stop", lambda: "writes would stop" in a.command("can-stop", codes=[1]))
+    wait_until("no agent can stop", lambda: "writes would stop" in a.printed("can-stop", codes=[1]))
     c.stop()
     shows(a, r"are refused, since .*replicas_min")
-    a.command("put", "key", "2", "--timeout", "500ms", codes=[4, 5])
+    a.run("put", "key", "2", "--timeout", "500ms", codes=[4, 5])
     b.check_objects(1)
     start_with([c], *options)
     a.put("key")

@@ -2,12 +2,11 @@
 
 import contextlib
 import math
-import signal
 import threading
 import time
 
-from agents import check, wait_until
 from cluster import keep_checking
+from harness import check, wait_until
 from traffic import Traffic
 
 HANGS = 3_600_000  # milliseconds for a sync
@@ -97,10 +96,9 @@ def test_a_disk_that_is_slow_by_turns_causes_no_flapping(cluster):
 
 def test_a_process_that_is_mostly_stopped_causes_no_flapping(cluster):
     head, _, tail = cluster.found_as_in_lan()
-    send = tail.process.send_signal
     with Traffic(head, [tail]) as traffic:
         traffic.wait_until_busy()
-        with stable_chain(head, 2), by_turns(lambda: send(signal.SIGSTOP), 0.9, lambda: send(signal.SIGCONT), 0.1):
+        with stable_chain(head, 2), by_turns(tail.pause, 0.9, tail.resume, 0.1):
             keep_checking(8, lambda: traffic.wait_for_writes(1))
             wait_until_named(tail, head, cause="is slow")
 
@@ -130,8 +128,7 @@ def test_a_chain_of_two_keeps_its_slow_replica(cluster):
 
 def test_a_chain_of_two_names_a_process_that_is_mostly_stopped(cluster):
     head, tail = cluster.found_as_in_lan(2)
-    send = tail.process.send_signal
     with Traffic(head, [tail]) as traffic:
         traffic.wait_until_busy()
-        with stable_chain(head, 2), by_turns(lambda: send(signal.SIGSTOP), 0.9, lambda: send(signal.SIGCONT), 0.1):
+        with stable_chain(head, 2), by_turns(tail.pause, 0.9, tail.resume, 0.1):
             wait_until_named(tail, head, cause="is slow")

@@ -5,7 +5,8 @@ import concurrent.futures
 import contextlib
 import threading
 
-from agents import check, wait_until
+from harness import check, wait_until
+
 
 # Seconds between two requests of a client. Ten writes a second make a chain busy.
 PACE = 0.025

@@ -26,19 +26,19 @@ endif()
 add_test(NAME "tool: the demo" COMMAND artillery_demo)
 set_tests_properties("tool: the demo" PROPERTIES TIMEOUT 60 LABELS tool)
 
-# A build with sanitizers takes more memory and time than the test allows. Other tests would delay the reads that it
-# measures.
-if(NOT ARTILLERY_SANITIZE)
+find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
+
+# A build with sanitizers takes more memory and time than the test allows.
+if(ARTILLERY_PYTHON AND NOT ARTILLERY_SANITIZE)
   foreach(threads IN ITEMS 1 3)
     set(of_redis "tool: clients of Redis, --threads ${threads}")
-    set(of_replica "tool: idle and faulty clients of a replica, --threads ${threads}")
+    set(of_crowd "tool: idle and faulty clients take little memory, --threads ${threads}")
     add_test(NAME "${of_redis}"
       COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-clients.sh" $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/redis-clients" --threads ${threads})
-    add_test(NAME "${of_replica}"
-      COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/replica-clients.sh" $<TARGET_FILE:artillery> ${threads})
-    set_tests_properties("${of_redis}" "${of_replica}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS "tool;system"
-      RUN_SERIAL ON)
+    add_test(NAME "${of_crowd}"
+      COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/disturbances.py" $<TARGET_FILE:artillery> ${threads})
+    set_tests_properties("${of_redis}" "${of_crowd}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS "tool;system")
   endforeach()
 endif()
 
@@ -48,7 +48,6 @@ add_test(NAME "tool: the agent answers as redis-server does"
 set_tests_properties("tool: the agent answers as redis-server does" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
   LABELS "tool;system")
 
-find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(ARTILLERY_PYTHON)
   add_test(NAME "tool: clients of Redis with many chains"
     COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/redis_chains.py" $<TARGET_FILE:artillery>
@@ -66,12 +65,10 @@ if(ARTILLERY_PYTHON)
     set_tests_properties("tool: HTTP, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
   endforeach()
   set_property(TEST "tool: HTTP, prometheus" APPEND PROPERTY LABELS system)
-  # Other tests would delay the browser, whose time to show a failure is measured.
   if(NOT ARTILLERY_SANITIZE)
     add_test(NAME "tool: the live page in Chromium"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/page_test.py" $<TARGET_FILE:artillery>)
-    set_tests_properties("tool: the live page in Chromium" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "tool;long"
-      RUN_SERIAL ON)
+    set_tests_properties("tool: the live page in Chromium" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "tool;long")
   endif()
 endif()
 

@@ -11,32 +11,30 @@ import socket
 import subprocess
 import sys
 
-from http_agents import PATIENCE, Cluster, check, skip, wait_until
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+from harness import TIMEOUT, Etcd, check, run, skip, wait_until  # noqa: E402
+from http_agents import HttpCluster  # noqa: E402
 
 subject, artillery = sys.argv[1:3]
 HAS_ROCKSDB, HAS_ETCD = (flag == "1" for flag in sys.argv[3:5])
-WAIT = ("--timeout", f"{PATIENCE - 5}s")
+WAIT = ("--timeout", f"{TIMEOUT - 5}s")
 
 
 def start(name, *options, expect="3", **how):
-    return cluster.start(name, "--expect", expect, "--preset", "lan", "--dir", f"{cluster.scratch}/{name}", *options,
+    return cluster.start(name, "--expect", expect, "--preset", "lan", "--dir", f"{cluster.folder}/{name}", *options,
                          **how)
 
 
 def attempt(agent, *words):
-    """The socket comes from the environment, since the words may end with a program."""
-    return subprocess.run([artillery, *words], capture_output=True, text=True, timeout=2 * PATIENCE,
-                          env=os.environ | {"ARTILLERY_SOCKET": agent.socket})
+    return agent.run(*words, codes=None)
 
 
 def text_of(agent, *words):
-    done = attempt(agent, *words)
-    check(done.returncode == 0, f"{words} succeeds: {done.stderr}")
-    return done.stdout
+    return agent.run(*words).stdout
 
 
 def json_of(agent, *words):
-    return json.loads(text_of(agent, *words, "-o", "json"))
+    return agent.run_json(*words)
 
 
 def refuses(agent, words, code, *texts):
@@ -46,14 +44,14 @@ def refuses(agent, words, code, *texts):
 
 
 def does_not_start(options, code, *texts):
-    where = ["--no-discovery", "--cluster", cluster.name, "--socket", f"{cluster.scratch}/refused.sock"]
-    done = subprocess.run([artillery, "agent", *where, *options], capture_output=True, text=True, timeout=PATIENCE)
+    where = ["--no-discovery", "--cluster", cluster.name, "--socket", f"{cluster.folder}/refused.sock"]
+    done = run(artillery, "agent", *where, *options, codes=None, timeout=TIMEOUT)
     check(done.returncode == code and all(text in done.stderr for text in texts),
           f"{options} ends with {code} and says {texts}, not with {done.returncode}: {done.stderr}")
 
 
 def shows(agent, text):
-    wait_until(lambda: text in text_of(agent, "status"), f"the status says '{text}'")
+    wait_until(f"the status says '{text}'", lambda: text in text_of(agent, "status"))
 
 
 def hosts_at(agent):
@@ -99,7 +97,7 @@ def changes_follow_a_scan(writer, reader, keys):
     for words in (["--prefix", "j/"], [keys[0]]):
         command = reader.command("changes", *words, "--count", "1", *WAIT)
         with subprocess.Popen(command, stdout=subprocess.PIPE) as watch:
-            wait_until(lambda: text_of(writer, "put", keys[0], "v", *WAIT) and watch.poll() is not None, "a watch ends")
+            wait_until("a watch ends", lambda: text_of(writer, "put", keys[0], "v", *WAIT) and watch.poll() is not None)
             check(watch.returncode == 0 and keys[0].encode() in watch.stdout.read(), f"changes {words} begins now")
 
 
@@ -121,17 +119,18 @@ def objects():
           "keys with one tag are read together")
     check(json_of(b, "scan", "{t}", "--count", *WAIT)["atomic"], "a count within a tag is one moment")
     weak_read = ("get", "{t}x", "--raw", "--consistency", "eventual", *WAIT)
-    wait_until(lambda: attempt(client, *weak_read).stdout == "1", "weak reads work")
+    wait_until("weak reads work", lambda: attempt(client, *weak_read).stdout == "1")
 
     for key in keys[:4]:
         inner = attempt(client, "lock", f"{key}/lock", *WAIT, "--",
                         *b.command("lock", f"{key}/lock", "--wait", "0s", *WAIT))
         check(inner.returncode == 4 and "held by another" in inner.stderr, f"a lock excludes others: {inner.stderr}")
-    (large := pathlib.Path(cluster.scratch, "large")).write_bytes(os.urandom(3 << 19))
+    (large := pathlib.Path(cluster.folder, "large")).write_bytes(os.urandom(3 << 19))
     text_of(a, "put", "large", "--file", large, *WAIT)
-    check(client.run("get", "large", "--raw", *WAIT) == large.read_bytes(), "a large value returns")
-    run = json_of(client, "bench", "--duration", "100ms", "--objects", "20", "--clients", "1", "--workload", "e")
-    check(run["parts"][0]["chains"] == 4 and run["absent"] == 0, "the bench uses all chains")
+    copy = subprocess.check_output(client.command("get", "large", "--raw", *WAIT))
+    check(copy == large.read_bytes(), "a large value returns")
+    report = json_of(client, "bench", "--duration", "100ms", "--objects", "20", "--clients", "1", "--workload", "e")
+    check(report["parts"][0]["chains"] == 4 and report["absent"] == 0, "the bench uses all chains")
     refuses(a, ["bench", "--read-at", "tail"], 1, "--read-at")
     check(json_of(a, "del", "--prefix", "j/", *WAIT)["erased"] == 6 and keys_at(b) == [], "a prefix is erased")
 
@@ -140,10 +139,10 @@ def page_links_to_other_nodes(viewer, other):
     def linked(name):
         return next(host for host in json.loads(viewer.get("/state").body)["chains"]["nodes"] if host["name"] == name)
 
-    wait_until(lambda: (host := linked("d")).get("page") == f"http://127.0.0.1:{other.port}/" and host["answered"],
-               "the page has the address and the figures of d")
+    wait_until("the page has the address and the figures of d",
+               lambda: (host := linked("d")).get("page") == f"http://127.0.0.1:{other.http_port}/" and host["answered"])
     text_of(other, "tags", "http=javascript:alert(1)")
-    wait_until(lambda: linked("d")["page"] is None, "other text in the tag makes no link")
+    wait_until("other text in the tag makes no link", lambda: linked("d")["page"] is None)
 
 
 def operation():
@@ -151,7 +150,7 @@ def operation():
     keys = fill(a)
     refuses(a, ["drain"], 1, "too few nodes", "Start more nodes")
     d = start("d", "--chains", "4")
-    wait_until(lambda: [host["replicas"] for host in hosts_at(a).values()] == [3] * 4, "the new node has its share")
+    wait_until("the new node has its share", lambda: [host["replicas"] for host in hosts_at(a).values()] == [3] * 4)
     check("root=" not in text_of(a, "members"), "the table of members leaves out the tags of the chains")
     page_links_to_other_nodes(a, d)
 
@@ -168,17 +167,17 @@ def operation():
     check(all(status["id"] in chain["replicas"] for chain in status["chains"]["chains"]),
           "a restarted agent is ready only when its replicas are back")
     check(not json_of(b, "drain", "--undo")["draining"], "a drain can be undone")
-    wait_until(lambda: hosts_at(a)["b"]["replicas"] > 0, "b takes replicas again")
+    wait_until("b takes replicas again", lambda: hosts_at(a)["b"]["replicas"] > 0)
     check(keys_at(c) == keys, "no object is lost")
 
 
 def backups():
     a, _ = (start(name, "--chains", "3", expect="2") for name in "ab")
-    large, folder = (pathlib.Path(cluster.scratch, name) for name in ("large", "backups"))
+    large, folder = (pathlib.Path(cluster.folder, name) for name in ("large", "backups"))
     large.write_bytes(bytes(2 << 20))
     for key in fill(a):
         text_of(a, "put", key, "--file", large, *WAIT)
-    wait_until(lambda: attempt(a, "backup", folder).stderr == "", "a writes all chains")
+    wait_until("a writes all chains", lambda: attempt(a, "backup", folder).stderr == "")
     for file in folder.iterdir():
         file.unlink()
 
@@ -205,8 +204,8 @@ def lost_chain():
     refuses(a, ["chain", "restart", "--chain", lost, "--yes"], 1, "artillery drain NODE")
     text_of(a, "drain", "c", "--no-wait")
     restart = ("chain", "restart", "--chain", lost, "--yes")
-    wait_until(lambda: any(attempt(one, *restart).returncode == 0 for one in (a, b)),
-               "the chain's new node begins it again")
+    wait_until("the chain's new node begins it again",
+               lambda: any(attempt(one, *restart).returncode == 0 for one in (a, b)))
     check(set() < set(keys_at(b)) < set(keys), "only the objects of that chain are lost")
 
 
@@ -214,22 +213,23 @@ def cloned_directory():
     many = ["--chains", "2"]
     a, b, _ = found_cluster(*many)
     keys = fill(a)
-    key_file = f"{cluster.scratch}/key"
-    key = ["--key", key_file] if attempt(a, "key", "generate", key_file).returncode == 0 else []  # needs OpenSSL
+    key_file = f"{cluster.folder}/key"
+    has_openssl = run(artillery, "key", "generate", key_file, codes=None).returncode == 0
+    key = ["--key", key_file] if has_openssl else []
     alone = start("alone", *key, expect="1", seeded=False)
     for name, options in (("a", ["--expect", "3", *many]), ("alone", key)):
-        folder = f"{cluster.scratch}/{name}"
-        wait_until(lambda: os.path.exists(f"{folder}/address"), "the agent has stored its address")
+        folder = f"{cluster.folder}/{name}"
+        wait_until("the agent has stored its address", lambda: os.path.exists(f"{folder}/address"))
         subprocess.run(["cp", "-a", folder, f"{folder}-copy"])  # fails for files that the agent replaces meanwhile
         does_not_start(["--dir", f"{folder}-copy", "--bind", "127.0.0.1:0", *options], 1, "is a copy of that of")
     text_of(b, "can-stop", "--wait", *WAIT)
     check(keys_at(a) == keys and fill(alone), "the originals still serve")
     alone.kill()
-    does_not_start(["--dir", f"{cluster.scratch}/alone-copy", "--bind", "127.0.0.1:0", *key], 1, "is a copy of that of")
+    does_not_start(["--dir", f"{cluster.folder}/alone-copy", "--bind", "127.0.0.1:0", *key], 1, "is a copy of that of")
 
 
 def bad_input():
-    folder = ["--dir", f"{cluster.scratch}/unused"]
+    folder = ["--dir", f"{cluster.folder}/unused"]
     many = ["--chains", "4", "--expect", "3", *folder]
     for options, text in ((["--chains", "1025"], "1 to 1024"), (["--chains", "4", *folder], "--expect 3"),
                           (many[:4], "add --dir"), ([*many, "--no-leases"], "--no-leases"),
@@ -240,10 +240,10 @@ def bad_input():
                           (["--authority", "etcd:https://127.0.0.1:1", "--authority-cert", "a"], "--authority-key"),
                           ([*many, "--replication-port", "7947", "--redis", "127.0.0.1:7948"], "the same port")):
         does_not_start(options, 2, text)
-    (layout := pathlib.Path(cluster.scratch, "eight", "chains")).mkdir(parents=True)
+    (layout := pathlib.Path(cluster.folder, "eight", "chains")).mkdir(parents=True)
     (layout / "layout").write_text("format 1\nchains 8\ntable root\ncluster 7\n")
     does_not_start([*many[:4], "--dir", layout.parent, "--seed", "127.0.0.1:1"], 1, "a cluster with 8 chains")
-    (file := pathlib.Path(cluster.scratch, "agent.toml")).write_text('expect = 3\nchains = 4\n')
+    (file := pathlib.Path(cluster.folder, "agent.toml")).write_text('expect = 3\nchains = 4\n')
     does_not_start(["--config", file], 2, "agent.toml:2", "add --dir")
 
     a, b = (start(name, "--chains", "2", "--copies", "3", "--tag", "zone=x", expect="2") for name in "ab")
@@ -256,10 +256,10 @@ def bad_input():
     for agent in (a, other):
         shows(agent, "nodes disagree on the number of chains")
     refuses(other, ["get", "k", "--timeout", "100ms"], 4)
-    wait_until(lambda: os.path.exists(f"{cluster.scratch}/c/chains/layout"), "c has stored its cluster")
+    wait_until("c has stored its cluster", lambda: os.path.exists(f"{cluster.folder}/c/chains/layout"))
     text_of(c, "leave", *WAIT)
-    does_not_start(["--dir", f"{cluster.scratch}/c"], 2, "--chains", "nothing was changed")
-    does_not_start(["--dir", f"{cluster.scratch}/c", "--chains", "3", "--expect", "2"], 1, "cluster with 2 chains")
+    does_not_start(["--dir", f"{cluster.folder}/c"], 2, "--chains", "nothing was changed")
+    does_not_start(["--dir", f"{cluster.folder}/c", "--chains", "3", "--expect", "2"], 1, "cluster with 2 chains")
     c = start("c", "--chains", "2", "--copies", "3", expect="2")
     check(text_of(c, "get", "k", "--raw", *WAIT) == "v", "the refused starts have changed nothing")
 
@@ -278,7 +278,7 @@ def one_chain():
 
 
 def engine():
-    rocksdb, folder = ("--engine", "rocksdb"), f"{cluster.scratch}/alone"
+    rocksdb, folder = ("--engine", "rocksdb"), f"{cluster.folder}/alone"
     if not HAS_ROCKSDB:
         return does_not_start([*rocksdb, "--dir", folder], 2, "built without RocksDB")
     keys = fill(alone := start("alone", expect="1"))
@@ -297,14 +297,9 @@ def engine():
     a, b = (start(name, "--chains", "3", *rocksdb, expect="2") for name in "ab")
     fill(a)
     check(keys_at(b) == keys and hosts_at(a)["a"]["memory_bytes"] == 0, "many chains keep their objects in engines")
-    wait_until(lambda: any(pathlib.Path(cluster.scratch, "b/chains").glob("*/engine")), "b has opened an engine")
+    wait_until("b has opened an engine", lambda: any(pathlib.Path(cluster.folder, "b/chains").glob("*/engine")))
     b.kill()
-    does_not_start(["--chains", "3", "--expect", "2", "--dir", f"{cluster.scratch}/b"], 2, "--engine rocksdb")
-
-
-def free_url():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return f"http://127.0.0.1:{probe.getsockname()[1]}"
+    does_not_start(["--chains", "3", "--expect", "2", "--dir", f"{cluster.folder}/b"], 2, "--engine rocksdb")
 
 
 def unreachable_etcd():
@@ -321,93 +316,79 @@ def unreachable_etcd():
         agent.wait_for("/readyz/rollout", 503, address)
 
 
-def etcd():
+def start_etcd(*options):
     if not HAS_ETCD or not os.access(sys.argv[5], os.X_OK):
         skip(f"needs the component etcd, and {sys.argv[5]}, which ./dev test --tier system unpacks")
-    url, peers = free_url(), free_url()
+    server = Etcd(cluster, sys.argv[5], options=["--unsafe-no-fsync", *options])
+    server.start()
+    return server
 
-    def server(folder):
-        return subprocess.Popen([sys.argv[5], "--data-dir", f"{cluster.scratch}/{folder}", "--listen-client-urls", url,
-                                 "--advertise-client-urls", url, "--listen-peer-urls", peers],
-                                stderr=subprocess.DEVNULL)
 
-    running = server("etcd")
-    try:
-        a, b = (start(name, "--authority", f"etcd:{url}", expect="2") for name in "ab")
-        keys = fill(a)
-        other = start("other", "--authority", f"etcd:{url}", "--authority-prefix", "/other/", "--chains", "2",
-                      expect="1")
-        shows(other, "would lack the data of")
-        text_of(b, "txn", "--put", "x", "1", "--put", "y", "2", *WAIT)
-        check(text_of(b, "lock", "l", *WAIT, "--", "echo", "held") == "held\n", "a lock needs no root")
-        check(keys_at(b) == keys, "a scan has all objects")
-        run = json_of(b, "bench", "--duration", "100ms", "--objects", "10", "--clients", "1")
-        check(run["absent"] == 0, "the bench finds the chain through etcd")
-        b.wait_for("/readyz/rollout", 200)
-        check(b.metric("artillery_chain_replicas_expected") == 0, "no alert misses the replicas of a root")
-        running.kill()
-        running.wait()
-        running = server("emptied")
-        wait_until(lambda: json_of(a, "status")["chain"]["state"] == "conflict", "the agent finds the table emptied")
-        refuses(a, ["get", "x"], 1, "table")
-        check(any(pathlib.Path(cluster.scratch, "a/chains/0").iterdir()), "no data is erased")
-        wait_until(lambda: a.metric("artillery_chains_wrong_table") == 1, "a metric shows the wrong table")
-    finally:
-        running.kill()
-        running.wait()
+def etcd():
+    server = start_etcd()
+    url = server.urls
+    a, b = (start(name, "--authority", f"etcd:{url}", expect="2") for name in "ab")
+    keys = fill(a)
+    other = start("other", "--authority", f"etcd:{url}", "--authority-prefix", "/other/", "--chains", "2",
+                  expect="1")
+    shows(other, "would lack the data of")
+    text_of(b, "txn", "--put", "x", "1", "--put", "y", "2", *WAIT)
+    check(text_of(b, "lock", "l", *WAIT, "--", "echo", "held") == "held\n", "a lock needs no root")
+    check(keys_at(b) == keys, "a scan has all objects")
+    report = json_of(b, "bench", "--duration", "100ms", "--objects", "10", "--clients", "1")
+    check(report["absent"] == 0, "the bench finds the chain through etcd")
+    b.wait_for("/readyz/rollout", 200)
+    check(b.scraped("artillery_chain_replicas_expected") == 0, "no alert misses the replicas of a root")
+    server.wipe()
+    server.start()
+    wait_until("the agent finds the table emptied", lambda: json_of(a, "status")["chain"]["state"] == "conflict")
+    refuses(a, ["get", "x"], 1, "table")
+    check(any(pathlib.Path(cluster.folder, "a/chains/0").iterdir()), "no data is erased")
+    wait_until("a metric shows the wrong table", lambda: a.scraped("artillery_chains_wrong_table") == 1)
 
 
 def finding_at(agent, code):
-    return wait_until(lambda: next((one for one in json_of(agent, "status")["findings"] if one["code"] == code), None),
-                      f"the status has the finding {code}")
+    return wait_until(f"the status has the finding {code}",
+                      lambda: next((one for one in json_of(agent, "status")["findings"] if one["code"] == code), None))
 
 
 def full_etcd():
-    if not HAS_ETCD or not os.access(sys.argv[5], os.X_OK):
-        skip(f"needs the component etcd, and {sys.argv[5]}, which ./dev test --tier system unpacks")
-    url = free_url()
-    running = subprocess.Popen([sys.argv[5], "--data-dir", f"{cluster.scratch}/etcd", "--listen-client-urls", url,
-                                "--advertise-client-urls", url, "--listen-peer-urls", free_url(),
-                                "--quota-backend-bytes", "2000000"], stderr=subprocess.DEVNULL)
+    url = start_etcd("--quota-backend-bytes", "2000000").urls
 
     def is_refused():
-        link = http.client.HTTPConnection(url.removeprefix("http://"), timeout=PATIENCE)
+        link = http.client.HTTPConnection(url.removeprefix("http://"), timeout=TIMEOUT)
         link.request("POST", "/v3/kv/put", json.dumps({"key": "AAAA", "value": "AAAA" * 200_000}))
         return link.getresponse().status != 200
 
-    try:
-        a, _, c = found_cluster("--authority", f"etcd:{url}")
-        text_of(a, "can-stop", "--wait", *WAIT)
-        wait_until(is_refused, "etcd is full")
-        refuses(a, ["can-stop"], 1, "database space exceeded")
-        check("alarm disarm" in finding_at(a, "table_refuses_writes")["cause"], "the status has the remedy")
-        c.kill()
-        a.wait_for("/readyz", 503, "database space exceeded")
-    finally:
-        running.kill()
-        running.wait()
+    a, _, c = found_cluster("--authority", f"etcd:{url}")
+    text_of(a, "can-stop", "--wait", *WAIT)
+    wait_until("etcd is full", is_refused)
+    refuses(a, ["can-stop"], 1, "database space exceeded")
+    check("alarm disarm" in finding_at(a, "table_refuses_writes")["cause"], "the status has the remedy")
+    c.kill()
+    a.wait_for("/readyz", 503, "database space exceeded")
 
 
 def health():
     options = ("--chains", "3", "--copies", "1", "--in-memory", "--memory-max", "1M")
     a, _, c = found_cluster(*options)
     client = start("client", "--chains", "3", expect="0")
-    wait_until(lambda: json_of(client, "status")["healthy"], "the cluster is healthy")
-    large = pathlib.Path(cluster.scratch, "large")
+    wait_until("the cluster is healthy", lambda: json_of(client, "status")["healthy"])
+    large = pathlib.Path(cluster.folder, "large")
     large.write_bytes(b"v" * 960_000)
     text_of(a, "put", "k", "--file", str(large), *WAIT)
     full = finding_at(client, "memory_full")
     check(full["remote"] and full["chain"] is not None and "--memory-max" in full["remedy"], f"it is complete: {full}")
     shows(client, f"at {full['node_name']}: the replica of chain {full['chain']}")
 
-    wait_until(lambda: hosts_at(a)["c"]["replicas"] == 1, "each agent has one chain")
+    wait_until("each agent has one chain", lambda: hosts_at(a)["c"]["replicas"] == 1)
     c.kill()
     c = start("c", *options)
     finding_at(c, "chain_unavailable")
     for agent in (a, c, client):
         agent.wait_for("/readyz", 503, "no replica serves chain")
         agent.wait_for("/readyz/node", 200)
-    wait_until(lambda: c.metric("artillery_chains_unavailable") == 1, "a metric counts the dead chain")
+    wait_until("a metric counts the dead chain", lambda: c.scraped("artillery_chains_unavailable") == 1)
 
 
 def no_chain():
@@ -421,6 +402,6 @@ def no_chain():
     does_not_start(["--no-chain", "--expect", "3"], 2, "--no-chain")
 
 
-with Cluster(artillery) as cluster:
+with HttpCluster(artillery) as cluster:
     {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine,
                                       cloned_directory, unreachable_etcd, etcd, full_etcd, health, no_chain)}[subject]()

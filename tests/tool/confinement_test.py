@@ -15,7 +15,9 @@ import socket
 import subprocess
 import sys
 
-from http_agents import PATIENCE, Cluster, check, skip, wait_until
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+from harness import TIMEOUT, check, run, skip, wait_until  # noqa: E402
+from http_agents import HttpCluster  # noqa: E402
 
 UNIT = pathlib.Path(__file__).resolve().parents[2] / "tools/packaging/artillery.service.in"
 KILL, FAIL, ALLOW = 0x80000000, 0x00050000, 0x7FFF0000
@@ -79,7 +81,7 @@ def confined(how, *words):
 
 def a_forbidden_call_fails():
     code = "import os\ntry: os.setpriority(os.PRIO_PROCESS, 0, 19)\nexcept PermissionError: print('refused')"
-    done = subprocess.run(confined("real", sys.executable, "-c", code), stdout=subprocess.PIPE, timeout=PATIENCE)
+    done = subprocess.run(confined("real", sys.executable, "-c", code), stdout=subprocess.PIPE, timeout=TIMEOUT)
     check(done.stdout == b"refused\n", f"a forbidden call fails and does not kill, but the status is {done.returncode}")
 
 
@@ -95,21 +97,16 @@ class Commands:
 
     def run(self, line, at=None):
         """at: another agent, or False for a command that uses none."""
-        words = self.words(line, at)
-        if "--" in words:
-            words = words[:2] + words[-2:] + words[2:-2]
-        done = subprocess.run(words, capture_output=True, text=True, timeout=2 * PATIENCE)
-        check(done.returncode == 0, f"`{line}` succeeds: {done.stderr}")
-        return done.stdout
+        return run(*self.words(line, at)).stdout
 
     def succeeds(self, line, at=None):
-        return subprocess.run(self.words(line, at), capture_output=True, timeout=PATIENCE).returncode == 0
+        return run(*self.words(line, at), codes=None).returncode == 0
 
     def beside(self, line, trigger, at=None):
         """Runs a command, and repeats `trigger` until the command has printed something."""
         with open("printed", "wb") as printed, subprocess.Popen(self.words(line, at), stdout=printed) as process:
             try:
-                wait_until(lambda: (trigger(), os.path.getsize("printed"))[1], f"`{line}` prints")
+                wait_until(f"`{line}` prints", lambda: (trigger(), os.path.getsize("printed"))[1])
             finally:
                 process.terminate()
 
@@ -136,21 +133,21 @@ def many_chains_work(cluster, do):
         return many.start(name, "--chains", "2", "--copies", "1", "--expect", "2", "--preset", "lan", "--dir", name,
                           *options, http=None, before=confined("strict"), **how)
 
-    with Cluster(cluster.artillery, "many") as many:
+    with HttpCluster(cluster.artillery, "many") as many:
         engine = ["--engine", "rocksdb"] * (sys.argv[4] == "1")
         g, h = start("g", *engine), start("h", *engine)
         for line in ("put k v --timeout 30s", "put j/3 v --timeout 30s", "drain --timeout 30s"):
             do.run(line, g)
         check(do.run("get k --raw", g) == "v", "replicas move")
         do.run("leave --timeout 30s", h)
-        check(h.process.wait(PATIENCE) == 0, "an agent closes its stores")
+        check(h.wait() == 0, "an agent closes its stores")
         if sys.argv[5] == "1":
             lone = start("i", "--authority", "etcd:http://localhost:9", seeded=False)
-            wait_until(lambda: "localhost:9" in do.run("status", lone), "an agent tries to reach etcd")
+            wait_until("an agent tries to reach etcd", lambda: "localhost:9" in do.run("status", lone))
 
 
 def every_feature_works(cluster, artillery):
-    os.chdir(cluster.scratch)
+    os.chdir(cluster.folder)
     os.umask(0)
     do = Commands(artillery, None)
 
@@ -159,49 +156,49 @@ def every_feature_works(cluster, artillery):
         return re.search(r'"id": ?"(\w+)"', do.run(f"key generate {file} -o json", False))[1]
 
     old = generate("old.key")
-    new = wait_until(lambda: (made := generate("new.key")) != old and made, "two keys have different ids")
+    new = wait_until("two keys have different ids", lambda: (made := generate("new.key")) != old and made)
     a, b, c, d = agents = start_agents(cluster)
     do.agent = a
     pathlib.Path("large").write_bytes(bytes(3 << 20))
     for line in ("status --wait --timeout 30s", "can-stop --wait --timeout 30s", "members", "metrics", "tags role=db",
-                 f"join {b.event('ready')['membership']}", "advertise auto", "reload", "reachability", "chain status",
+                 f"join {b.address}", "advertise auto", "reload", "reachability", "chain status",
                  "chain repair", "put k v", "get k", "cas l v --absent", "add n 1", "append k w", "scan",
                  "state put k v", "state list", "owners k",
                  "txn --put m 1 --expires 1s", "del l", "put big --file large", "get big --output copy-of-large",
                  "lock nightly -- true", "can-stop --wait --timeout 30s", "backup backup", "send b topic hello",
                  "event deploy v1", "bench --duration 100ms --objects 10 --clients 1 --key old.key"):
         do.run(line)
-    wait_until(lambda: os.path.exists("ran"), "the programs of an event script succeed")
+    wait_until("the programs of an event script succeed", lambda: os.path.exists("ran"))
     do.beside("changes k", lambda: do.run("put k w"))
     do.beside("monitor --log-level debug", lambda: do.run("status"))
     do.beside("watch -o jsonl", lambda: None)
     do.beside("answer load 1 -o jsonl", lambda: do.succeeds("query load --timeout 300ms"), b)
     if "http" in a.event("ready"):
         check(all(a.get(path).status == 200 for path in ("/", "/state", "/metrics", "/healthz")), "HTTP answers")
-    with socket.create_connection(("127.0.0.1", int(a.event("ready")["redis"].split(":")[1])), PATIENCE) as link:
+    with socket.create_connection(a.endpoint("redis"), TIMEOUT) as link:
         link.sendall(b"set k x\r\ninfo\r\nget k\r\nquit\r\n")
         check(b"$1\r\nx\r\n" in link.makefile("rb").read(), "the Redis port answers")
 
     for agent in agents:
         do.run("key install new.key", agent)
     for line, at in [(f"key use {new}", a), *((f"key retire {old}", agent) for agent in agents)]:
-        wait_until(lambda: do.succeeds(line, at), f"`{line}` succeeds")
+        wait_until(f"`{line}` succeeds", lambda: do.succeeds(line, at))
     do.run("put k y")
     do.run("can-stop --wait --timeout 30s")  # the write may have gone on without a replica that stalled
     do.run("chain remove c")
-    wait_until(lambda: any(do.succeeds("chain add c", one) for one in (a, b)), "the tail admits c again")
+    wait_until("the tail admits c again", lambda: any(do.succeeds("chain add c", one) for one in (a, b)))
     do.run("leave", d)
     a.event("left", name="d")
     do.run("forget d")
-    check(d.process.wait(PATIENCE) == 0 and all(one.process.poll() is None for one in (a, b, c)), "no agent was killed")
+    check(d.wait() == 0 and all(one.is_running() for one in (a, b, c)), "no agent was killed")
 
     c.kill()
     b.kill()
-    wait_until(lambda: do.succeeds("chain repair --force --yes"), "a chain can be forced")
+    wait_until("a chain can be forced", lambda: do.succeeds("chain repair --force --yes"))
     spare = cluster.start("f", "--expect", "3", "--preset", "lan", "--dir", "f", "--key", "new.key", http=None,
                           before=confined("strict"))
     # Only the tail can promote. That is f, if it has been promoted without the command.
-    wait_until(lambda: any(do.succeeds("chain promote f", one) for one in (a, spare)), "f becomes a replica")
+    wait_until("f becomes a replica", lambda: any(do.succeeds("chain promote f", one) for one in (a, spare)))
     check(not do.succeeds("chain restart --yes"), "a chain that serves is not restarted")
     do.run("put k z", spare)
     do.run("restore backup --dir restored", False)
@@ -232,7 +229,7 @@ def main():
         os.execvp("unshare", ["unshare", "-rn", *again])
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     a_forbidden_call_fails()
-    with Cluster(os.path.abspath(sys.argv[2])) as cluster:
+    with HttpCluster(os.path.abspath(sys.argv[2])) as cluster:
         every_feature_works(cluster, cluster.artillery)
 
 

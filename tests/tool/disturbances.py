@@ -1,74 +1,127 @@
-"""Clients that do nothing, never read, or send half a request, must take little memory, and must not delay others."""
+"""Clients that do nothing, never read, or send half a request must take little memory, and must not block others.
+
+Arguments: the command, and its number of threads. bench/crowded_ports.py measures how much they delay others.
+"""
 
 import contextlib
-import glob
-import os
+import pathlib
 import resource
 import socket
+import struct
 import sys
-import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+from harness import TIMEOUT, Agent, Processes, check  # noqa: E402
+
+READ, READ_REPLY = 7, 8
 
 
-def check(holds, what):
-    if not holds:
-        sys.exit(f"failed: {what}")
+def framed(body):
+    return struct.pack("<I", len(body)) + body
 
 
-def memory(agent):
-    """Returns the agent's memory in MiB."""
-    with open(f"/proc/{agent}/status") as status:
-        return next(int(line.split()[1]) for line in status if line.startswith("VmRSS")) / 1024
+def next_frame(link):
+    return link.recv(struct.unpack("<I", link.recv(4, socket.MSG_WAITALL))[0], socket.MSG_WAITALL)
 
 
-class ProcessorWaits(contextlib.ExitStack):
-    """The time for which this process and the agent's threads were ready, but had no processor."""
+class ReplicaPort:
+    """See docs/internals/wire-format.md."""
+
+    IDLE_MIB_MAX, LARGE_SIZE = 120, 100_000
+    HALF_WRITE = struct.pack("<I", 1_000_000) + b"x" * 500_000
 
     def __init__(self, agent):
-        super().__init__()
-        self.seconds = {}
-        for path in glob.glob("/proc/self/schedstat") + glob.glob(f"/proc/{agent}/task/*/schedstat"):
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
-                self.seconds[self.enter_context(open(path, "rb")).fileno()] = 0
+        self.address, self.epoch = agent.endpoint("replication"), agent.status()["chain"]["epoch"]
+        self.tag = self._greet(bytes(4))[1][5:9]  # a replica names its cluster's tag when it refuses another one
 
-    def total(self):
-        for file in self.seconds:
-            with contextlib.suppress(ProcessLookupError):
-                self.seconds[file] = int(os.pread(file, 100, 0).split()[1]) / 1e9
-        return sum(self.seconds.values())
+    def _greet(self, cluster_tag):
+        link = socket.create_connection(self.address)
+        link.sendall(framed(b"\xa7\x01\x61\x00\x00" + cluster_tag + struct.pack("<BBBQ32x", 1, 1, 0, 1)))
+        return link, next_frame(link)
 
+    def connect(self):
+        link, welcome = self._greet(self.tag)
+        check(welcome[11] == 0, "a client is refused")
+        return link
 
-def slowest_of_hundred(agent, read):
-    """Returns the 99th percentile of a read's time, without what other programs took. The best of several rounds counts."""
-    best = float("inf")
-    with ProcessorWaits(agent) as waits:
-        for _ in range(8):
-            times = []
-            for _ in range(500):
-                waited, begun = waits.total(), time.perf_counter()
-                read()
-                times.append(time.perf_counter() - begun - (waits.total() - waited))
-            best = min(best, sorted(times)[495])
-    return best
+    def request(self, key):
+        return framed(struct.pack("<B3xQBB", READ, self.epoch, 1, 0) + key)
+
+    def read(self, link):
+        link.sendall(self.request(b"k"))
+        reply = next_frame(link)
+        check(reply[0] == READ_REPLY and reply.endswith(b"value"), "a read does not return the value")
 
 
-def disturb(agent, connect, read, large_read, half_write, idle_mebibytes):
-    """`connect` returns a client that can send requests. `read` reads as another client. The others are requests."""
-    alone, before = slowest_of_hundred(agent, read), memory(agent)
+class RedisPort:
+    IDLE_MIB_MAX, LARGE_SIZE = 60, 1_000_000
+    HALF_WRITE = b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000
+
+    def __init__(self, agent):
+        self.address = agent.endpoint("redis")
+
+    def connect(self):
+        link = socket.create_connection(self.address)
+        link.sendall(b"PING\r\n")
+        check(link.recv(100) == b"+PONG\r\n", "a client is refused")
+        return link
+
+    def request(self, key):
+        return b"GET %s\r\n" % key
+
+    def read(self, link):
+        link.sendall(self.request(b"k"))
+        check(link.recv(11, socket.MSG_WAITALL) == b"$5\r\nvalue\r\n", "a read does not return the value")
+
+
+PORTS = [ReplicaPort, RedisPort]
+
+
+@contextlib.contextmanager
+def serving(program, threads, kind):
+    """Yields an agent with the objects `k` and `large`, and its port of this kind."""
+    with Processes() as processes:
+        agent = Agent(processes, "a", program, ["--no-discovery", "--threads", threads, "-o", "jsonl"],
+                      has_directory=False, prefix=["prlimit", "--nofile=1024:"])  # the usual limit, which it raises
+        agent.start(*(["--redis", "127.0.0.1:0"] if kind is RedisPort else []))
+        for key, value in (("k", b"value"), ("large", b"x" * kind.LARGE_SIZE)):
+            check(agent.ask("put", value, key=key, timeout_ms=1000 * TIMEOUT)["ok"], "a write fails")
+        yield agent, kind(agent)
+
+
+def idle_clients(port):
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     # Each end of a connection is an open file, in this process and in the agent. The agent keeps some for its node.
-    idle = [connect() for _ in range(min(10_000, resource.getrlimit(resource.RLIMIT_NOFILE)[0] * 2 // 3 - 600))]
-    deaf, half = connect(), connect()
-    idle_takes = memory(agent) - before
+    return [port.connect() for _ in range(min(10_000, files * 2 // 3 - 600))]
+
+
+def faulty_clients(port):
+    deaf, half = port.connect(), port.connect()
     deaf.settimeout(0.5)
-    try:
+    with contextlib.suppress(TimeoutError):
         while True:
-            deaf.sendall(large_read * 1000)
-    except socket.timeout:
-        pass
-    half.sendall(half_write)
-    together = slowest_of_hundred(agent, read)
-    all_take = memory(agent) - before
-    print(f"slowest of a hundred reads: {alone * 1e6:.0f} us alone, {together * 1e6:.0f} us beside {len(idle) + 2} others, "
-          f"which take {all_take:.0f} MiB")
-    check(idle_takes < idle_mebibytes, f"idle clients take little memory, not {idle_takes:.0f} MiB")
-    check(all_take < idle_mebibytes + 20, f"all these clients take little memory, not {all_take:.0f} MiB")
-    check(together < 3 * alone, "other clients are hardly slower")
+            deaf.sendall(port.request(b"large") * 1000)
+    half.sendall(port.HALF_WRITE)
+    return [deaf, half]
+
+
+def check_memory(agent, port):
+    def mebibytes_after_reads():
+        for _ in range(1000):
+            port.read(user)
+        return agent.memory_bytes("VmRSS") / 2**20
+
+    user, clients = port.connect(), []
+    before = mebibytes_after_reads()
+    for connect, most in (idle_clients, port.IDLE_MIB_MAX), (faulty_clients, port.IDLE_MIB_MAX + 20):
+        clients += connect(port)
+        taken = mebibytes_after_reads() - before
+        print(f"{type(port).__name__}: {len(clients)} clients take {taken:.0f} MiB")
+        check(taken < most, f"the clients take {taken:.0f} MiB: expected less than {most}")
+
+
+if __name__ == "__main__":
+    for each in PORTS:
+        with serving(*sys.argv[1:3], each) as served:
+            check_memory(*served)

@@ -1,75 +1,31 @@
 """Real agents with --http on loopback, for the tests and scripts of the HTTP server."""
 
 import http.client
-import json
 import os
-import shutil
 import socket
-import subprocess
-import sys
-import tempfile
-import threading
-import time
 
-PATIENCE = 30
+from harness import TIMEOUT, Agent, Processes, wait_until
 
 
-def check(holds, what):
-    if not holds:
-        sys.exit(f"failed: {what}")
-
-
-def skip(why):
-    print(f"skipped: {why}")
-    sys.exit(77)
-
-
-def wait_until(condition, what):
-    """Returns the first true result of a condition that no event announces."""
-    deadline = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        check(time.monotonic() < deadline, f"waited {PATIENCE} s until {what}")
-        time.sleep(0.02)
-    return result
-
-
-class Agent:
-    def __init__(self, cluster, name, options, number, before=(), discovers=False):
-        self.cluster, self.events = cluster, []
-        self.socket = f"{cluster.scratch}/{number}.sock"
-        self.process = subprocess.Popen(
-            [*before, cluster.artillery, "agent", "--cluster", cluster.name, "--name", name, "--socket", self.socket,
-             *([] if discovers else ["--no-discovery"]), "-o", "jsonl", *options], stdout=subprocess.PIPE,
-            env=os.environ | {"TMPDIR": cluster.scratch})  # a killed agent cannot remove its temporary directory
-        threading.Thread(target=self._collect, daemon=True).start()
-
-    def _collect(self):
-        for line in self.process.stdout:
-            self.events.append(json.loads(line))
-
-    def event(self, kind, **member):
-        """Waits for the first event of this kind, optionally about a member with these fields."""
-        def find():
-            return next((one for one in self.events
-                         if one["event"] == kind and member.items() <= one.get("member", {}).items()), None)
-        return wait_until(find, f"the agent reports {kind} {member}")
-
+class HttpAgent(Agent):
     @property
-    def port(self):
-        return int(self.event("ready")["http"].rsplit(":", 1)[1])
+    def http_port(self):
+        return self.endpoint("http")[1]
 
-    def command(self, *words):
-        return [self.cluster.artillery, *words, "--socket", self.socket]
+    def connect_http(self):
+        return socket.create_connection(("127.0.0.1", self.http_port), TIMEOUT)
 
-    def run(self, *words):
-        return subprocess.run(self.command(*words), check=True, stdout=subprocess.PIPE, timeout=PATIENCE).stdout
-
-    def connect(self):
-        return socket.create_connection(("127.0.0.1", self.port), PATIENCE)
+    def connect_slow_clients(self):
+        """Returns more connections than the server keeps. They are idle, send half a request, or never read."""
+        links = []
+        for request in (b"", b"GET /healthz HTTP/1.1\r\nHo", b"GET /metrics HTTP/1.1\r\n\r\n" * 100) * 200:
+            links.append(self.connect_http())
+            links[-1].sendall(request)
+        return links
 
     def get(self, path, method="GET", **headers):
         """Returns the response, with its text in `body`."""
-        link = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
+        link = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=TIMEOUT)
         link.request(method, path, headers={name.replace("_", "-"): value for name, value in headers.items()})
         response = link.getresponse()
         response.body = response.read().decode()
@@ -77,43 +33,27 @@ class Agent:
         return response
 
     def wait_for(self, path, status, text=""):
-        wait_until(lambda: (got := self.get(path)).status == status and text in got.body, f"{path} is {status} {text}")
+        wait_until(f"{path} is {status} {text}", lambda: (got := self.get(path)).status == status and text in got.body)
 
-    def metric(self, start):
+    def scraped(self, start):
         return float(next(line for line in self.get("/metrics").body.split("\n") if line.startswith(start)).split()[-1])
 
-    def processor_seconds(self):
-        """Returns the processor time by name of thread. /proc/PID/stat would count only hundredths of a second."""
-        seconds, tasks = {}, f"/proc/{self.process.pid}/task"
-        for task in os.listdir(tasks):
-            with open(f"{tasks}/{task}/comm") as name, open(f"{tasks}/{task}/schedstat") as times:
-                key = name.read().strip()
-                seconds[key] = seconds.get(key, 0) + int(times.read().split()[0]) / 1e9
-        return seconds
 
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
-
-class Cluster:
-    """A context in which agents run. Each joins through the first one."""
+class HttpCluster(Processes):
+    """A context in which agents run at ports that the kernel assigns. Each joins through the first one."""
 
     def __init__(self, artillery, name="shop"):
+        super().__init__()
         self.artillery, self.name, self.agents = artillery, name, []
 
-    def __enter__(self):
-        self.scratch = tempfile.mkdtemp()
-        return self
-
-    def __exit__(self, *_):
-        for agent in self.agents:
-            agent.kill()
-        shutil.rmtree(self.scratch)
-
-    def start(self, name, *options, http="127.0.0.1:0", seeded=True, **how):
-        seeds = ["--seed", self.agents[0].event("ready")["membership"]] if self.agents and seeded else []
-        agent = Agent(self, name, [*seeds, *(["--http", http] if http else []), *options], len(self.agents), **how)
+    def start(self, name, *options, http="127.0.0.1:0", seeded=True, discovers=False, before=()):
+        """Unlike a prefix, the command `before` executes the agent directly, as a filter of system calls must."""
+        agent = HttpAgent(self, os.fsdecode(name), self.artillery, ["--cluster", self.name, "-o", "jsonl", *options],
+                          has_directory=False)
+        agent.socket = self.folder / f"{len(self.agents)}.sock"  # the name may be unusual
+        agent.seeds = [self.agents[0].address] if self.agents and seeded else []
+        agent.words = [*before, *agent.command_line()]
+        agent.launch(*(["--http", http] if http else []), *([] if discovers else ["--no-discovery"]))
         self.agents.append(agent)
         agent.event("ready")
         return agent

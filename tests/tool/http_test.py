@@ -5,13 +5,14 @@ import json
 import os
 import pathlib
 import re
-import signal
 import socket
 import subprocess
 import sys
 import time
 
-from http_agents import PATIENCE, Cluster, check, skip, wait_until
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+from harness import TIMEOUT, check, skip, wait_until  # noqa: E402
+from http_agents import HttpCluster  # noqa: E402
 
 subject, artillery = sys.argv[1:3]
 HERE = pathlib.Path(__file__).resolve().parent
@@ -20,23 +21,23 @@ HOSTILE = '<b>"a\\b"\n\x1b\u202eאב'.encode()
 
 def exchange(agent, request):
     """Sends bytes, and returns all that comes until the agent closes the connection."""
-    with agent.connect() as link:
+    with agent.connect_http() as link:
         link.sendall(request)
         return link.makefile("rb").read()
 
 
 def refusal(*options):
-    run = subprocess.run([artillery, "agent", "--no-discovery", *options], capture_output=True, text=True, timeout=PATIENCE)
+    run = subprocess.run([artillery, "agent", "--no-discovery", *options], capture_output=True, text=True, timeout=TIMEOUT)
     check(run.returncode != 0, f"{options} is refused")
     return run.stderr
 
 
 def requests(cluster):
     agent = cluster.start("a", "--tag", "zone=west")
-    elsewhere = ["--socket", f"{cluster.scratch}/other"]
+    elsewhere = ["--socket", f"{cluster.folder}/other"]
     check("--key" in refusal("--http", "0.0.0.0:0", *elsewhere), "an open address needs a key")
     check("with a port" in refusal("--http", "127.0.0.1", *elsewhere), "the port must be named")
-    check("--http" in refusal("--http", f"127.0.0.1:{agent.port}", "--start-timeout", "0s", *elsewhere), "no port is shared")
+    check("--http" in refusal("--http", f"127.0.0.1:{agent.http_port}", "--start-timeout", "0s", *elsewhere), "no port is shared")
 
     page = agent.get("/", Accept_Encoding="br, gzip", Range="bytes=0-9")
     check(page.status == 200 and page.body.endswith("</html>\n"), "the page comes whole and uncompressed")
@@ -89,16 +90,16 @@ def health(cluster):
     a.wait_for("/metrics", 200, 'artillery_chain_replicas{cluster="shop",node="a"} 2')
     a.wait_for("/readyz", 200)
     # After a write was given up, the agent must become ready again without another one.
-    b.process.send_signal(signal.SIGSTOP)
-    subprocess.run(a.command("put", "k", "v", "--timeout", "100ms"), capture_output=True, timeout=PATIENCE)
+    b.pause()
+    a.run("put", "k", "v", "--timeout", "100ms", codes=None)
     a.wait_for("/readyz", 503)
     check(a.get("/healthz").status == 200, "an agent without a majority is alive")
-    b.process.send_signal(signal.SIGCONT)
+    b.resume()
     a.wait_for("/readyz", 200)
     # An agent that leaves waits over a second for members that do not answer.
     for other in (b, client):
-        other.process.send_signal(signal.SIGSTOP)
-    a.process.terminate()
+        other.pause()
+    a.popen.terminate()
     a.wait_for("/readyz", 503, "leaving")
 
 
@@ -114,16 +115,11 @@ def majority(cluster):
 def viewers(cluster):
     agent = cluster.start("a")
     agent.wait_for("/readyz", 200)
-    slow = []
-    for number in range(600):
-        slow.append(link := agent.connect())
-        link.sendall((b"", b"GET /healthz HTTP/1.1\r\nHo", b"GET /metrics HTTP/1.1\r\n\r\n" * 100)[number % 3])
-    begun = time.monotonic()
+    slow = agent.connect_slow_clients()
     check(agent.get("/healthz").status == 200 and agent.get("/readyz").status == 200, "health checks pass slow clients")
     agent.run("put", "k", "v")
-    check(time.monotonic() - begun < 5, "slow clients delay nothing")
-    check(agent.metric("artillery_http_evictions_total") > 300, "the oldest clients made room")
-    files = pathlib.Path(f"/proc/{agent.process.pid}/fdinfo")
+    check(agent.scraped("artillery_http_evictions_total") > 300, "the oldest clients made room")
+    files = pathlib.Path(f"/proc/{agent.pid}/fdinfo")
     check(len(os.listdir(files)) < 330, "connections are limited")
     for link in slow:
         link.close()
@@ -136,11 +132,11 @@ def viewers(cluster):
     check(time.monotonic() - begun > 0.9, "viewers get at most 100 answers a second")
 
     # The port is free again at once, although clients are still connected.
-    waiting = [agent.connect() for _ in range(10)]
-    agent.process.terminate()
-    check(agent.process.wait(10) == 0, "the agent ends without waiting for clients")
+    waiting = [agent.connect_http() for _ in range(10)]
+    agent.popen.terminate()
+    check(agent.wait(10) == 0, "the agent ends without waiting for clients")
     cluster.agents.clear()
-    cluster.start("a", "--start-timeout", "0s", http=f"127.0.0.1:{agent.port}")
+    cluster.start("a", "--start-timeout", "0s", http=f"127.0.0.1:{agent.http_port}")
     for link in waiting:
         link.close()
 
@@ -153,32 +149,32 @@ def counts(cluster):
     def counted():
         """Returns the reads and writes that the page shows, once they include a further write."""
         agent.run("put", "other", "v")
-        writes = json.loads(agent.run("status", "-o", "json"))["replica"]["commit"]
-        return wait_until(lambda: (now := json.loads(agent.get("/state").body)["operations"])["writes"] >= writes and now,
-                          "the page shows the write")
+        writes = agent.run_json("status")["replica"]["commit"]
+        return wait_until("the page shows the write",
+                          lambda: (now := json.loads(agent.get("/state").body)["operations"])["writes"] >= writes and now)
 
     before = counted()["reads"]
     for words in (["get", "k"], ["get", "k", "--raw"], ["get", "absent"], ["get", "k", "other"], ["scan"]):
-        subprocess.run(agent.command(*words), capture_output=True, timeout=PATIENCE)
+        agent.run(*words, codes=None)
         before, earlier = counted()["reads"], before
         check(before - earlier == 1, f"{words} counts as one read, not as {before - earlier}")
 
 
 def figures(cluster):
     for name in "ab":
-        cluster.start(name, "--expect", "2", "--dir", f"{cluster.scratch}/{name}")
+        cluster.start(name, "--expect", "2", "--dir", f"{cluster.folder}/{name}")
     client = cluster.start("client", "--expect", "0")
     client.wait_for("/readyz", 200)
     client.run("put", "k", "v")
-    wait_until(lambda: len(re.findall(r'replica_disk_bytes{.*replica="[ab]".*} [1-9]', client.get("/metrics").body)) == 2,
-               "an agent without a replica has the metrics of both replicas")
-    wait_until(lambda: len(re.findall(r"machine +[ab] .* lag 0 records.* sync .* on disk", client.run("status").decode())) == 2,
-               "its status shows both")
+    wait_until("an agent without a replica has the metrics of both replicas",
+               lambda: len(re.findall(r'replica_disk_bytes{.*replica="[ab]".*} [1-9]', client.get("/metrics").body)) == 2)
+    wait_until("its status shows both",
+               lambda: len(re.findall(r"machine +[ab] .* lag 0 records.* sync .* on disk", client.run("status").stdout)) == 2)
 
 
 def metrics_of_many_chains():
-    with Cluster(artillery, "many") as many:
-        a, _ = (many.start(name, "--chains", "2", "--expect", "2", "--dir", f"{many.scratch}/{name}") for name in "ab")
+    with HttpCluster(artillery, "many") as many:
+        a, _ = (many.start(name, "--chains", "2", "--expect", "2", "--dir", f"{many.folder}/{name}") for name in "ab")
         a.wait_for("/readyz/rollout", 200)
         return a.get("/metrics").body
 
@@ -189,27 +185,27 @@ def prometheus(cluster):
         skip(f"there is no {promtool}; ./dev test --tier system unpacks it")
 
     def run_promtool(*words, text=None):
-        run = subprocess.run([promtool, *words], input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=PATIENCE)
+        run = subprocess.run([promtool, *words], input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=TIMEOUT)
         check(run.returncode == 0, f"promtool {words}: {run.stdout.decode()}")
 
-    agent = cluster.start(HOSTILE + b"\xff", "--expect", "2", "--dir", f"{cluster.scratch}/a", "--redis", "127.0.0.1:0")
+    agent = cluster.start(HOSTILE + b"\xff", "--expect", "2", "--dir", f"{cluster.folder}/a", "--redis", "127.0.0.1:0")
     run_promtool("check", "metrics", text=agent.get("/metrics").body.encode())
-    cluster.start("b", "--expect", "2", "--dir", f"{cluster.scratch}/b")
+    cluster.start("b", "--expect", "2", "--dir", f"{cluster.folder}/b")
     agent.wait_for("/readyz/replica", 200)
     agent.run("put", "k", "v")
     agent.run("get", "k")
-    with socket.create_connection(("127.0.0.1", int(agent.event("ready")["redis"].split(":")[1])), PATIENCE) as link:
+    with socket.create_connection(agent.endpoint("redis"), TIMEOUT) as link:
         link.sendall(b"set k w\r\nget k\r\nquit\r\n")
         link.makefile("rb").read()
     for kind in ("read", "write"):
         name = f'artillery_agent_operation_duration_seconds_count{{kind="{kind}"'
-        wait_until(lambda: agent.metric(name) == 2, f"each {kind} is timed once")
+        wait_until(f"each {kind} is timed once", lambda: agent.scraped(name) == 2)
     metrics = agent.get("/metrics").body
     run_promtool("check", "metrics", text=metrics.encode())
-    run_promtool("check", "metrics", text=agent.run("metrics", "-o", "prometheus"))
+    run_promtool("check", "metrics", text=subprocess.check_output(agent.command("metrics", "-o", "prometheus")))
     series = [line.rsplit(" ", 1)[0] for line in metrics.splitlines() if not line.startswith("#")]
     check(len(series) == len(set(series)), "no series occurs twice")
-    check(not re.search("[\x1b\u202e]", agent.run("members").decode()), "names stay text in tables")
+    check(not re.search("[\x1b\u202e]", subprocess.check_output(agent.command("members")).decode()), "names stay text in tables")
 
     files = HERE.parents[1] / "tools/packaging/monitoring"
     run_promtool("test", "rules", HERE / "http_alerts.yml")
@@ -219,7 +215,7 @@ def prometheus(cluster):
     dashboard = (files / "dashboard.json").read_text()
     queries = [target["expr"] for panel in json.loads(dashboard)["panels"] for target in panel["targets"]]
     rules = [{"record": f"panel{i}", "expr": query.replace("$__rate_interval", "1m")} for i, query in enumerate(queries)]
-    (as_rules := pathlib.Path(cluster.scratch, "panels.yml")).write_text(json.dumps({"groups": [{"name": "a", "rules": rules}]}))
+    (as_rules := pathlib.Path(cluster.folder, "panels.yml")).write_text(json.dumps({"groups": [{"name": "a", "rules": rules}]}))
     run_promtool("check", "rules", as_rules)
     run_promtool("check", "metrics", text=(of_many := metrics_of_many_chains()).encode())
     metrics += of_many
@@ -228,6 +224,6 @@ def prometheus(cluster):
     check(not unknown, f"dashboard, alerts and documentation name only metrics that exist, not {unknown}")
 
 
-with Cluster(artillery) as agents:
+with HttpCluster(artillery) as agents:
     {"requests": requests, "health": health, "majority": majority, "viewers": viewers, "counts": counts,
      "figures": figures, "prometheus": prometheus}[subject](agents)

@@ -9,7 +9,7 @@ import shutil
 import signal
 import tempfile
 
-from http_agents import check, skip, wait_until
+from harness import check, skip, wait_until
 
 # The browser must not use the network for itself.
 FLAGS = ["--headless", "--remote-debugging-pipe", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
@@ -81,8 +81,8 @@ class Browser:
         return self.value(f"[...document.querySelectorAll({json.dumps(selector)})].map(one => one.textContent)")
 
     def open(self, agent):
-        self.call("Page.navigate", url=f"http://127.0.0.1:{agent.port}/")
-        wait_until(lambda: self.texts("#members tr"), "the page shows members")
+        self.call("Page.navigate", url=f"http://127.0.0.1:{agent.http_port}/")
+        wait_until("the page shows members", lambda: self.texts("#members tr"))
 
     def emulate(self, width, height, scheme, scale=1):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=scale, mobile=width < 600)

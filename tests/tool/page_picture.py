@@ -5,13 +5,15 @@ For the README: tests/tool/page_picture.py build/release/tools/artillery/artille
 """
 
 import math
+import pathlib
 import socket
 import sys
 import threading
 import time
 
-from http_agents import Cluster
-from page_browser import Browser
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+from http_agents import HttpCluster  # noqa: E402
+from page_browser import Browser  # noqa: E402
 
 if len(sys.argv) < 3:
     sys.exit(__doc__)
@@ -22,7 +24,7 @@ width = int(sys.argv[4]) if len(sys.argv) > 4 else 1200
 
 def send_load(agent, seconds):
     """Reads and writes as a client of Redis, at rates that rise and fall."""
-    with socket.create_connection(("127.0.0.1", int(agent.event("ready")["redis"].split(":")[1]))) as link:
+    with socket.create_connection(agent.endpoint("redis")) as link:
         replies, begun = link.makefile("rb"), time.monotonic()
         while (now := time.monotonic() - begun) < seconds:
             writes, reads = round(6 + 2 * math.sin(now / 2)), round(40 + 12 * math.sin(now / 3 + 1))
@@ -35,10 +37,10 @@ def send_load(agent, seconds):
 
 def start(name, zone, *options):
     expect = "3" if name.startswith("db") else "0"
-    return cluster.start(name, "--expect", expect, "--tag", f"zone={zone}", "--dir", f"{cluster.scratch}/{name}", *options)
+    return cluster.start(name, "--expect", expect, "--tag", f"zone={zone}", "--dir", f"{cluster.folder}/{name}", *options)
 
 
-with Browser() as browser, Cluster(artillery) as cluster:
+with Browser() as browser, HttpCluster(artillery) as cluster:
     first = start("db-1", "a", "--redis", "127.0.0.1:0")
     start("db-2", "b")
     third = start("db-3", "c")

@@ -3,26 +3,21 @@
 Arguments: the command, the folder with Debian's clients as ./dev unpacks them, and the tests to run.
 """
 
-import contextlib
-import json
 import os
 import pathlib
-import re
 import socket
 import subprocess
 import sys
-import tempfile
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-import redis_comparison as comparison
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+import redis_comparison as comparison  # noqa: E402
+from harness import TIMEOUT, Agent, Cluster, Processes, skip, wait_until  # noqa: E402
 
 ARTILLERY, CLIENTS = os.path.abspath(sys.argv[1]), pathlib.Path(sys.argv[2]).resolve() / "usr"
-PATIENCE = 60
 if not (CLIENTS / "bin/redis-cli").exists():
-    print(f"skipped: there are no clients in {sys.argv[2]}")
-    sys.exit(77)
+    skip(f"there are no clients in {sys.argv[2]}")
 sys.path.insert(0, str(CLIENTS / "lib/python3/dist-packages"))
 import redis  # noqa: E402
 
@@ -38,16 +33,6 @@ CLUSTER KEYSLOT ''; CLUSTER KEYSLOT 123456789; CLUSTER KEYSLOT {}a; CLUSTER KEYS
 """
 
 
-def await_that(holds, what):
-    deadline = time.monotonic() + PATIENCE
-    while time.monotonic() < deadline:
-        with contextlib.suppress(redis.ConnectionError):
-            if holds():
-                return
-        time.sleep(0.05)
-    raise AssertionError(f"not within {PATIENCE} s: {what}")
-
-
 def shape(reply):
     """Returns the types of a reply, and of all its parts."""
     kind, content = reply
@@ -59,7 +44,9 @@ class ManyChains(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.scratch = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="artillery-test-")))
+        cls.processes = cls.enterClassContext(Processes())
+        cls.addClassCleanup(lambda: print(cls.processes.log_tails(10)))
+        cls.scratch = cls.processes.folder
         # Debian's redis-server is a link to this program of redis-tools, which behaves according to its name.
         (cls.scratch / "redis-server").symlink_to(CLIENTS / "bin/redis-check-rdb")
         cls.plain_redis = cls.start_redis("plain")
@@ -68,44 +55,28 @@ class ManyChains(unittest.TestCase):
         cls.cluster_redis = cls.start_redis("cluster", "--cluster-enabled", "yes", "--cluster-port", bus,
                                             "--cluster-announce-port", bus)
         redis.Redis(unix_socket_path=cls.cluster_redis).execute_command("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-        cls.seeds = []
-        cls.ports = [cls.start_agent(name, "--expect", "3", "--copies", "2", "--dir", name) for name in "abc"]
-        cls.ports.append(cls.start_agent("d", "--expect", "0"))
+        options = ["--chains", "4", "--redis", "127.0.0.1:0", "--threads", "2", "-o", "jsonl"]
+        cluster = Cluster(Agent(cls.processes, name, ARTILLERY, [*options, "--expect", "3", "--copies", "2"])
+                          for name in "abc")
+        cluster.add(Agent(cls.processes, "d", ARTILLERY, [*options, "--expect", "0"], has_directory=False))
+        cluster.start()
+        cls.ports = [agent.endpoint("redis")[1] for agent in cluster]
         for port in cls.ports:
-            await_that(lambda: redis.Redis(port=port).wait(1, 0) == 1, "each chain has two copies")
-
-    @classmethod
-    def start(cls, *words, **how):
-        variables = {name: value for name, value in os.environ.items() if not name.startswith("ARTILLERY_")}
-        variables["TMPDIR"] = str(cls.scratch)
-        process = cls.enterClassContext(subprocess.Popen(words, cwd=cls.scratch, env=variables, **how))
-        cls.addClassCleanup(process.kill)
+            wait_until("each chain has two copies", lambda: redis.Redis(port=port).wait(1, 0) == 1,
+                       ignoring=(redis.ConnectionError,))
 
     @classmethod
     def start_redis(cls, name, *options):
         path = str(cls.scratch / f"{name}.sock")
-        cls.start("./redis-server", "--port", "0", "--bind", "127.0.0.1", "--unixsocket", path, "--save", "",
-                  *options, stdout=subprocess.DEVNULL)
-        await_that(lambda: os.path.exists(path) and redis.Redis(unix_socket_path=path).ping(), "redis-server answers")
+        cls.processes.start(name, "./redis-server", "--port", "0", "--bind", "127.0.0.1", "--unixsocket", path,
+                            "--save", "", *options, cwd=cls.scratch)
+        wait_until("redis-server answers", lambda: os.path.exists(path) and redis.Redis(unix_socket_path=path).ping(),
+                   ignoring=(redis.ConnectionError,))
         return path
 
-    @classmethod
-    def start_agent(cls, name, *options):
-        """Returns its port for Redis."""
-        events = cls.scratch / f"{name}.events"
-        with events.open("w") as output:
-            cls.start(ARTILLERY, "agent", "--name", name, "--socket", cls.scratch / f"{name}.sock", "--chains", "4",
-                      "--no-discovery", "--redis", "127.0.0.1:0", "--threads", "2", "-o", "jsonl", *cls.seeds,
-                      *options, stdout=output)
-        line = re.compile(r'.*"ready".*\n')
-        await_that(lambda: line.search(events.read_text()), f"the agent {name} is ready")
-        ready = json.loads(line.search(events.read_text())[0])
-        cls.seeds += ["--seed", ready["membership"]]
-        return int(ready["redis"].split(":")[1])
-
     def setUp(self):
-        self.first = self.enterContext(redis.Redis(port=self.ports[0], socket_timeout=PATIENCE))
-        self.last = self.enterContext(redis.Redis(port=self.ports[-1], socket_timeout=PATIENCE))
+        self.first = self.enterContext(redis.Redis(port=self.ports[0], socket_timeout=TIMEOUT))
+        self.last = self.enterContext(redis.Redis(port=self.ports[-1], socket_timeout=TIMEOUT))
         self.last.flushall()
 
     def pair(self, port, redis_socket, version):
@@ -119,7 +90,7 @@ class ManyChains(unittest.TestCase):
 
     def test_keys_of_several_slots_are_refused_as_in_redis_cluster(self):
         reference = redis.Redis(unix_socket_path=self.cluster_redis)
-        await_that(lambda: b"cluster_state:ok" in reference.execute_command("CLUSTER", "INFO"), "Redis Cluster is up")
+        wait_until("Redis Cluster is up", lambda: b"cluster_state:ok" in reference.execute_command("CLUSTER", "INFO"))
         for version in (2, 3):
             user = self.pair(self.ports[version], self.cluster_redis, version)
             user.script(SLOTS)
@@ -153,7 +124,7 @@ class ManyChains(unittest.TestCase):
         self.assertEqual(client.info()["db0"]["keys"], 50)
         self.assertEqual((client.delete(*keys[:20]), client.dbsize()), (20, 30))
         check = [CLIENTS / "bin/redis-cli", "--cluster", "check", f"127.0.0.1:{self.ports[0]}"]
-        self.assertIn(b"All 16384 slots covered", subprocess.check_output(check, timeout=PATIENCE))
+        self.assertIn(b"All 16384 slots covered", subprocess.check_output(check, timeout=TIMEOUT))
 
     def test_transactions_of_one_slot_are_isolated_across_agents(self):
         self.first.mset({"{bank}from": 0, "{bank}to": 0})
@@ -164,7 +135,7 @@ class ManyChains(unittest.TestCase):
             steps.set("{bank}from", have - 1).incr("{bank}to")
 
         def work(port):
-            with redis.Redis(port=port, socket_timeout=PATIENCE) as client:
+            with redis.Redis(port=port, socket_timeout=TIMEOUT) as client:
                 for _ in range(10):
                     client.transaction(transfer, "{bank}from")
                     self.assertEqual(sum(map(int, client.mget("{bank}from", "other", "{bank}to")[::2])), 0)
@@ -178,12 +149,12 @@ class ManyChains(unittest.TestCase):
         seen = {b"__keyspace@0__:k%d" % i: [] for i in range(20)}
         with self.last.pubsub() as events, self.first.pipeline(transaction=False) as many:
             events.psubscribe("__keyspace@0__:k*")
-            self.assertEqual(events.get_message(timeout=PATIENCE)["type"], "psubscribe")
+            self.assertEqual(events.get_message(timeout=TIMEOUT)["type"], "psubscribe")
             for i in range(len(seen)):
                 many.set(f"k{i}", 1).incr(f"k{i}").append(f"k{i}", "x").pexpire(f"k{i}", 20)
             many.execute()
             for _ in range(5 * len(seen)):
-                message = events.get_message(timeout=PATIENCE)
+                message = events.get_message(timeout=TIMEOUT)
                 seen[message["channel"]].append(message["data"])
         self.assertEqual(list(seen.values()), [[b"set", b"incrby", b"append", b"expire", b"expired"]] * len(seen))
 

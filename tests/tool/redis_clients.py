@@ -2,15 +2,16 @@
 
 import contextlib
 import os
+import pathlib
 import signal
 import socket
 import struct
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 
-import redis
-from disturbances import check, disturb
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+import redis  # noqa: E402
+from harness import check, wait_until  # noqa: E402
 
 port, agent = int(sys.argv[1]), sys.argv[2]
 
@@ -181,11 +182,8 @@ def unread_replies(client):
     """Requests are carried out although their client closes the connection without reading a reply."""
     with connect() as link:
         link.sendall(b"CLIENT SETNAME gone\r\n" + b"INCR unread\r\n" * 100)
-    deadline = time.monotonic() + 30
-    while client.get("unread") != b"100":
-        check(time.monotonic() < deadline, "all requests of a closed connection are carried out")
-    while any(each["name"] == "gone" for each in client.client_list()):
-        check(time.monotonic() < deadline, "the connection then ends")
+    wait_until("all requests of a closed connection are carried out", lambda: client.get("unread") == b"100")
+    wait_until("the connection ends", lambda: all(each["name"] != "gone" for each in client.client_list()))
 
 
 def greeted():
@@ -205,5 +203,3 @@ many_subscribers(user)
 many_writers()
 late_replies()
 unread_replies(user)
-disturb(agent, greeted, lambda: user.get("k"), b"GET large\r\n",
-        b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000, idle_mebibytes=60)

@@ -5,14 +5,15 @@ Arguments: the command, and an empty folder. Three agents on loopback serve the 
 first in memory and then on disks. An agent writes its counts when it ends.
 """
 import contextlib
-import json
 import random
 import socket
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+from harness import Agent, Cluster, Processes  # noqa: E402
 
 SECONDS_FOR_A_LOAD = 1.0
 PATIENCE_SECONDS = 120
@@ -36,55 +37,29 @@ REDIS_MIXES: list[Mix] = [
 ]
 
 
-class Agent:
-    def __init__(self, program: str, folder: Path, options: list[str]) -> None:
-        folder.mkdir(exist_ok=True)
-        self.program = program
-        self.selection = ["--cluster", "training", "--name", folder.name, "--socket", str(folder / "socket")]
-        self.events = folder / "events"
-        with self.events.open("w") as events:
-            self.process = subprocess.Popen(
-                [program, "agent", *self.selection, "--no-discovery", "--bind", "127.0.0.1:0", "--redis", "127.0.0.1:0",
-                 "-o", "jsonl", *options], stdout=events)
+def ask(agent: Agent, *words: str) -> None:
+    agent.run(*words, "--timeout", f"{PATIENCE_SECONDS}s", timeout=2 * PATIENCE_SECONDS)
 
-    def ask(self, *words: str) -> None:
-        subprocess.run([self.program, *words, *self.selection, "--timeout", f"{PATIENCE_SECONDS}s"],
-                       stdout=subprocess.DEVNULL, check=True)
 
-    def address(self, name: str) -> str:
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while "\n" not in (printed := self.events.read_text()):
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                raise RuntimeError("an agent has not started; its log is above")
-            time.sleep(0.01)
-        return str(json.loads(printed.splitlines()[0])[name])
-
-    def connect(self) -> socket.socket:
-        host, port = self.address("redis").split(":")
-        link = socket.create_connection((host, int(port)), PATIENCE_SECONDS)
-        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        return link
+def connect(agent: Agent) -> socket.socket:
+    link = socket.create_connection(agent.endpoint("redis"), PATIENCE_SECONDS)
+    link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return link
 
 
 @contextlib.contextmanager
 def chain(program: str, folder: Path, length: int, on_disk: bool) -> Iterator[list[Agent]]:
-    folder.mkdir(exist_ok=True)
-    agents: list[Agent] = []
-    try:
-        for name in "abc"[:length]:
-            storage = ["--dir", str(folder / name / "data")] if on_disk else ["--in-memory"]
-            seeds = ["--seed", agents[0].address("membership")] if agents else []
-            agents.append(Agent(program, folder / name, ["--expect", str(length), "--preset", "lan", *storage, *seeds]))
-        for each in agents:
-            each.ask("status", "--wait")
-        yield agents
-        for each in agents:
-            each.ask("leave", "--force")
-            each.process.wait(PATIENCE_SECONDS)
-    finally:
-        for each in agents:
-            each.process.kill()
-            each.process.wait()
+    options = ["--expect", str(length), "--preset", "lan", "--redis", "127.0.0.1:0", "-o", "jsonl",
+               *([] if on_disk else ["--in-memory"])]
+    with Processes(folder) as processes:
+        cluster = Cluster(Agent(processes, name, program, options, has_directory=on_disk) for name in "abc"[:length])
+        cluster.start()
+        for each in cluster:
+            ask(each, "status", "--wait")
+        yield cluster.nodes
+        for each in cluster:
+            ask(each, "leave", "--force")
+            each.wait(PATIENCE_SECONDS)
 
 
 def encode(requests: list[Request]) -> bytes:
@@ -118,7 +93,7 @@ def use_redis_port(agents: list[Agent], mix: Mix, clients: int, depth: int) -> N
         return [each for _ in range(depth) for each in mix(b"key%07d" % random.randrange(10_000))]
 
     for agent in agents:
-        links = [agent.connect() for _ in range(clients)]
+        links = [connect(agent) for _ in range(clients)]
         until = time.monotonic() + SECONDS_FOR_A_LOAD / len(agents)
         while time.monotonic() < until:
             exchange(links, requests)
@@ -128,7 +103,7 @@ def use_redis_port(agents: list[Agent], mix: Mix, clients: int, depth: int) -> N
 
 def serve_clients(agents: list[Agent]) -> None:
     for load in NATIVE_LOADS:
-        agents[0].ask("bench", *load.split(), "--duration", f"{SECONDS_FOR_A_LOAD:.0f}s")
+        ask(agents[0], "bench", *load.split(), "--duration", f"{SECONDS_FOR_A_LOAD:.0f}s")
     for mix in REDIS_MIXES:
         for clients, depth in ((1, 1), (16, 1), (1, 64)):
             use_redis_port(agents, mix, clients, depth)
@@ -139,7 +114,7 @@ def main(program: str, folder: Path) -> None:
         with chain(program, folder / name, 3, on_disk) as agents:
             serve_clients(agents)
     # A checkpoint, and a restart that loads it.
-    with chain(program, folder / "alone", 1, True) as (agent,), agent.connect() as link:
+    with chain(program, folder / "alone", 1, True) as (agent,), connect(agent) as link:
         for _ in range(2500):
             exchange([link], lambda: [[b"SET", b"key%09d" % random.randrange(10**9), VALUE] for _ in range(256)])
     with chain(program, folder / "alone", 1, True):

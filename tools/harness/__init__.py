@@ -1,4 +1,4 @@
-"""Runs agents, clusters and etcd for tests and benchmarks. tests/README.md has an example."""
+"""Runs agents, clusters and etcd for tests and benchmarks. README.md has an example."""
 
 from .addresses import free_port, own_host
 from .agent import Agent

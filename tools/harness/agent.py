@@ -82,6 +82,11 @@ class Agent(Process):
         """Runs `artillery WORDS` at this node, without `prefix`. The other arguments are those of `harness.run`."""
         return run(*self.command(*words), codes=codes, **how)
 
+    def printed(self, *words: Word, **how: Any) -> str:
+        """Like `run`. Returns standard output, followed by standard error."""
+        done = self.run(*words, **how)
+        return done.stdout + done.stderr
+
     def run_json(self, *words: Word, **how: Any) -> Any:
         """Like `run` with `-o json`. Returns the parsed output, or None if it is empty."""
         return json.loads(self.run(*words, "-o", "json", **how).stdout or "null")

@@ -18,20 +18,24 @@ from typing import Any
 
 from .checks import TIMEOUT, Failure, Result, check, wait_until
 
-Word = str | int | Path
+Word = str | bytes | int | Path
 
 _EXIT_WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
 
 
 def _inherited_environment() -> dict[str, str]:
-    """Leaves out the variables that would configure an agent or etcd."""
-    return {name: value for name, value in os.environ.items() if not name.startswith(("ARTILLERY_", "ETCD_"))}
+    """Leaves out the variables that would configure an agent or etcd, or send their requests to a proxy."""
+    return {name: value for name, value in os.environ.items() if not re.match("(?i)artillery_|etcd_|.*_proxy$", name)}
+
+
+def _text(word: Word) -> str:
+    return os.fsdecode(word) if isinstance(word, bytes) else str(word)
 
 
 def run(*words: Word, codes: Container[int] | None = (0,), input: str = "",
-        timeout: float = 3 * TIMEOUT) -> subprocess.CompletedProcess[str]:
+        timeout: float | None = 3 * TIMEOUT) -> subprocess.CompletedProcess[str]:
     """Runs a command, which must exit with one of `codes`. None accepts every code."""
-    line = [str(word) for word in words]
+    line = [_text(word) for word in words]
     try:
         done = subprocess.run(line, input=input, capture_output=True, errors="replace", timeout=timeout,
                               env=_inherited_environment())
@@ -45,12 +49,12 @@ def run(*words: Word, codes: Container[int] | None = (0,), input: str = "",
 class Processes:
     """A context that owns processes and their folder. It kills them at its end, and prints their logs on a failure."""
 
-    def __init__(self, folder: Path | None = None, *, log_lines: int = 25) -> None:
+    def __init__(self, folder: Path | None = None, *, log_lines: int = 25, keeps_on_failure: bool = False) -> None:
         """The default folder is temporary. A failure prints the last `log_lines` of each log."""
         self.folder = (folder or Path(tempfile.mkdtemp(prefix="artillery-"))).absolute()
         self.folder.mkdir(parents=True, exist_ok=True)
         self.all: list[Process] = []
-        self._is_temporary, self._log_lines = folder is None, log_lines
+        self._is_temporary, self._log_lines, self._keeps_on_failure = folder is None, log_lines, keeps_on_failure
         self._parent_thread = ThreadPoolExecutor(1)
 
     def __enter__(self) -> "Processes":
@@ -63,7 +67,9 @@ class Processes:
         self._parent_thread.shutdown()
         if isinstance(error, Exception) and self._log_lines:
             print(self.log_tails(self._log_lines), file=sys.stderr)
-        if self._is_temporary:
+        if isinstance(error, Exception) and self._keeps_on_failure:
+            print(f"the files are kept in {self.folder}", file=sys.stderr)
+        elif self._is_temporary:
             shutil.rmtree(self.folder)
 
     def __getitem__(self, name: str) -> "Process":
@@ -135,12 +141,12 @@ class Process:
         variables: dict[str, Word] = {"TMPDIR": self.processes.folder, **self.environment}
         # A prefix that forks or changes the user clears the signal, so it is set again.
         wrapper = [*_EXIT_WITH_PARENT, *self.prefix, *(_EXIT_WITH_PARENT if self.prefix else []),
-                   "env", *(f"{name}={value}" for name, value in variables.items())]
+                   "env", *(f"{name}={_text(value)}" for name, value in variables.items())]
         with self.log.open("a") as log:
             print("==== started", *options, file=log, flush=True)
             self._output_offset = log.tell()
             how = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "env": _inherited_environment()}
-            self._popen = self.processes._spawn([str(word) for word in (*wrapper, *self.command_line(), *options)],
+            self._popen = self.processes._spawn([_text(word) for word in (*wrapper, *self.command_line(), *options)],
                                                 **how | self.how)
         self.should_run = True
 
@@ -201,6 +207,7 @@ class Process:
 
     def memory_bytes(self, field: str = "RssAnon") -> int:
         """Returns a field of /proc/PID/status, such as VmHWM for the peak."""
+        self.check_running()
         return int(re.findall(rf"{field}:\s*(\d+)", Path(f"/proc/{self.pid}/status").read_text())[0]) << 10
 
 

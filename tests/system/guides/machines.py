@@ -4,6 +4,7 @@ The caller is the first process of new namespaces for processes, mounts and the 
 the test, and nothing remains of it.
 """
 
+import contextlib
 import os
 import pathlib
 import select
@@ -11,9 +12,11 @@ import shlex
 import shutil
 import signal
 import subprocess
-import time
+import sys
 
-from pages import ROOT, Wrong
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
+from harness import Failure, wait_until  # noqa: E402
+from pages import ROOT, Wrong  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
@@ -25,13 +28,10 @@ def system(command):
     subprocess.run(["bash", "-ec", command], check=True)
 
 
-def wait_until(condition, seconds=PATIENCE):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.2)
-    return True
+def holds_within(seconds, condition):
+    with contextlib.suppress(Failure):
+        return wait_until("the condition holds", condition, seconds, interval=0.2)
+    return False
 
 
 def children(process):
@@ -140,6 +140,6 @@ class DebianMachine(Machine):
                     self.first_process = int(child)
             return self.first_process
 
-        if not wait_until(has_booted):
+        if not holds_within(PATIENCE, has_booted):
             raise Wrong(f"the container {self.name} did not boot: {self.output()}")
         self.open_shell(["nsenter", "--all", "--target", str(self.first_process)], DEBIAN_FRONTEND="noninteractive")

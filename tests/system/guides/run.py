@@ -99,11 +99,11 @@ class Lab:
                 return pages.missing_line(step.shown, machine.output()[starts[machine]:])
 
             failure = ""
-            if not machines.wait_until(succeeds, 45 if step.repeats else 0):
+            if not machines.holds_within(45 if step.repeats else 0, succeeds):
                 raise Wrong(f"on {machine.name}: {failure or 'the output lacks the line: ' + lacks(machine)}")
         for machine in places:
             # A program in the background prints later.
-            if not machines.wait_until(lambda: not lacks(machine), 45 if "&\n" in step.text else 0):
+            if not machines.holds_within(45 if "&\n" in step.text else 0, lambda: not lacks(machine)):
                 raise Wrong(f"on {machine.name}: the output lacks the line: {lacks(machine)}")
             if self.verbose:
                 print(f"[{machine.name}] {step.text}{machine.output()[starts[machine]:]}", end="")

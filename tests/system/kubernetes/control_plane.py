@@ -6,9 +6,9 @@ import json
 import os
 import secrets
 import ssl
-import subprocess
 
-from pods import API_PORT, HOST, find_program, output_of, require, wait_until
+from harness import Etcd
+from pods import API_PORT, HOST, find_program, output_of, require
 
 PROGRAMS = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"]
 ETCD = f"https://{HOST}:2379"
@@ -17,8 +17,8 @@ ZONE = "topology.kubernetes.io/zone"
 
 
 class ControlPlane:
-    def __init__(self, site):
-        self.site = site
+    def __init__(self, site, processes):
+        self.site, self.processes = site, processes
         self.token = secrets.token_hex(16)
         self.tls = ssl.create_default_context(cafile=site.certificate)
         self.config = site.folder / "kubeconfig"
@@ -34,15 +34,16 @@ class ControlPlane:
 
     def _start(self, program, *options):
         """A session of its own gives a program its own share of a busy processor."""
-        with (self.site.folder / f"{program}.log").open("w") as log:
-            return subprocess.Popen([find_program(program), *options], stdout=log, stderr=log, start_new_session=True)
+        return self.processes.start(program, find_program(program), *options, start_new_session=True)
 
     def _start_api_server(self):
         folder, certificate, key = self.site.folder, self.site.certificate, self.site.private_key
         (folder / "tokens").write_text(f"{self.token},test,test,system:masters\n")
-        self._start("etcd", f"--data-dir={folder}/etcd", f"--listen-client-urls={ETCD}", "--client-cert-auth",
-                    f"--advertise-client-urls={ETCD}", f"--cert-file={certificate}", f"--key-file={key}",
-                    f"--trusted-ca-file={certificate}")
+        etcd = Etcd(self.processes, find_program("etcd"), {"etcd": HOST}, port=2379, scheme="https", options=[
+            "--client-cert-auth", f"--cert-file={certificate}", f"--key-file={key}",
+            f"--trusted-ca-file={certificate}"])
+        etcd.members[0].how["start_new_session"] = True
+        etcd.start()
         server = self._start(
             "kube-apiserver", f"--etcd-servers={ETCD}", f"--etcd-cafile={certificate}", f"--etcd-keyfile={key}",
             f"--etcd-certfile={certificate}", f"--bind-address={HOST}", f"--advertise-address={HOST}",
@@ -51,13 +52,7 @@ class ControlPlane:
             f"--service-account-key-file={certificate}", f"--service-account-signing-key-file={key}",
             "--service-cluster-ip-range=10.2.0.0/24", "--feature-gates=PodTopologyLabelsAdmission=true",
             "--disable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection")
-
-        def is_ready():
-            require(server.poll() is None, "kube-apiserver ended: " + (folder / "kube-apiserver.log").read_text())
-            with contextlib.suppress(OSError):
-                return self._exchange("GET", "/readyz", None)[0] == 200
-
-        wait_until("the API server is ready", is_ready)
+        server.wait_until("the API server is ready", lambda: self._exchange("GET", "/readyz", None)[0] == 200, 180)
         shared = [f"--kubeconfig={self.config}", "--leader-elect=false", "--secure-port=0"]
         self._start("kube-controller-manager", *shared, f"--controllers={CONTROLLERS}", f"--root-ca-file={certificate}",
                     "--pvclaimbinder-sync-period=2s")

@@ -5,6 +5,7 @@ and nothing remains of it. Resources and seccomp profiles are not applied.
 """
 
 import contextlib
+import functools
 import http.client
 import itertools
 import os
@@ -13,32 +14,22 @@ import shlex
 import shutil
 import signal
 import subprocess
+import sys
 import threading
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
+import harness  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CHART = ROOT / "tools/packaging/kubernetes/chart"
 HOST = "10.1.0.1"  # of the name server, the API server and etcd
 API_PORT = 6443
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
-PATIENCE = 180  # seconds; enough for a busy machine
 
-
-class Failure(Exception):
-    pass
-
-
-def require(condition, text):
-    if not condition:
-        raise Failure(text)
-
-
-def wait_until(what, condition):
-    deadline = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        require(time.monotonic() < deadline, f"waited {PATIENCE} s in vain until {what}")
-        time.sleep(0.2)
-    return result
+# The control plane is slow on a busy host.
+wait_until = functools.partial(harness.wait_until, seconds=180, interval=0.2)
+require, Failure = harness.check, harness.Failure
 
 
 def find_program(name):

@@ -11,9 +11,11 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
 import control_plane  # noqa: E402
 import life_cycle  # noqa: E402
 import pods  # noqa: E402
+from harness import Processes  # noqa: E402
 
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PLAYS = ["admission", *life_cycle.VARIANTS]
@@ -40,7 +42,7 @@ def play(arguments):
     import admission  # only this needs PyYAML
     pods.shell(f"mount -t tmpfs -o mode=755 kubernetes {arguments.scratch}")
     site = pods.Site(arguments.scratch, arguments.artillery)
-    plane = control_plane.ControlPlane(site)
+    plane = control_plane.ControlPlane(site, Processes(site.folder))  # they end with the namespace
     plane.add_nodes(12)
     try:
         for name in arguments.plays or PLAYS:

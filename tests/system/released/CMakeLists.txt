@@ -68,5 +68,5 @@ if(example_of_0a508c66)
   add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/../sqlite/upgrade.py"
     "${released}/0a508c66/example_sqlite" $<TARGET_FILE:example_sqlite>)
   set_tests_properties("${name}" PROPERTIES FIXTURES_REQUIRED artillery_0a508c66 SKIP_RETURN_CODE 77 TIMEOUT 180
-    LABELS "upgrade;long" ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}")
+    LABELS "upgrade;long")
 endif()

@@ -9,7 +9,8 @@ import random
 import threading
 import time
 
-from agents import Connection, Failure, check, wait_until
+from harness import Failure, check, wait_until
+
 
 CLIENTS = 3
 # Pause after each round of a client, in seconds. The load leaves processor time for other tests.
@@ -45,7 +46,7 @@ class Client:
 
     @contextlib.contextmanager
     def at(self, agent):
-        with contextlib.closing(Connection(agent.socket)) as self.connection:
+        with agent.connect() as self.connection:
             self.agent = agent
             yield self
 

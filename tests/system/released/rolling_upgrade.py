@@ -4,16 +4,16 @@ import argparse
 import os
 import pathlib
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
 import time
 
-from agents import PATIENCE, Failure, check, three_agents, wait_until
-from load import Load
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
+from agents import three_agents  # noqa: E402
+from harness import TIMEOUT, Processes, check, kill, wait_until  # noqa: E402
+from load import Load  # noqa: E402
 
-TIMEOUT = f"{PATIENCE}s"
+WAIT = ("--timeout", f"{TIMEOUT}s")
 
 
 def check_text(text, *parts):
@@ -21,12 +21,12 @@ def check_text(text, *parts):
 
 
 class Cluster:
-    def __init__(self, arguments, folder):
+    def __init__(self, arguments, processes):
         self.old, self.new, self.judge = arguments.released, arguments.today, arguments.judge
         self.head_first, self.hasty = arguments.first == "head", arguments.hasty
         self.removes_logs = False
-        self.folder, self.begun = folder, time.monotonic()
-        self.agents = three_agents(folder, arguments.spares)
+        self.folder, self.begun = processes.folder, time.monotonic()
+        self.agents = three_agents(processes, self.old, arguments.spares)
         self.chains = arguments.chains
         if self.chains > 1:
             for agent in self.agents:
@@ -38,15 +38,8 @@ class Cluster:
 
     def start(self, program):
         for agent in self.agents:
-            agent.start(program)
+            agent.start_as(program)
         self.wait_until_complete()
-
-    def kill(self):
-        for agent in self.agents:
-            if agent.process:
-                agent.process.send_signal(signal.SIGKILL)  # all at once, so that none continues alone
-        for agent in self.agents:
-            agent.kill()
 
     def is_complete(self):
         chains = [agent.status()["chain"] for agent in self.agents]
@@ -57,14 +50,14 @@ class Cluster:
         wait_until("three agents are the replicas", self.is_complete)
         if self.chains > 1:
             for agent in self.agents:
-                agent.command("can-stop", "--wait", "--timeout", TIMEOUT)
+                agent.run("can-stop", "--wait", *WAIT)
 
     def wait_as_operator(self, restarted):
         """Waits as the documentation says. The released commit has no `can-stop`."""
         asked = next((agent for agent in [restarted, *self.agents] if agent.program == self.new), None)
         if asked is None:
             return self.wait_until_complete()
-        asked.command("can-stop", "--wait", "--timeout", TIMEOUT)
+        asked.run("can-stop", "--wait", *WAIT)
         check(len(asked.status()["chain"]["replicas"]) == 3, f"can-stop at {asked.name} agrees too early")
 
     def storage(self):
@@ -89,7 +82,7 @@ class Cluster:
                 shutil.rmtree(agent.directory / "chain")
             if not self.hasty:
                 self.load.wait_for_rounds()  # so the agent misses writes
-            agent.start(program, *options)
+            agent.start_as(program, *options)
         check(agent.id == before["id"], f"{agent.name} has another id after its restart")
 
     def roll(self, program, *options, agents=None):
@@ -118,7 +111,7 @@ def onto_disks(cluster):
         cluster.wait_for_storage("disk")
         cluster.load.wait_for_rounds()
     cluster.say("all agents are killed")
-    cluster.kill()
+    kill(*cluster.agents)
     cluster.start(cluster.new)
 
 
@@ -145,34 +138,33 @@ def with_data_model(cluster):
     large.write_bytes(os.urandom(3 << 20))
     with cluster.load.running():
         cluster.roll(cluster.new, "--in-memory")
-        agent.command("put", "large", "--file", str(large), "--timeout", TIMEOUT)
-        agent.command("put", "expiring", "value", "--expires", "1h", "--timeout", TIMEOUT)
+        agent.run("put", "large", "--file", str(large), *WAIT)
+        agent.run("put", "expiring", "value", "--expires", "1h", *WAIT)
         cluster.roll(cluster.old)
-        check(agent.command("get", "expiring", "--raw", "--timeout", TIMEOUT) == "value", "an expiring object is lost")
-        descriptor = agent.command("get", "large", "--raw", "--timeout", TIMEOUT)
+        check(agent.printed("get", "expiring", "--raw", *WAIT) == "value", "an expiring object is lost")
+        descriptor = agent.printed("get", "large", "--raw", *WAIT)
         check("artillery:large" in descriptor, "the released agent does not return the descriptor of a large value")
         cluster.roll(cluster.new)
-    agent.command("get", "large", "--output", str(copy), "--timeout", TIMEOUT)
+    agent.run("get", "large", "--output", str(copy), *WAIT)
     check(copy.read_bytes() == large.read_bytes(), "the large value has changed")
-    check("expires_in_ms" in agent.command("get", "expiring", "-o", "json", "--timeout", TIMEOUT), "a lifetime is lost")
+    check("expires_in_ms" in agent.printed("get", "expiring", "-o", "json", *WAIT), "a lifetime is lost")
 
 
 def check_mixed_releases(cluster, old, new):
     key, parts = f"log of {new.name}", [letter * 2000 for letter in "abc"]
     for agent, part in zip((new, old, new), parts):
-        agent.command("append", key, part, "--timeout", TIMEOUT)
+        agent.run("append", key, part, *WAIT)
     for agent in cluster.agents:
-        check(agent.command("get", key, "--raw", "--timeout", TIMEOUT) == "".join(parts), "an append is incomplete")
+        check(agent.printed("get", key, "--raw", *WAIT) == "".join(parts), "an append is incomplete")
     large = [word for number in range(2000) for word in ("--put", f"many/{number}", "v")]
-    check_text(new.command("txn", *large, "--timeout", TIMEOUT, codes=range(1, 11)).lower(), "upgrade")
+    check_text(new.printed("txn", *large, *WAIT, codes=range(1, 11)).lower(), "upgrade")
     check_locks(old, new)
 
 
 def check_locks(old, new):
     for holder, other in ((old, new), (new, old)):
-        attempt = [other.program, "lock", "job", "--wait", "300ms", "--socket", other.socket, "--", "true"]
-        done = subprocess.run([holder.program, "lock", "job", "--socket", holder.socket, "--", *attempt],
-                              capture_output=True, text=True, timeout=PATIENCE)
+        attempt = other.command("lock", "job", "--wait", "300ms", "--", "true")
+        done = holder.run("lock", "job", "--", *attempt, codes=None)
         check_text(done.stderr, "is held by another")
 
 
@@ -195,7 +187,7 @@ def many_chains(cluster):
         check_locks(others[0], first)
         cluster.roll(cluster.new, agents=others)
     cluster.say("all agents are killed")
-    cluster.kill()
+    kill(*cluster.agents)
     cluster.start(cluster.new)
 
 
@@ -207,9 +199,9 @@ def back_from_disks(cluster):
         head, middle, tail = cluster.in_order()
         cluster.restart(head, cluster.old)
         wait_until("the tail names the older release", lambda: "older release" in tail.status()["stop_remark"])
-        check_text(tail.command("can-stop", codes=[1]), f"without storage runs at {head.name} ", "--in-memory")
+        check_text(tail.printed("can-stop", codes=[1]), f"without storage runs at {head.name} ", "--in-memory")
         wait_until("the middle names the tail", lambda: f"the tail, {tail.name} " in middle.status()["stop_remark"])
-        check_text(middle.command("can-stop", codes=[1]), f"the tail, {tail.name} ")
+        check_text(middle.printed("can-stop", codes=[1]), f"the tail, {tail.name} ")
         cluster.load.wait_for_rounds()  # it still serves its clients
         cluster.roll(cluster.new, "--in-memory", agents=[head])
         cluster.roll(cluster.new, "--in-memory", agents=[middle, tail])
@@ -225,16 +217,16 @@ def killed_half_way(cluster):
         client.put("after the copy")
     wait_until("one disk has a whole copy", lambda: cluster.agents[0].has_in_log(b"after the copy"))
     cluster.say("all agents are killed")
-    cluster.kill()
+    kill(*cluster.agents)
     for agent in cluster.agents:
-        agent.start(cluster.new)
+        agent.start_as(cluster.new)
     for agent in cluster.agents:
         wait_until(f"{agent.name} names the copies", lambda: "with an older copy" in agent.status()["chain"]["remark"])
         check_text(agent.status()["chain"]["remark"], "data is lost", "artillery chain restart")
     best = max(cluster.agents, key=lambda agent: agent.status()["replica"]["commit"])
     # Right after their start, the agents answered under the names on their disks. That counts for a few seconds.
-    wait_until("the chain can be restarted", lambda: "a replica of the chain answers, so" not in best.command(
-        "chain", "restart", "--yes", "--timeout", TIMEOUT, codes=[0, 1]))
+    wait_until("the chain can be restarted", lambda: "a replica of the chain answers, so" not in best.printed(
+        "chain", "restart", "--yes", *WAIT, codes=[0, 1]))
     cluster.wait_until_complete()
     # The newest writes may be lost, so only the first one is checked.
     with cluster.load.inspector.at(best) as client:
@@ -263,31 +255,15 @@ def parse_arguments():
 
 def main():
     arguments = parse_arguments()
-    if not os.access(arguments.released, os.X_OK):
-        print(f"skipped: there is no {arguments.released}; build-agent.sh builds it, or says why it cannot")
-        return 77
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("failed: ended by SIGTERM"))  # so that the agents end, too
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="upgrade-"))
-    cluster = Cluster(arguments, folder)
-    try:
+    with Processes(keeps_on_failure=True) as processes:
+        cluster = Cluster(arguments, processes)
         cluster.start(cluster.old)
         cluster.load.add_ballast()
         SCENARIOS[arguments.scenario](cluster)
         if cluster.load:
             cluster.load.check_data()
             cluster.check_history()
-    except (Failure, OSError, subprocess.TimeoutExpired) as error:
-        for agent in cluster.agents:
-            if agent.process:
-                lines = agent.log.read_text(errors="replace").splitlines()
-                print(f"---- the end of {agent.log}", *lines[-25:], sep="\n")
-        cluster.say(f"failed: {error}")
-        return 1
-    finally:
-        cluster.kill()
-    shutil.rmtree(folder)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -13,16 +13,13 @@ import subprocess
 import sys
 import tempfile
 
-from agents import PATIENCE, check
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
+from harness import TIMEOUT, Agent, Processes, check, run  # noqa: E402
+
 
 HERE = pathlib.Path(__file__).resolve().parent
 LARGE = "".join(f"{number}\n" for number in range(1, 50001))
-
-
-def run(*words):
-    done = subprocess.run([sys.argv[1], *words], stdout=subprocess.PIPE, text=True, timeout=PATIENCE + 10)
-    check(done.returncode == 0, f"`artillery {' '.join(words)}` ended with {done.returncode}")
-    return done.stdout
+WAIT = ("--timeout", f"{TIMEOUT}s")
 
 
 def rows(text, fields):
@@ -34,30 +31,27 @@ def serving(names, options, is_restored):
     """Starts the agents, and compares all objects. A restored chain has other versions."""
     prefix, fields = ("restored-", []) if is_restored else ("", ["version"])
     fields += ["key", "size", "value"]
-    agents = [subprocess.Popen([sys.argv[1], "agent", *options, "--name", name, "--dir", prefix + name])
-              for name in names]
-    try:
-        for name in names:
-            run("status", "--name", name, "--wait", "--timeout", f"{PATIENCE}s")
-        found = rows(run("scan", "--name", "a", "-o", "jsonl", "--timeout", f"{PATIENCE}s"), fields)
+    with Processes() as processes:
+        agents = [Agent(processes, name, sys.argv[1], options) for name in names]
+        for agent in agents:
+            agent.directory = pathlib.Path(prefix + agent.name)
+            agent.launch()
+        for agent in agents:
+            agent.run("status", "--wait", *WAIT)
+        found = rows(agents[0].run("scan", "-o", "jsonl", *WAIT).stdout, fields)
         stored = rows(pathlib.Path("objects.jsonl").read_text(), fields)
         check(stored and found == stored, f"the objects in {prefix}a and the other directories differ")
-        yield
-    finally:
-        for agent in agents:
-            agent.kill()
-            agent.wait()
+        yield agents
 
 
 def check_054ca21f():
     shutil.copytree(HERE / "054ca21f/data", ".", dirs_exist_ok=True)
     subprocess.run(["chmod", "-R", "go-rwx", "."], check=True)
     pathlib.Path("cluster.key").write_text(f"{7:064}\n")
-    run("restore", "chain.backup", "--dir", "restored-a")
+    run(sys.argv[1], "restore", "chain.backup", "--dir", "restored-a")
     for is_restored in (False, True):
-        with serving("abc", ["--config", "agent.toml"], is_restored):
-            large = run("get", "large", "--raw", "--name", "b", "--timeout", f"{PATIENCE}s")
-            check(large == LARGE, "the large value differs")
+        with serving("abc", ["--config", "agent.toml"], is_restored) as (_, b, _):
+            check(b.run("get", "large", "--raw", *WAIT).stdout == LARGE, "the large value differs")
 
 
 def check_0a508c66(kind):
@@ -66,11 +60,11 @@ def check_0a508c66(kind):
                              "rocksdb": ("abc", ["--chains", "2"], ["--engine", "rocksdb"])}[kind]
     subprocess.run(["tar", "--no-same-owner", "-xzf", HERE / "0a508c66/data.tar.gz", f"./{kind}"], check=True)
     os.chdir(kind)
-    options = ["--expect", "3", "--preset", "lan", *chains, *engine]
-    with serving(names, options, is_restored=False):
-        check(run("state", "get", "mood", "--member", "b", "--name", "b", "--raw") == "fine", "shared state is lost")
-        check(re.search("role +db", run("tags", "--name", "b")), "the tags are lost")
-    run("restore", "backup", "--dir", "restored-a", *chains)
+    options = ["--cluster", "kept", "--expect", "3", "--preset", "lan", *chains, *engine]
+    with serving(names, options, is_restored=False) as (_, b, *_):
+        check(b.run("state", "get", "mood", "--member", "b", "--raw").stdout == "fine", "shared state is lost")
+        check(re.search("role +db", b.run("tags").stdout), "the tags are lost")
+    run(sys.argv[1], "restore", "backup", "--dir", "restored-a", *chains)
     with serving("abc", options, is_restored=True):
         pass
 
@@ -86,7 +80,6 @@ def main():
         os.execvp("unshare", [*namespace, sys.executable, "-B", *sys.argv])
     with tempfile.TemporaryDirectory(prefix="stored-") as folder:
         os.chdir(folder)
-        os.environ.update(XDG_RUNTIME_DIR=folder, ARTILLERY_CLUSTER="kept")
         os.umask(0o077)
         if sys.argv[2] == "054ca21f":
             check_054ca21f()

@@ -12,8 +12,7 @@ if(ARTILLERY_PYTHON)
   set(name "sqlite: three processes stay equal through kills, a trim and a lost directory")
   add_test(NAME "${name}"
     COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/faults.py" $<TARGET_FILE:example_sqlite>)
-  set_tests_properties("${name}" PROPERTIES TIMEOUT 150 LABELS network
-    ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system/released")
+  set_tests_properties("${name}" PROPERTIES TIMEOUT 150 LABELS network)
 endif()
 
 if(ARTILLERY_PYTHON AND TARGET artillery)
@@ -22,7 +21,6 @@ if(ARTILLERY_PYTHON AND TARGET artillery)
   foreach(subject IN ITEMS commands page)
     add_test(NAME "${${subject}}" COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/operation.py"
       $<TARGET_FILE:example_sqlite> $<TARGET_FILE:artillery> ${subject})
-    set_tests_properties("${${subject}}" PROPERTIES TIMEOUT 300 LABELS network SKIP_RETURN_CODE 77
-      ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system/released:${PROJECT_SOURCE_DIR}/tests/tool")
+    set_tests_properties("${${subject}}" PROPERTIES TIMEOUT 300 LABELS network SKIP_RETURN_CODE 77)
   endforeach()
 endif()

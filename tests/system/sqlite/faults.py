@@ -1,11 +1,10 @@
 """Runs three processes of examples/sqlite.cpp under faults, while a client at each writes and reads.
 
-Usage: PYTHONPATH=tests/system/released python3 tests/system/sqlite/faults.py build/quick/examples/example_sqlite
+Usage: python3 tests/system/sqlite/faults.py build/quick/examples/example_sqlite
 """
 
 import concurrent.futures
 import contextlib
-import os
 import pathlib
 import random
 import shutil
@@ -13,37 +12,37 @@ import signal
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
-from agents import check, free_ports, wait_until
-from history import Operation, check_history
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
+from harness import Process, Processes, check, free_port, kill, own_host, wait_until  # noqa: E402
+from history import Operation, check_history  # noqa: E402
 
 # Seconds between two requests of a client. A node then misses far less than `kept_bytes` during a plain restart.
 PACE = 0.01
 NEWEST = "SELECT rowid, name FROM t ORDER BY rowid DESC LIMIT 1"
 
 
-class Node:
-    def __init__(self, program, directory, addresses):
-        self.name, self.directory, self.log = directory.name, directory, directory.with_suffix(".log")
-        self.command = [program, directory, *addresses]
-        self.process, self.lock = None, threading.Lock()
-        self.operations = []
+class Node(Process):
+    def __init__(self, processes, name, program, addresses):
+        super().__init__(processes, name, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.program, self.directory, self.addresses = program, processes.folder / name, addresses
+        self.lock, self.operations = threading.Lock(), []
+
+    def command_line(self):
+        return [self.program, self.directory, *self.addresses]
 
     def start(self):
-        with self.lock, open(self.log, "a") as log:
-            print("==== started", file=log, flush=True)
-            self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
-                                            text=True)
+        with self.lock:
+            self.launch()
 
     def ask(self, line):
         """Returns the answer, or "" if the process has ended."""
         with self.lock, contextlib.suppress(BrokenPipeError):
-            if self.process:
-                print(line, file=self.process.stdin, flush=True)
-                return self.process.stdout.readline().strip()
+            if self.is_running():
+                print(line, file=self.popen.stdin, flush=True)
+                return self.popen.stdout.readline().strip()
         return ""
 
     def repeat(self, sql):
@@ -73,16 +72,10 @@ class Node:
         return contextlib.closing(sqlite3.connect(self.directory / "data.sqlite"))
 
 
-def kill(*nodes):
-    """Ends the processes before any of them can notice the end of another."""
-    for number in (signal.SIGSTOP, signal.SIGKILL):
-        for node in nodes:
-            node.process.send_signal(number)
+def crash(*nodes):
+    kill(*nodes)
     for node in nodes:
-        with node.lock:
-            process, node.process = node.process, None
-            process.communicate()
-        check(process.returncode == -signal.SIGKILL, f"{node.name} has ended by itself, with {process.returncode}")
+        check(node.wait() == -signal.SIGKILL, f"{node.name} has ended by itself, with {node.wait()}")
 
 
 @contextlib.contextmanager
@@ -143,7 +136,7 @@ def cause_faults(nodes):
     a, b, c = nodes
     wait_for_answers(nodes)
     for node in nodes:
-        kill(node)
+        crash(node)
         wait_for_answers([each for each in nodes if each is not node])
         start_again([node], nodes, loads={0})
         yield f"a kill of {node.name}"
@@ -151,22 +144,22 @@ def cause_faults(nodes):
     old = sqlite3.connect(":memory:")
     with b.database() as database:
         database.backup(old)
-    kill(c)
+    crash(c)
     trim_what_is_written([a, b])
     start_again([c], nodes, loads={0, 1})  # the chain's own log may still bring the entries
     yield "a return after a trim"
 
-    kill(b)
+    crash(b)
     with b.database() as database:
         old.backup(database)
     start_again([b], nodes, loads={1})
     yield "a start with a database from before the trim"
 
-    kill(*nodes)
+    crash(*nodes)
     start_again(nodes, nodes, loads={0})
     yield "a kill of all"
 
-    kill(a)
+    crash(a)
     shutil.rmtree(a.directory)
     start_again([a], nodes, loads={1})
     yield "a lost directory, and a join after the trim"
@@ -196,32 +189,20 @@ def test(nodes, scenario):
             print(f"{time.monotonic() - began:4.1f} s: all nodes serve after {fault}", flush=True)
     for node in nodes:
         node.repeat(NEWEST)
-    kill(*nodes)
+    crash(*nodes)
     rows = check_databases(nodes)
     operations = [each for node in nodes for each in node.operations]
     check_history(operations, rows)
     print(f"right: {len(rows)} rows, {sum(1 for each in operations if each.row)} answers")
 
 
-def run(program, scenario):
-    # An address for this process alone: tests that run at the same time cannot choose the same port.
-    pid = os.getpid()
-    host = f"127.{1 + (pid >> 16)}.{pid >> 8 & 255}.{pid & 255}"
-    addresses = [f"{host}:{port}" for port in free_ports(host, 3)]
-    with tempfile.TemporaryDirectory(prefix="artillery-sqlite.") as folder:
-        nodes = [Node(program, pathlib.Path(folder, name), addresses[i:] + addresses[:i])
-                 for i, name in enumerate("abc")]
-        try:
-            test(nodes, scenario)
-        except Exception:
-            for log in sorted(pathlib.Path(folder).glob("*.log")):
-                print(f"---- {log.name}", *log.read_text(errors="replace").splitlines()[-40:], sep="\n")
-            raise
-        finally:
-            kill(*[node for node in nodes if node.process])
+def play(program, scenario):
+    addresses = [f"{own_host()}:{free_port()}" for _ in range(3)]
+    with Processes(log_lines=40) as processes:
+        test([Node(processes, name, program, addresses[i:] + addresses[:i]) for i, name in enumerate("abc")], scenario)
 
 
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    run(sys.argv[1], cause_faults)
+    play(sys.argv[1], cause_faults)

@@ -7,7 +7,7 @@ import collections
 import dataclasses
 import math
 
-from agents import check
+from harness import check
 
 
 @dataclasses.dataclass

@@ -1,29 +1,28 @@
 """Operates three processes of examples/sqlite.cpp only with the command, while a client at each writes and reads.
 
-Usage: operation.py <example> <command> commands|page, with PYTHONPATH=tests/system/released:tests/tool
+Usage: operation.py <example> <command> commands|page
 """
 
 import functools
 import json
+import pathlib
 import re
 import shutil
-import subprocess
 import sys
 import types
 
-from agents import PATIENCE, check, wait_until
-from faults import Node, kill, run, wait_for_answers
-from page_browser import Browser
+sys.path += [str(pathlib.Path(__file__).resolve().parents[3] / folder) for folder in ("tools", "tests/tool")]
+from faults import Node, crash, play, wait_for_answers  # noqa: E402
+from harness import TIMEOUT, check, run, wait_until  # noqa: E402
+from page_browser import Browser  # noqa: E402
 
 
 def command(*words):
-    done = subprocess.run([sys.argv[2], *words], capture_output=True, text=True, timeout=2 * PATIENCE)
-    check(done.returncode == 0, f"{words} exits with code {done.returncode}: {done.stdout}{done.stderr}")
-    return done.stdout
+    return run(sys.argv[2], *words).stdout
 
 
 def at(node, *words):
-    return command(*words, "--socket", node.directory / "admin.sock", "--timeout", f"{PATIENCE}s")
+    return command(*words, "--socket", node.directory / "admin.sock", "--timeout", f"{TIMEOUT}s")
 
 
 def status(node):
@@ -36,10 +35,10 @@ def back_up(node):
     backup = node.directory.with_name("backup")
     at(node, "can-stop", "--wait")
     at(node, "backup", backup)
-    restored = Node(sys.argv[1], node.directory.with_name("restored"), [])
+    restored = Node(node.processes, "restored", sys.argv[1], [])
     command("restore", backup, "--dir", restored.directory)
     restored.start()
-    restored.process.communicate(timeout=PATIENCE)  # the demo ends without input
+    restored.popen.communicate(timeout=TIMEOUT)  # the demo ends without input
     with restored.database() as database:
         check(database.execute("SELECT text FROM ballast").fetchone() == ("before the backup",), "a row is lost")
 
@@ -47,9 +46,9 @@ def back_up(node):
 def replace(lost, other):
     old = status(lost)["id"]
     at(other, "can-stop", "--wait")
-    kill(lost)
+    crash(lost)
     shutil.rmtree(lost.directory)
-    lost.directory = lost.command[1] = lost.directory.with_name("d")
+    lost.directory = lost.directory.with_name("d")
     lost.start()
     new = status(lost)["id"]
     wait_until("a warning advises a command", lambda: "artillery chain replace" in " ".join(status(other)["warnings"]))
@@ -61,10 +60,7 @@ def replace(lost, other):
 def restart(node):
     at(node, "can-stop", "--wait")
     at(node, "leave")
-    with node.lock:
-        process, node.process = node.process, None
-        check(process.wait(PATIENCE) == 0, f"{node.name} exits with code {process.returncode}")
-        process.communicate()
+    check(node.wait() == 0, f"{node.name} exits with code {node.wait()}")
     node.start()
     status(node)
 
@@ -93,10 +89,10 @@ def page(browser, nodes):
         wait_until(f"the page shows {names}", lambda: sorted(browser.texts("#chain .replica .name bdi")) == list(names))
 
     a, _, c = nodes
-    browser.open(types.SimpleNamespace(port=re.search(r"live page: http://127.0.0.1:(\d+)", a.log.read_text())[1]))
+    browser.open(types.SimpleNamespace(http_port=re.search(r"live page: http://127.0.0.1:(\d+)", a.output())[1]))
     shows("a", "b", "c")
     at(a, "can-stop", "--wait")
-    kill(c)
+    crash(c)
     shows("a", "b")
     c.start()
     shows("a", "b", "c")
@@ -106,9 +102,9 @@ def page(browser, nodes):
 
 if __name__ == "__main__":
     if sys.argv[3:] == ["commands"]:
-        run(sys.argv[1], commands)
+        play(sys.argv[1], commands)
     elif sys.argv[3:] == ["page"]:
         with Browser() as opened:
-            run(sys.argv[1], functools.partial(page, opened))
+            play(sys.argv[1], functools.partial(page, opened))
     else:
         sys.exit(__doc__)

@@ -1,19 +1,19 @@
 """Upgrades three processes of examples/sqlite.cpp one after the other, while a client at each writes and reads.
 
-Usage: PYTHONPATH=tests/system/released python3 tests/system/sqlite/upgrade.py <released program> <today's program>
+Usage: python3 tests/system/sqlite/upgrade.py <released program> <today's program>
 """
 
 import os
 import sqlite3
 import sys
 
-from faults import kill, run, start_again, trim_what_is_written, wait_for_answers
+from faults import crash, play, start_again, trim_what_is_written, wait_for_answers
 
 
 def upgrade(node, nodes):
-    kill(node)
+    crash(node)
     wait_for_answers([each for each in nodes if each is not node])
-    node.command[0] = sys.argv[2]
+    node.program = sys.argv[2]
     start_again([node], nodes, loads={0})
 
 
@@ -23,7 +23,7 @@ def fetch_snapshot(node, nodes):
     with node.database() as database:
         database.backup(old)
     trim_what_is_written(nodes)
-    kill(node)
+    crash(node)
     with node.database() as database:
         old.backup(database)
     start_again([node], nodes, loads={1})
@@ -43,7 +43,7 @@ def upgrade_all(nodes):
     yield "a snapshot from a new node for a released one"
     upgrade(c, nodes)
     yield "the upgrade of c"
-    kill(*nodes)
+    crash(*nodes)
     start_again(nodes, nodes, loads={0})
     yield "a kill of all"
 
@@ -54,4 +54,4 @@ if __name__ == "__main__":
     if not os.access(sys.argv[1], os.X_OK):
         print(f"skipped: there is no {sys.argv[1]}; build-agent.sh builds it, or says why it cannot")
         sys.exit(77)
-    run(sys.argv[1], upgrade_all)
+    play(sys.argv[1], upgrade_all)

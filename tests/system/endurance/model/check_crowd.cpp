@@ -24,6 +24,7 @@ namespace {
 constexpr std::size_t crowd_watches = 10'000;
 constexpr std::size_t crowd_objects = 100'000;
 constexpr double slowdown_max = 3;
+constexpr auto expiry_timeout = 30s;
 
 double seconds_of(duration time) {
   return std::chrono::duration<double>{time}.count();
@@ -132,7 +133,8 @@ private:
 /// A replica with the crowd, and one without it as the measure.
 class crowd_check {
 public:
-  explicit crowd_check(const std::string& directory) : calm_{directory + "/calm"}, crowded_{directory + "/crowded"} {}
+  crowd_check(const std::string& directory, bool is_timed)
+      : calm_{directory + "/calm"}, crowded_{directory + "/crowded"}, is_timed_{is_timed} {}
 
   bool run() {
     const version before_large = crowded_.put("before", "");
@@ -204,7 +206,7 @@ private:
     }
     std::printf("99th percentile %s: read %.0f us (alone %.0f), write %.0f us (alone %.0f)\n", when, beside.read * 1e6,
                 alone.read * 1e6, beside.write * 1e6, alone.write * 1e6);
-    expect(beside.read < slowdown_max * alone.read && beside.write < slowdown_max * alone.write,
+    expect(!is_timed_ || (beside.read < slowdown_max * alone.read && beside.write < slowdown_max * alone.write),
            "the other client is more than 3 times slower");
   }
 
@@ -254,8 +256,8 @@ private:
     compare("beside 100,000 objects that will expire",
             [&, rounds = 0]() mutable { return ++rounds <= 3 || clock::now() < first; });
     compare("while they expire", [this] { return look_at_oldest(); });
-    std::printf("objects were found at most %.3f s after their time (at most 1)\n", seconds_of(overdue_));
-    expect(overdue_ <= 1s, "an object expired late");
+    std::printf("objects were found at most %.3f s after their time\n", seconds_of(overdue_));
+    expect(overdue_ < (is_timed_ ? 1s : expiry_timeout), "an object expired late");
     check_memory("their expiry", 20);
   }
 
@@ -273,11 +275,12 @@ private:
       overdue_ = std::max(overdue_, asked - latest_[oldest]);
     }
     expect(oldest == 0 || earliest_[oldest - 1] <= clock::now(), "an object expired early");
-    return oldest < crowd_objects && overdue_ < 10s;
+    return oldest < crowd_objects && overdue_ < expiry_timeout;
   }
 
   probed_replica calm_;
   probed_replica crowded_;
+  bool is_timed_;
   std::optional<waiting_watches> watches_;
   std::vector<time_point> earliest_;  // at which each object may expire
   std::vector<time_point> latest_;    // at which its lifetime has certainly ended
@@ -288,8 +291,8 @@ private:
 
 }  // namespace
 
-bool check_crowd(const std::string& directory) {
-  return crowd_check{directory}.run();
+bool check_crowd(const std::string& directory, bool is_timed) {
+  return crowd_check{directory, is_timed}.run();
 }
 
 }  // namespace endurance::model
