@@ -104,6 +104,7 @@ def drain(cluster):
 
 
 def crash(cluster):
+    cluster.await_placement("acdef")  # a busy host may have cost replicas, and left the only copy at c
     cluster.agents["c"].kill()
     cluster.await_load()
     cluster.await_placement("adef")
