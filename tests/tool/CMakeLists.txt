@@ -32,13 +32,13 @@ find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(ARTILLERY_PYTHON AND NOT ARTILLERY_SANITIZE)
   foreach(threads IN ITEMS 1 3)
     set(of_redis "tool: clients of Redis, --threads ${threads}")
-    set(of_crowd "tool: idle and faulty clients take little memory, --threads ${threads}")
+    set(of_replica "tool: idle and faulty clients of a replica, --threads ${threads}")
     add_test(NAME "${of_redis}"
       COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/redis-clients.sh" $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/redis-clients" --threads ${threads})
-    add_test(NAME "${of_crowd}"
+    add_test(NAME "${of_replica}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/disturbances.py" $<TARGET_FILE:artillery> ${threads})
-    set_tests_properties("${of_redis}" "${of_crowd}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS "tool;system")
+    set_tests_properties("${of_redis}" "${of_replica}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS "tool;system")
   endforeach()
 endif()
 

@@ -1,6 +1,7 @@
 """Clients that do nothing, never read, or send half a request must take little memory, and must not block others.
 
-Arguments: the command, and its number of threads. bench/crowded_ports.py measures how much they delay others.
+Arguments: the command, and its number of threads. This script tests the replica's port, and redis_clients.py the other.
+bench/crowded_ports.py measures how much they delay others.
 """
 
 import contextlib
@@ -57,8 +58,8 @@ class RedisPort:
     IDLE_MIB_MAX, LARGE_SIZE = 60, 1_000_000
     HALF_WRITE = b"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + b"x" * 500_000
 
-    def __init__(self, agent):
-        self.address = agent.endpoint("redis")
+    def __init__(self, address):
+        self.address = address
 
     def connect(self):
         link = socket.create_connection(self.address)
@@ -86,7 +87,7 @@ def serving(program, threads, kind):
         agent.start(*(["--redis", "127.0.0.1:0"] if kind is RedisPort else []))
         for key, value in (("k", b"value"), ("large", b"x" * kind.LARGE_SIZE)):
             check(agent.ask("put", value, key=key, timeout_ms=1000 * TIMEOUT)["ok"], "a write fails")
-        yield agent, kind(agent)
+        yield agent, RedisPort(agent.endpoint("redis")) if kind is RedisPort else ReplicaPort(agent)
 
 
 def idle_clients(port):
@@ -106,11 +107,11 @@ def faulty_clients(port):
     return [deaf, half]
 
 
-def check_memory(agent, port):
+def check_memory(pid, port):
     def mebibytes_after_reads():
         for _ in range(1000):
             port.read(user)
-        return agent.memory_bytes("VmRSS") / 2**20
+        return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * resource.getpagesize() / 2**20
 
     user, clients = port.connect(), []
     before = mebibytes_after_reads()
@@ -122,6 +123,5 @@ def check_memory(agent, port):
 
 
 if __name__ == "__main__":
-    for each in PORTS:
-        with serving(*sys.argv[1:3], each) as served:
-            check_memory(*served)
+    with serving(*sys.argv[1:3], ReplicaPort) as (replica, its_port):
+        check_memory(replica.pid, its_port)

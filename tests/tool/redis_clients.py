@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 import redis  # noqa: E402
+from disturbances import RedisPort, check_memory  # noqa: E402
 from harness import check, wait_until  # noqa: E402
 
 port, agent = int(sys.argv[1]), sys.argv[2]
@@ -203,3 +204,5 @@ many_subscribers(user)
 many_writers()
 late_replies()
 unread_replies(user)
+user.set("k", "value")
+check_memory(agent, RedisPort(("127.0.0.1", port)))
