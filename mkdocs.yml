@@ -66,6 +66,7 @@ nav:
       - reference/monitoring.md
       - reference/troubleshooting.md
       - reference/security.md
+      - reference/backups.md
       - Recovery: reference/recovery.md
       - Wrong state machines: reference/state-machine-checks.md
       - reference/redis.md

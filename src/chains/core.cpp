@@ -99,6 +99,7 @@ void core::update(const facts& now, output& out) {
   if (plans) planner_.update(copy_, hosts_, has_news, at);
   departure_.update(table(), hosts_, at);
   calls_.update(copy_, hosts_, table_problem(now.now), at);
+  if (!swaps_.empty()) swaps_.update(replicas_, table_problem(now.now), at);
   if (std::exchange(doubts_routes_, false) && doubted_at_ + retry_interval <= now.now) {
     doubted_at_ = now.now;
     static_cast<void>(copy_.refresh(at));
@@ -242,6 +243,10 @@ chains::status core::status(time_point now) const {
   }
   add_own_problems(known, now);
   return known;
+}
+
+std::vector<endpoint> core::contacts_of(std::size_t chain) const {
+  return route_of(chain, table().view_of(chain), hosts_).contacts;
 }
 
 std::size_t core::fewest_copies() const noexcept {

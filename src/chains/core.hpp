@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "chains/backup/replica_swaps.hpp"
 #include "chains/local_health.hpp"
 #include "chains/operator_calls.hpp"
 #include "chains/placement/departure.hpp"
@@ -60,6 +61,7 @@ public:
 
   // --- the user; a `call_result` follows for each call ---
   void leave(call_id call, const leave_options& how, time_point now) { departure_.begin(call, how, now); }
+  void swap_replica(call_id call, const replica_swaps::request& asked) { swaps_.begin(call, asked); }
   /// The node could not leave its root, and goes on. No result follows.
   void stay() { departure_.undo(); }
   void begin(call_id call, const operator_calls::request& asked) { calls_.begin(call, asked); }
@@ -76,6 +78,8 @@ public:
   [[nodiscard]] bool is_formed() const noexcept { return halt_.empty() && table().views.size() >= settings_.count; }
   [[nodiscard]] const table_rows& table() const noexcept { return copy_.rows(); }
   [[nodiscard]] const chains::counters& counters() const noexcept { return counters_; }
+  /// Returns where this node reaches the replicas of a chain, from head to tail.
+  [[nodiscard]] std::vector<endpoint> contacts_of(std::size_t chain) const;
   /// Without a survey.
   [[nodiscard]] chains::status status(time_point now) const;
   [[nodiscard]] std::size_t fewest_copies() const noexcept;
@@ -103,6 +107,7 @@ private:
   host_list hosts_;
   planner planner_;
   replica_host replicas_;
+  replica_swaps swaps_;
   restored_chains restored_;
   departure departure_;
   operator_calls calls_;

@@ -34,7 +34,7 @@ artillery_library(replication
     storage/backup_codec.cpp storage/disk_problem.cpp storage/kept_codec.cpp storage/replay.cpp storage/saved_data.cpp
     storage/record_scan.cpp storage/segment.cpp
     store/check_readers.cpp store/check_store.cpp store/engine_buffer.cpp store/engine_queue.cpp store/engine_store.cpp
-    store/engine_fit.cpp storage/io/saved_engine.cpp
+    store/engine_fit.cpp store/engine_loader.cpp storage/io/record_spool.cpp storage/io/saved_engine.cpp
     store/guarded_store.cpp store/memory_store.cpp store/sorted_records.cpp store/trim_schedule.cpp
     views/authority_calls.cpp views/authority_client.cpp views/backlog.cpp views/catch_up.cpp views/chain_restart.cpp
     views/checkpoint.cpp views/epoch_layout.cpp views/health_monitor.cpp views/join_requests.cpp views/joiner.cpp
@@ -62,7 +62,7 @@ set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_I
 artillery_optional_parts(replication
   PARTS
     "^machines/(disk_worker|journal[.]|journal_patch|journal_segment|io/folder_files)"  # the files of a replicated log, which backups need, too
-    "^(interface/io/backups|machines/io/stored_files|storage/io/(backup_reader|backup_restore|stored_log))"
+    "^(interface/io/backups|machines/io/stored_files|storage/io/(backup_reader|backup_restore|record_spool|stored_log))"
     "^machines/"
     "^(client/io/(download|lock|session|upload|watch)|model/(lock_|session_keeper))"
     "^store/check_"

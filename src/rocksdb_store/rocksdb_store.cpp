@@ -135,6 +135,20 @@ rocksdb::Status open_database(const rocksdb::Options& options, const std::string
   }
 }
 
+/// Like `open_database`, but changes no file.
+template <class Database>
+rocksdb::Status open_database_to_read(const rocksdb::Options& options, const std::string& path,
+                                      std::unique_ptr<Database>& opened) {
+  if constexpr (requires { Database::OpenForReadOnly(options, path, &opened); }) {
+    return Database::OpenForReadOnly(options, path, &opened);
+  } else {
+    Database* plain = nullptr;
+    rocksdb::Status status = Database::OpenForReadOnly(options, path, &plain);
+    opened.reset(plain);
+    return status;
+  }
+}
+
 /// RocksDB lets all users read its files, so the directory must keep them out. Earlier releases left it open. Errors
 /// are ignored: RocksDB reports a directory that cannot be used, and some file systems have no modes.
 void make_private_directory(const std::string& path) {
@@ -237,6 +251,8 @@ public:
     db_ = std::move(opened);
     unlogged_.disableWAL = true;
   }
+
+  explicit rocksdb_engine(std::unique_ptr<rocksdb::DB> read_only) : db_{std::move(read_only)} {}
 
   [[nodiscard]] stored fetch(std::string_view key) const override {
     const auto row = std::make_shared<rocksdb::PinnableSlice>();
@@ -352,6 +368,14 @@ private:
 
 std::shared_ptr<engine> open_rocksdb(const rocksdb_options& options) {
   return std::make_shared<rocksdb_engine>(options);
+}
+
+std::shared_ptr<const engine> open_rocksdb_to_read(const rocksdb_options& options) {
+  rocksdb::Options existing = options_for(options);
+  existing.create_if_missing = false;
+  std::unique_ptr<rocksdb::DB> opened;
+  check(open_database_to_read(existing, options.path, opened));
+  return std::make_shared<rocksdb_engine>(std::move(opened));
 }
 
 rocksdb_store::rocksdb_store(const rocksdb_options& options) : engine_store{open_rocksdb(options)} {}

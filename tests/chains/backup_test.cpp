@@ -83,6 +83,37 @@ TEST_CASE("a restored node does not join a cluster that was founded without it, 
   CHECK(all.read("b", key_in(0, 2)) == "saved");
 }
 
+TEST_CASE("a node backs up a chain that it does not hold, and continues it with that backup when it is lost") {
+  fleet all{3};
+  all.chains.copies = 1;
+  all.start_all({"a", "b", "c"});
+  const auto chains = artillery::chains::status_of(all["a"]).chains;
+  std::size_t lost = 0;
+  while (chains.at(lost).wanted.front() != all["c"].self().id) ++lost;
+  const std::string key = key_in(lost, 3);
+  all.put("a", key, "saved");
+  const std::vector<std::string> files = back_up(all, "a");
+  CHECK_FALSE(artillery::chains::check_backups(files).error);
+  const version newest = all.put("a", key, "later");
+  const auto restore = [&](const std::string& file, const artillery::chains::restore_options& how) {
+    return all.error_of([&](auto done) {
+      artillery::chains::async_restore(all["a"], lost, file, how,
+                                       [done](std::error_code error, const auto&) { done(error); });
+    });
+  };
+  CHECK(restore(files[lost], {}) == errc::chain_in_use);
+
+  all.kill("c");
+  all.wait_for("a", [&](const status& known) { return known.chains[lost].copies == 0; });
+  all.put("a", key_in((lost + 1) % 3, 3), "the root and the other chains serve");
+  CHECK(restore(files[(lost + 1) % 3], {}) == errc::invalid_argument);
+  CHECK_FALSE(restore(files[lost], {.is_dry_run = true}));
+  CHECK_FALSE(artillery::chains::find_stored_chains(all.folder("a")).folders.contains(lost));
+  REQUIRE_FALSE(restore(files[lost], {}));
+  CHECK(all.read("b", key) == "saved");
+  CHECK(all.put("b", key, "restored") > newest);
+}
+
 TEST_CASE("files make a backup only if each chain of one cluster has exactly one") {
   const auto problem_with = [](std::vector<backup_source> files) { return artillery::chains::arrange(files); };
   CHECK(problem_with({source(1, 2), source(0, 2, "")}).empty());

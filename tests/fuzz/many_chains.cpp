@@ -5,6 +5,7 @@
 
 #include "artillery/node/types.hpp"
 #include "base/codec/cursor.hpp"
+#include "chains/backup/transfer.hpp"
 #include "chains/diagnosis.hpp"
 #include "chains/placement/planner.hpp"
 #include "fuzz/targets.hpp"
@@ -111,6 +112,43 @@ std::vector<input> example_findings() {
   return {copy_of(artillery::detail::encode_findings({{.chain = 3, .cause = "cause", .remedy = "remedy"}}, {}))};
 }
 
+// --- backups ---
+
+struct transfer_effects final : artillery::effects<chains::backup_receiver::event> {
+  void send(const artillery::connection&, bytes_view header, std::span<const artillery::bytes>) override {
+    sent = copy_of(header);
+  }
+  void open(std::uint64_t, const artillery::endpoint&) override {}
+  void close(std::uint64_t) override {}
+  void persist(artillery::operation, std::span<const artillery::bytes>) override {}
+  void deliver(chains::backup_receiver::event what) override { ends += what.end ? 1 : 0; }
+
+  input sent;
+  int ends = 0;
+};
+
+chains::backup_receiver connected_receiver(transfer_effects& out) {
+  chains::backup_receiver receiver{7, 1, {artillery::endpoint{}}};
+  receiver.expire({}, out);
+  receiver.link(artillery::connection::stream(1), artillery::link_state::up, {}, out);
+  return receiver;
+}
+
+void run_backup_frame(bytes_view data) {
+  static_cast<void>(chains::decode_backup_request(data, 7));
+  transfer_effects out;
+  chains::backup_receiver receiver = connected_receiver(out);
+  for (std::size_t i = 0; i <= chains::backup_frames_max; ++i)
+    receiver.receive(artillery::connection::stream(1), artillery::bytes::copy(data), {}, out);
+  check(out.ends == 1, "a transfer ends once, at the latest when its sender exceeds the window");
+}
+
+std::vector<input> example_backup_frames() {
+  transfer_effects out;
+  connected_receiver(out);
+  return {out.sent, input(8, std::byte{1}), input(42, std::byte{2})};
+}
+
 // --- tags ---
 
 void run_host_tag(bytes_view data) {
@@ -133,6 +171,7 @@ std::vector<input> example_host_tags() {
 
 }  // namespace
 
+const target backup_frame{"backup_frame", run_backup_frame, example_backup_frames};
 const target chains_report{"chains_report", run_chains_report, example_reports};
 const target findings{"findings", run_findings, example_findings};
 const target host_tag{"host_tag", run_host_tag, example_host_tags};

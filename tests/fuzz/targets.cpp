@@ -25,6 +25,7 @@ input from_hex(std::string_view line) {
 constexpr std::array every_target{
     &archive,
     &backup_file,
+    &backup_frame,
     &chain_log,
     &chain_tags,
     &chains_report,

@@ -8,6 +8,7 @@ namespace fuzz {
 
 extern const target archive;
 extern const target backup_file;
+extern const target backup_frame;
 extern const target chain_log;
 extern const target chain_tags;
 extern const target chains_report;

@@ -12,6 +12,8 @@
 #include "catch.hpp"
 #include "net/event_loop.hpp"
 #include "net/file/locked_directory.hpp"
+#include "replication/io/engine_writer.hpp"
+#include "replication/map_engine.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/made_up_items.hpp"
@@ -68,6 +70,28 @@ std::pair<std::vector<std::string>, std::size_t> content_of(const std::string& p
 void change_byte(const std::string& file, std::streamoff at, char to) {
   std::fstream{file}.seekp(at).put(to);
 }
+
+/// Does what a replica with an engine does at its start.
+disk_problem open_with_engine(const std::string& path, const std::shared_ptr<engine>& behind, restored& found) {
+  engine_buffer buffer{behind};
+  engine_writer writer{&buffer, {}};
+  dry_store objects = writer.store_for_log();
+  chain_disk log{{}};
+  const auto join = [&] { return writer.join(log, objects, path, false, [](std::uint64_t, std::uint64_t) {}); };
+  disk_problem problem = log.open(path, own, objects, {}, join);
+  CHECK(buffer.bytes_waiting() == 0);
+  found = log.found().data;
+  return problem;
+}
+
+/// An engine whose disk is full after the first batch.
+class small_engine final : public map_engine {
+public:
+  void write(std::span<const object> changes, const replication::version& newest) override {
+    map_engine::write(changes, newest);
+    if (failures() == 0) fail_with(std::make_error_code(std::errc::no_space_on_device));
+  }
+};
 
 }  // namespace
 
@@ -146,7 +170,7 @@ TEST_CASE("a directory that cannot become a backup stays as it is, and the error
   }
   SECTION("objects in an engine") {
     write_log(log, {kept_checkpoint{{2, 9}}, kept_elsewhere{}, kept_whole{}});
-    refuses(node, errc::foreign_data, "Start the replica with its engine");
+    refuses(node, errc::foreign_data, "--engine-dir");
   }
   SECTION("a lost segment") {
     write_log(log, {kept_record{put(1, "a", "1")}, kept_copy{{1, 1}, {}}});
@@ -167,6 +191,74 @@ TEST_CASE("a directory that cannot become a backup stays as it is, and the error
     CHECK_THAT(back_up_directory(node, scratch.file("no/b")).explanation, Catch::Contains("cannot write"));
     CHECK(files_in(node) == before);
   }
+}
+
+TEST_CASE("a backup of a crashed replica has its engine's objects and the later records", "[node][backup][engine]") {
+  const support::scratch_directory scratch;
+  const std::string log = scratch.file("chain");
+  write_log(log, {kept_checkpoint{{1, 2}}, kept_elsewhere{}, kept_whole{}, kept_record{put(3, "b", "new")},
+                  kept_record{erase(4, "a")}, kept_record{put(5, "d", "4")}});
+  const auto objects = std::make_shared<map_engine>();
+  objects->write(std::vector{held("a", "1", 1), held("b", "new", 3), held("c", "3", 2)}, {1, 3});
+  const engine_opener open = [objects](const std::string&) { return objects; };
+  const auto before = files_in(log);
+
+  const directory_backup made = back_up_directory(log, scratch.file("b"), {}, open);
+  REQUIRE_FALSE(made.error);
+  CHECK(made.info.objects == 3);
+  CHECK(made.committed.seq == 3);
+  CHECK(files_in(log) == before);
+  REQUIRE_FALSE(restore_backup(scratch.file("b"), scratch.file("new")).error);
+  CHECK(content_of(scratch.file("new/restored")).first == std::vector<std::string>{"b=new", "c=3", "d=4"});
+
+  objects->write({}, {2, 3});
+  CHECK_THAT(back_up_directory(log, scratch.file("c"), {}, open).explanation,
+             Catch::Contains("do not belong together"));
+  const engine_opener fail = [](const std::string&) -> std::shared_ptr<engine> { throw std::runtime_error{"broken"}; };
+  CHECK(back_up_directory(log, scratch.file("c"), {}, fail).error == errc::store_failed);
+  CHECK_FALSE(fs::exists(scratch.file("c")));
+}
+
+TEST_CASE("an engine is loaded from a log in batches, and again after an interruption", "[node][backup][engine]") {
+  const support::scratch_directory scratch;
+  const std::string log = scratch.file("chain");
+  const std::string large(std::size_t{1} << 20U, 'x');
+  write_log(log, {kept_copy{{1, 2}, {}}, kept_part{{}, {held("a", large, 1), held("b", large, 2)}}, kept_copied{},
+                  kept_record{erase(3, "a")}, kept_committed{3}});
+  restored found;
+  const auto foreign = std::make_shared<map_engine>();
+  foreign->write(std::vector{held("a", "of another chain", 1, 9)}, {});
+  CHECK(open_with_engine(log, foreign, found).code == errc::foreign_data);
+  CHECK(foreign->clears() == 0);
+
+  const auto objects = std::make_shared<small_engine>();
+  CHECK_THAT(open_with_engine(log, objects, found).explanation, Catch::Contains("too little disk space"));
+  CHECK(objects->fetch("a").value.has_value());
+  objects->fail_with({});
+  for (int start = 0; start < 2; ++start) REQUIRE_FALSE(open_with_engine(log, objects, found));
+  CHECK(objects->clears() == 2);
+  CHECK(objects->last_applied().seq == 3);
+  CHECK(objects->size() == 1);
+  CHECK(objects->fetch("b").value.has_value());
+}
+
+TEST_CASE("appends in a log get their whole values, also if the engine is ahead of them", "[node][backup][engine]") {
+  const support::scratch_directory scratch;
+  const std::string log = scratch.file("chain");
+  const auto append = [](std::uint64_t seq, const std::string& whole) {
+    record next = put(seq, "k", whole);
+    next.effects.front().kept = static_cast<std::uint32_t>(whole.size() - 1);
+    return kept_record{with_suffixes(next)};
+  };
+  write_log(log, {kept_record{put(1, "k", "a")}, append(2, "ab"), kept_committed{2}, append(3, "abc")});
+  const auto objects = std::make_shared<map_engine>();
+  const bool is_ahead = GENERATE(false, true);
+  if (is_ahead) objects->write(std::vector{held("k", "abc", 3)}, {1, 3});
+  restored found;
+  REQUIRE_FALSE(open_with_engine(log, objects, found));
+  CHECK(objects->fetch("k").value == bytes{"ab"});
+  CHECK(found.records.at(0).effects.front().value == bytes{"abc"});
+  CHECK(found.committed.seq == (is_ahead ? 3 : 0));
 }
 
 TEST_CASE("a saved log is an alarm of its running replica until the folder is moved", "[node][backup]") {

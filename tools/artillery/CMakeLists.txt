@@ -13,8 +13,10 @@ add_library(artillery_command STATIC
   commands/agent.cpp
   commands/announce.cpp
   commands/answer.cpp
+  commands/backup_directory.cpp
   commands/backup_folder.cpp
   commands/backup_restore.cpp
+  commands/chain_restore.cpp
   commands/bench.cpp
   commands/can_stop.cpp
   commands/chain.cpp
@@ -103,6 +105,7 @@ add_library(artillery_command STATIC
   system/announced_program.cpp
   system/file_content.cpp
   system/locked_program.cpp
+  agent/engine.cpp
 )
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -148,7 +151,6 @@ artillery_program(artillery
     agent/config_check.cpp
     agent/configuration.cpp
     agent/data_layout.cpp
-    agent/engine.cpp
     agent/event_loops.cpp
     agent/events/agent_log.cpp
     agent/events/line_printer.cpp
@@ -166,7 +168,7 @@ artillery_program(artillery
   LINKS artillery_command chains node)
 set_target_properties(artillery PROPERTIES UNITY_BUILD ON)
 if(TARGET artillery_rocksdb_store)
-  target_link_libraries(artillery PRIVATE artillery_rocksdb_store)
+  target_link_libraries(artillery_command PRIVATE artillery_rocksdb_store)
   set_source_files_properties(agent/engine.cpp PROPERTIES COMPILE_DEFINITIONS ARTILLERY_HAS_ROCKSDB)
 endif()
 

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -17,7 +19,33 @@
 
 namespace artillery::chains {
 
+/// Provides a backup piece by piece. Call `give` once for each call, on any thread: with the next bytes of the file,
+/// with no bytes at its end, or with an error, which cancels the restore.
+using backup_supplier = std::function<void(std::function<void(std::error_code, bytes piece)> give)>;
+
+/// Options of `async_restore`.
+struct restore_options {
+  bool is_dry_run = false;  ///< makes all checks and reads the whole backup, but changes nothing
+  /// Accepts a backup of another cluster, or from before this cluster was restored or its table was rebuilt.
+  bool allows_other_cluster = false;
+  /// Accepts the backup although a running node has, or may have, later writes of the chain. That node sets them aside.
+  bool allows_older_copy = false;
+  /// Number of bytes that a `backup_supplier` will give, to check the free disk space first. 0 (default): unknown.
+  std::uint64_t size = 0;
+};
+
+/// Result of `async_restore`.
+struct restore_result {
+  std::string explanation{};        ///< what is wrong and what to do; empty if there is no error
+  replication::backup_info info{};  ///< of the backup, as far as it was read
+  std::string former_folder{};      ///< has what this node held of the chain before; empty if it had no folder
+};
+
 namespace call_detail {
+
+using restore_signature = void(std::error_code, restore_result);
+void start_restore(const chains_at& at, std::size_t chain, std::string path, backup_supplier from,
+                   const restore_options& how, detail::completion<restore_signature> done);
 
 using backup_done = detail::completion<replication::backup_signature>;
 void start_backup(const chains_at& at, std::size_t chain, replication::backup_sink to, backup_done done);
@@ -25,7 +53,8 @@ void start_backup_file(const chains_at& at, std::size_t chain, std::string path,
 
 }  // namespace call_detail
 
-/// Passes a backup of the chain with this index to `to`. The node must have a replica of it (`chain_status::view`).
+/// Passes a backup of the chain with this index to `to`. A node without a replica of it fetches the
+/// backup from another node, which must run 0.4 or later. Call it for each chain to back up the whole cluster.
 /// Signature, errors and cancellation: as for `replication::async_back_up`.
 template <class Token>
 auto async_back_up(const node& at, std::size_t chain, replication::backup_sink to, Token&& token) {
@@ -38,6 +67,35 @@ auto async_back_up(const node& at, std::size_t chain, std::string path, Token&& 
   return call_detail::initiate<replication::backup_signature>(at, std::forward<Token>(token),
                                                               call_detail::start_backup_file, chain, std::move(path));
 }
+
+/// Continues a chain that has lost all its replicas with the backup at `path`, while the other chains serve. All later
+/// writes to that chain are lost. New versions are above all that it has assigned. The node must host replicas on a
+/// disk. It becomes the chain's first replica, as after `async_restart`, and the other nodes copy from it.
+/// Signature: void(std::error_code, restore_result).
+/// Errors that change nothing: `errc::chain_in_use` (a replica serves); `errc::invalid_argument` (the backup is of
+/// another chain); `errc::wrong_cluster` and `errc::stale_epoch` (see `restore_options`); `errc::disk_full`;
+/// `errc::already_running`; `errc::invalid_configuration`; those of `replication::check_backup`. After an error of
+/// `async_restart`, the node may keep the restored copy: the explanation says so.
+template <class Token>
+auto async_restore(const node& at, std::size_t chain, std::string path, const restore_options& how, Token&& token) {
+  return call_detail::initiate<call_detail::restore_signature>(
+      at, std::forward<Token>(token), call_detail::start_restore, chain, std::move(path), backup_supplier{}, how);
+}
+/// Overload that gets the backup from a function, which is called on the node's executor.
+template <class Token>
+auto async_restore(const node& at, std::size_t chain, backup_supplier from, const restore_options& how, Token&& token) {
+  return call_detail::initiate<call_detail::restore_signature>(
+      at, std::forward<Token>(token), call_detail::start_restore, chain, std::string{}, std::move(from), how);
+}
+
+/// Result of `find_stored_chains`.
+struct stored_chains {
+  std::size_t count = 0;  ///< number of chains of the cluster; 0 if the directory has no readable layout of chains
+  std::map<std::size_t, std::string> folders{};  ///< of the replicas, by the index of their chain
+};
+
+/// Lists the replicas in the directory of a node. Pass each folder to `back_up_directory`. The call blocks.
+[[nodiscard]] stored_chains find_stored_chains(const std::string& directory);
 
 /// Which chains of the new cluster one node begins.
 struct restore_config {

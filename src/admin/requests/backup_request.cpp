@@ -21,20 +21,26 @@ namespace {
 nlohmann::json backup_refusal(std::error_code error, const served_node& node) {
   using artillery::errc;
   if (error == errc::already_running)
-    return control::error_reply("already_running", "this agent already makes a backup: wait for its end");
+    return control::error_reply("already_running", "the replica already makes a backup: wait for its end");
   if (error == errc::would_overflow)
     return control::error_reply("would_overflow",
                                 "the chain is written faster than the backup: write the file to a faster disk, or try "
                                 "again when there are fewer writes");
   if (error != errc::not_serving) return control::error_reply(error);
   const std::string remark = node.status().chain_remark;
+  if (artillery::chains::fewest_copies(node)) {
+    return control::error_reply(
+        "not_serving",
+        "no replica of the chain has sent a whole backup" + (remark.empty() ? std::string{} : ": " + remark) +
+            ". See `artillery chain status`. If its nodes run a release before 0.4, run the command at one of them");
+  }
   return control::error_reply("not_serving", "this agent has no replica of the chain in force" +
                                                  (remark.empty() ? std::string{} : ": " + remark) +
                                                  "; run the command at another one (`artillery chain status` shows "
                                                  "where the replicas are)");
 }
 
-/// Says for each chain whether this node can write its backup, and which node should.
+/// Says for each chain whether this node has a replica, and which node is its tail.
 nlohmann::json list_chains(const artillery::chains::status& known, const artillery::node_id& self) {
   nlohmann::json chains = nlohmann::json::array();
   for (const artillery::chains::chain_status& each : known.chains) {
@@ -46,7 +52,7 @@ nlohmann::json list_chains(const artillery::chains::status& known, const artille
     if (host != known.hosts.end())
       chains.back()["tail"] = bytes_to_json(host->name.empty() ? artillery::to_string(tail) : host->name);
   }
-  return {{"ok", true}, {"chains", std::move(chains)}};
+  return {{"ok", true}, {"chains", std::move(chains)}, {"fetches", true}};
 }
 
 }  // namespace
@@ -64,8 +70,9 @@ void handle_backup(served_node& node, const control::message& request, artillery
   try {
     const artillery::chains::status known = artillery::chains::status_of(node);
     const auto chain = number_field(request.head, "chain", 0, std::max<std::size_t>(known.chains.size(), 1) - 1);
-    if (known.chains.size() <= 1) return node.async_back_up(std::move(to), std::move(cancellable));
-    if (chain) return artillery::chains::async_back_up(node, *chain, std::move(to), std::move(cancellable));
+    if (known.chains.empty()) return node.async_back_up(std::move(to), std::move(cancellable));
+    if (chain || known.chains.size() == 1)
+      return artillery::chains::async_back_up(node, chain.value_or(0), std::move(to), std::move(cancellable));
     if (!flag_field(request.head, "lists_chains")) throw bad_field{"this agent has many chains: name one with 'chain'"};
     done(list_chains(known, node.status().id), std::nullopt);
   } catch (const bad_field& wrong) {

@@ -29,7 +29,7 @@ std::string explain_missing(const std::vector<backup_source>& files, std::size_t
   if (missing > named_max) names += " and " + std::to_string(missing - named_max) + " more";
   return "the backup is of " + std::to_string(count) + " chains, but lacks the " +
          (missing == 1 ? "file of chain " : "files of the chains ") + names +
-         ". Each node writes the files of its own chains: collect them all in one folder";
+         ". Collect all files in one folder, or take a new backup with `artillery backup FOLDER`";
 }
 
 }  // namespace

@@ -1,9 +1,11 @@
 #include "artillery/chains/backup.hpp"
 
 #include <filesystem>
+#include <fstream>
 
 #include "chains/backup/restore_plan.hpp"
 #include "chains/backup/share_filter.hpp"
+#include "chains/io/chains_driver.hpp"
 #include "chains/io/chains_folder.hpp"
 #include "node/io/chains_module.hpp"
 #include "node/io/part_configs.hpp"
@@ -24,7 +26,9 @@ template <class Target>
 void back_up_chain(const call_detail::chains_at& at, std::size_t chain, Target to, call_detail::backup_done done) {
   if (at == nullptr) return done(errc::invalid_configuration, {});
   const auto own = at->replica_of(chain);
-  if (own == nullptr) return done(errc::not_serving, {});
+  const replication::role role = own == nullptr ? replication::role::none : own->status().role;
+  if (role == replication::role::none || role == replication::role::learner)
+    return std::static_pointer_cast<chains_driver>(at)->fetch_backup(chain, std::move(to), std::move(done));
   detail::start_backup(detail::replica_access::of(*own), std::move(to), std::move(done));
 }
 
@@ -98,6 +102,20 @@ void call_detail::start_backup(const chains_at& at, std::size_t chain, replicati
 
 void call_detail::start_backup_file(const chains_at& at, std::size_t chain, std::string path, backup_done done) {
   back_up_chain(at, chain, std::move(path), std::move(done));
+}
+
+stored_chains find_stored_chains(const std::string& directory) {
+  stored_chains found;
+  std::ifstream layout{directory + "/chains/layout"};
+  std::string word;
+  if (!(layout >> word >> word >> word >> found.count) || found.count > replication::chains_max) return {};
+  const chains_folder folder{directory, found.count, true};
+  for (std::size_t chain = 0; chain < found.count; ++chain) {
+    std::error_code unknown;
+    if (std::filesystem::exists(folder.path_of(chain), unknown) || unknown)
+      found.folders[chain] = folder.path_of(chain);
+  }
+  return found;
 }
 
 backup_set check_backups(const std::vector<std::string>& files, const backup_progress& on_progress) {

@@ -79,6 +79,7 @@ void chains_driver::host_replicas() {
 void chains_driver::stop(std::function<void()> done) {
   is_stopped_ = true;
   timer_.cancel();
+  backups_.stop();
   clients_.close(errc::not_running);
   for (const auto& [call, ended] : std::exchange(calls_, {})) ended({call, errc::not_running});
   replicas_ == nullptr ? done() : replicas_->stop(std::move(done));
@@ -106,6 +107,12 @@ void chains_driver::on_event(const membership::event& what) {
 void chains_driver::leave(const leave_options& how, std::function<void(std::error_code)> done) {
   calls_.emplace(++last_call_, [done = std::move(done)](const call_result& result) { done(result.error); });
   input([&] { core_.leave(last_call_, how, clock::now()); });
+}
+
+void chains_driver::swap_replica(const replica_swaps::request& asked, result_handler done) {
+  if (!runs()) return done({0, errc::not_running});
+  calls_.emplace(++last_call_, std::move(done));
+  input([&] { core_.swap_replica(last_call_, asked); });
 }
 
 void chains_driver::stay() {
@@ -275,6 +282,15 @@ std::vector<replication::object_handle> chains_driver::each_chain() const {
   std::vector<replication::object_handle> all;
   for (const auto& each : router_->routes()) all.emplace_back(each);
   return all;
+}
+
+void chains_driver::fetch_backup(std::size_t chain, backup_transfers::target to,
+                                 detail::completion<replication::backup_signature> done) {
+  std::unique_lock guard{mutex_};
+  std::vector<endpoint> replicas = core_.contacts_of(chain);
+  guard.unlock();
+  backups_.receive(replication::chain_share{chain, chains_.count}.number(), std::move(replicas), std::move(to),
+                   std::move(done));
 }
 
 chains::status chains_driver::status() const {

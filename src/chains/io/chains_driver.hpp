@@ -21,6 +21,10 @@ class chains_driver final : public detail::chains_module {
 public:
   using result_handler = std::function<void(call_result)>;
 
+  static constexpr duration survey_timeout = std::chrono::seconds{1};
+  /// The replica first waits for the former ones to answer.
+  static constexpr duration restart_timeout = std::chrono::seconds{15};
+
   /// `chains.table` is null if the table is in `root`.
   chains_driver(const net::strand& strand, node_config node, config chains,
                 std::shared_ptr<replication::chain_access> root);
@@ -48,6 +52,15 @@ public:
   [[nodiscard]] std::size_t fewest_copies() const;
   [[nodiscard]] std::vector<replication::object_handle> each_chain() const;
   [[nodiscard]] const net::strand& strand() const noexcept { return strand_; }
+  [[nodiscard]] const node_config& configuration() const noexcept { return node_; }
+  [[nodiscard]] const chains_folder& folder() const noexcept { return folder_; }
+  [[nodiscard]] bool has_engines() const noexcept { return static_cast<bool>(chains_.open_store); }
+  /// Gets a backup from one of the chain's replicas, through the network.
+  void fetch_backup(std::size_t chain, backup_transfers::target to,
+                    detail::completion<replication::backup_signature> done);
+
+  /// Call it on the strand.
+  void swap_replica(const replica_swaps::request& asked, result_handler done);
 
   /// Call it on the strand.
   void begin(const operator_calls::request& asked, result_handler done);
@@ -88,6 +101,7 @@ private:
   const chains_folder folder_;
   const strand_poster post_;
   const std::shared_ptr<router> router_;
+  backup_transfers backups_{strand_.get_inner_executor().given(), node_};
 
   mutable std::mutex mutex_;
   core core_;  // changed under the mutex

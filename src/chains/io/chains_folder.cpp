@@ -34,6 +34,12 @@ std::vector<fs::path> entries_of(const std::string& folder, std::error_code& err
   return all;
 }
 
+std::string free_name(const std::string& start) {
+  std::size_t number = 1;
+  while (is_there(start + std::to_string(number))) ++number;
+  return start + std::to_string(number);
+}
+
 /// Deletes the folder, or gives it a free name that begins with `saved` if it has saved data.
 std::error_code clear_folder(const std::string& folder, const std::string& saved) {
   if (!is_there(folder)) return {};
@@ -42,9 +48,7 @@ std::error_code clear_folder(const std::string& folder, const std::string& saved
     if (!error && !is_saved_data(each.filename())) fs::remove_all(each, error);
   }
   if (error || fs::remove(folder, error) || error != std::errc::directory_not_empty) return error;
-  std::size_t number = 1;
-  while (is_there(saved + std::to_string(number))) ++number;
-  fs::rename(folder, saved + std::to_string(number), error);
+  fs::rename(folder, free_name(saved), error);
   return error;
 }
 
@@ -128,8 +132,22 @@ std::string chains_folder::erase(std::size_t chain) const {
                : "";
 }
 
+std::error_code chains_folder::replace(std::size_t chain, const std::string& restored, std::string& former) const {
+  std::error_code error;
+  if (is_there(path_of(chain))) {
+    const std::string saved = free_name(path() + "/saved-" + std::to_string(chain) + '-');
+    fs::rename(path_of(chain), saved, error);
+    if (!error) former = saved;
+  }
+  if (!error) fs::rename(restored, path_of(chain), error);
+  return error ? error : net::sync_file(path_of(chain));
+}
+
 void chains_folder::finish_erasures() const {
-  for (std::size_t chain = 0; chain < count_; ++chain) static_cast<void>(clear_erased(chain));
+  for (std::size_t chain = 0; chain < count_; ++chain) {
+    std::error_code ignored = clear_erased(chain);
+    fs::remove_all(restoring_of(chain), ignored);
+  }
 }
 
 std::uint64_t chains_folder::size_of_engine(std::size_t chain) const {

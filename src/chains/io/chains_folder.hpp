@@ -25,11 +25,16 @@ public:
   /// Deletes the folder of a replica that has ended. A crash leaves all of it or nothing. Data that the replica has set
   /// aside is kept in a folder `saved-…`, and the result then names it.
   [[nodiscard]] std::string erase(std::size_t chain) const;
-  /// Deletes what a crash within `erase` has left. An error is ignored: the next start tries again.
+  /// Puts the folder `restored` in place of that of a replica that has ended. The former one, if any, becomes a folder
+  /// `saved-…`, whose path is put into `former`.
+  [[nodiscard]] std::error_code replace(std::size_t chain, const std::string& restored, std::string& former) const;
+  /// Deletes what a crash within `erase` or a restore has left. An error is ignored: the next start tries again.
   void finish_erasures() const;
 
   [[nodiscard]] std::string path_of(std::size_t chain) const { return path() + '/' + std::to_string(chain); }
   [[nodiscard]] std::string engine_of(std::size_t chain) const { return path_of(chain) + "/engine"; }
+  /// Returns the folder in which a backup is prepared for `replace`.
+  [[nodiscard]] std::string restoring_of(std::size_t chain) const { return path_of(chain) + ".restoring"; }
   /// Leaves out the files that cannot be read, or are removed meanwhile.
   [[nodiscard]] std::uint64_t size_of_engine(std::size_t chain) const;
 

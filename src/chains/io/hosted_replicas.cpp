@@ -9,7 +9,6 @@
 #include "chains/configs.hpp"
 #include "net/detached_calls.hpp"
 #include "net/file/durable_file.hpp"
-#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::chains {
 
@@ -93,6 +92,7 @@ void hosted_replicas::open_store(const action::start_replica& what) {
     }
   };
   const auto then = [this, what, opened] {
+    if (erased_.contains(what.chain)) return erase_folder(what.chain, {opened, &opened->objects});
     if (opened->objects != nullptr) return run(what, std::move(opened->objects));
     replicas_[what.chain] = {.failure = opened->failure, .unopened = what};
     notify_.changed();
@@ -129,7 +129,7 @@ void hosted_replicas::run(const action::start_replica& what, std::shared_ptr<rep
   entry& own = replicas_[chain];
   own.failure.clear();
   own.replica = {parts, &*parts->here};
-  port_->add(config.chain, replication::embedding::share_port(*own.replica, port_->bound()));
+  port_->add(config.chain, own.replica);
   own.replica->set_detours(clients_.detours_of(chain));
   clients_.set_replica(chain, own.replica);
   ++running_;
@@ -150,7 +150,10 @@ void hosted_replicas::pull_events(std::size_t chain) {
 
 void hosted_replicas::erase(const action::erase_replica& what) {
   erased_.emplace(what.chain, what);
-  replicas_.at(what.chain).cancellation->emit(asio::cancellation_type::all);
+  entry& own = replicas_.at(what.chain);
+  if (std::exchange(own.unopened, std::nullopt) || own.is_released)
+    return erase_folder(what.chain, std::make_shared<std::shared_ptr<replication::store>>());
+  own.cancellation->emit(asio::cancellation_type::all);
 }
 
 void hosted_replicas::on_ended(std::size_t chain, std::error_code why) {
@@ -166,6 +169,7 @@ void hosted_replicas::on_ended(std::size_t chain, std::error_code why) {
 /// Called when a replica is destroyed. Closing its store may take long, and the strand must renew the other leases.
 void hosted_replicas::erase_folder(std::size_t chain,
                                    const std::shared_ptr<std::shared_ptr<replication::store>>& objects) {
+  replicas_.at(chain).is_released = true;
   if (is_stopping_ || !erased_.contains(chain)) return;
   const auto problem = std::make_shared<std::string>();
   const auto then = [this, chain, problem] {

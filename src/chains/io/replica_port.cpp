@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/codec/wire.hpp"
+#include "chains/backup/transfer.hpp"
+#include "replication/interface/io/embedding.hpp"
 #include "replication/wire/message.hpp"
 
 namespace artillery::chains {
@@ -35,16 +37,18 @@ replica_port::replica_port(const asio::any_io_executor& executor, const node_con
       on_listening_{std::move(on_listening)},
       listens_at_{port_address_of(node)},
       cluster_{detail::cluster_tag(node.cluster)},
-      gives_up_at_{clock::now() + node.start_patience} {}
+      gives_up_at_{clock::now() + node.start_patience},
+      backups_{executor, node} {}
 
 endpoint replica_port::bound() const {
   const std::lock_guard guard{mutex_};
   return bound_;
 }
 
-void replica_port::add(std::uint64_t chain, std::weak_ptr<net::driver_base> replica) {
+void replica_port::add(std::uint64_t chain, const std::shared_ptr<replication::replica>& replica) {
+  served_replica added{replication::embedding::share_port(*replica, bound()), replica};
   const std::lock_guard guard{mutex_};
-  replicas_[chain] = std::move(replica);
+  replicas_[chain] = std::move(added);
 }
 
 std::error_code replica_port::on_start() {
@@ -87,7 +91,7 @@ void replica_port::core_receive(const connection& from, const bytes& message, ti
   if (found == streams_.end()) return;
   std::shared_ptr<std::vector<bytes>>& frames = found->second.frames;
   if (frames != nullptr) return frames->push_back(message);  // of the same read
-  const auto replica = replica_for(message);
+  const auto replica = driver_for(message);
   if (replica == nullptr) {
     streams_.erase(found);
     return closer_.close(from.number);
@@ -96,12 +100,16 @@ void replica_port::core_receive(const connection& from, const bytes& message, ti
   pass_stream(from.number, replica, frames);
 }
 
-std::shared_ptr<net::driver_base> replica_port::replica_for(const bytes& hello) const {
+std::shared_ptr<net::driver_base> replica_port::driver_for(const bytes& first_frame) {
   std::error_code error;
-  const auto peer = replication::decode_hello(hello, cluster_, error);
-  const std::lock_guard guard{mutex_};
-  const auto found = peer ? replicas_.find(peer->chain) : replicas_.end();
-  return found == replicas_.end() ? nullptr : found->second.lock();
+  const auto peer = replication::decode_hello(first_frame, cluster_, error);
+  const auto chain = peer ? peer->chain : decode_backup_request(first_frame, cluster_);
+  std::unique_lock guard{mutex_};
+  const auto found = chain ? replicas_.find(*chain) : replicas_.end();
+  if (found == replicas_.end()) return nullptr;
+  const served_replica own = found->second;
+  guard.unlock();
+  return peer ? own.driver.lock() : backups_.send(own.handle, streams_bound());
 }
 
 /// Closing a stream that was passed on has no effect.

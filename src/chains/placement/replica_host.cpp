@@ -69,7 +69,16 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
   }
 }
 
+void replica_host::suspend(std::size_t chain, step& at) {
+  suspended_.insert(chain);
+  stored_.insert(chain);
+  const auto own = replicas_.find(chain);
+  if (own != replicas_.end() && !std::exchange(own->second.is_erased, true))
+    at.act(action::erase_replica{chain, false});
+}
+
 void replica_host::start(std::size_t chain, const table_rows& table, step& at) {
+  if (suspended_.contains(chain)) return;
   const bool is_founder = is_replica(table.view_of(chain), {at.settings.id, founding_incarnation});
   const std::uint64_t drawn = replication::incarnation_at(at.facts.time_of_day, random_.next());
   const bool is_new = stored_.erase(chain) == 0;

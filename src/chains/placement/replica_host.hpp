@@ -25,6 +25,10 @@ public:
   void on_answers(call_id call, const std::vector<membership::answer>& answers) {
     for (auto& each : replicas_) each.second.holders.on_answers(call, answers);
   }
+  /// Ends the replica of this chain without deleting it, and starts none until `resume`.
+  void suspend(std::size_t chain, step& at);
+  /// Starts a replica with the chain's directory, even if this node is not wanted.
+  void resume(std::size_t chain) { suspended_.erase(chain); }
   /// The chains that have a directory, and no replica yet.
   [[nodiscard]] const std::set<std::size_t>& stored() const noexcept { return stored_; }
 
@@ -56,6 +60,7 @@ private:
   static void change_view(hosted& own, std::size_t chain, const replication::view_change& what, step& at);
 
   std::set<std::size_t> stored_;  // and not started yet
+  std::set<std::size_t> suspended_;
   detail::random random_;
   std::map<std::size_t, hosted> replicas_;
   endpoint at_;

@@ -62,17 +62,17 @@ std::string cannot_write_backup(const std::string& path, std::error_code error) 
 
 directory_backup back_up_directory(const std::string& directory,
                                    const std::function<std::error_code(const bytes& piece)>& to,
-                                   const replication::backup_progress& on_progress) {
+                                   const replication::backup_progress& on_progress, const engine_opener& open_engine) {
   net::locked_directory lock;
   std::string log;
   replication::stored_backup made{replication::lock_for_backup(directory, lock)};
   if (!made.problem) made.problem = find_log(directory, log);
-  if (!made.problem) made = replication::back_up_replica(log, to, on_progress);
+  if (!made.problem) made = replication::back_up_replica(log, to, on_progress, open_engine);
   return {made.problem.code, std::move(made.problem.explanation), std::move(made.info), made.committed, std::move(log)};
 }
 
 directory_backup back_up_directory(const std::string& directory, const std::string& path,
-                                   const replication::backup_progress& on_progress) {
+                                   const replication::backup_progress& on_progress, const engine_opener& open_engine) {
   directory_backup result;
   if (is_inside(path, directory)) {
     result.error = errc::invalid_argument;
@@ -92,7 +92,7 @@ directory_backup back_up_directory(const std::string& directory, const std::stri
     report(reached.first, reached.second);  // lets the caller cancel
     return of_file;
   };
-  result = back_up_directory(directory, write, report);
+  result = back_up_directory(directory, write, report, open_engine);
   if (!result.error) of_file = file.finish();
   if (!of_file) return result;
   result.error = of_file;

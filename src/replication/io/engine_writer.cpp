@@ -1,9 +1,12 @@
 #include "replication/io/engine_writer.hpp"
 
-#include <cstddef>
+#include <algorithm>
+#include <atomic>
+#include <memory>
 #include <system_error>
 
 #include "net/file/durable_file.hpp"
+#include "replication/storage/io/log_reader.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -28,10 +31,40 @@ bool means_full_disk(const std::exception_ptr& failure) {
   }
 }
 
+/// Reads the log a second time, into the engine. Its progress continues after that of the first time.
+disk_problem load_engine(engine& into, chain_disk& disk, const std::string& where,
+                         const chain_disk::progress& on_progress) try {
+  std::unique_ptr<net::log_files> files;
+  if (const auto error = net::open_own_log_files(where, files))
+    return {error, "the replica's directory " + where + " cannot be opened: " + error.message()};
+  const version committed = into.last_applied();
+  log_reader reader{*files, where};
+  std::atomic<bool> is_cancelled{false};
+  reader.cancel_on(is_cancelled);
+  engine_loader loader{into};
+  replay reads{loader};
+  const auto report = [&](std::uint64_t done, std::uint64_t all) {
+    is_cancelled = disk.is_closing();
+    on_progress(all + done - 1, all);
+  };
+  if (disk_problem problem = reader.read(reads, report)) return problem;
+  auto data = reads.finish();
+  if (!data) return describe(log_fault::missing, "in " + where);
+  loader.finish(data->base);
+  if (committed.seq > std::max(data->base.seq, data->committed.seq)) data->committed = committed;
+  disk.found().data = *std::move(data);
+  return {};
+} catch (const std::system_error& error) {
+  if (!net::is_disk_full(error.code())) throw;
+  return {error.code(), "the storage engine has too little disk space for the objects of the log in " + where +
+                            ". Until they are loaded, both need space. The log is unchanged: free space or enlarge "
+                            "the disk, and start the node again"};
+}
+
 }  // namespace
 
-disk_problem engine_writer::join(chain_disk& disk, const memory_store& objects, const std::string& where,
-                                 bool was_set_aside) {
+disk_problem engine_writer::join(chain_disk& disk, const dry_store& of_log, const std::string& where,
+                                 bool was_set_aside, const chain_disk::progress& on_progress) {
   const chain_disk::contents& found = disk.found();
   if (buffer_ == nullptr) {
     if (!found.data.in_engine) return {};
@@ -43,8 +76,9 @@ disk_problem engine_writer::join(chain_disk& disk, const memory_store& objects, 
     const version has = buffer_->behind().last_applied();
     // A process that ended right after it had set a damaged log aside has written no new one.
     const bool is_new = !found.was_used && !was_set_aside && !chain_disk::has_set_aside(where);
-    // Otherwise, objects without a position are those of an interrupted checkpoint.
-    const bool must_be_empty = is_new || (found.data.base.seq != 0 && !found.data.in_engine);
+    // Otherwise, objects without a position are those of an interrupted checkpoint or load.
+    const bool must_be_empty =
+        is_new || (found.data.base.seq != 0 && !found.data.in_engine && !of_log.has_seen_first_object());
     if (must_be_empty && has.seq == 0 && !buffer_->behind().read_range({}, 1).empty()) {
       return {errc::foreign_data,
               "the storage engine has objects that do not belong to a log in " + where +
@@ -69,9 +103,9 @@ disk_problem engine_writer::join(chain_disk& disk, const memory_store& objects, 
                                       std::to_string(has.seq) + ", and the log begins after record " +
                                       std::to_string(found.data.base.seq) + " and ends with " + std::to_string(last)};
     }
-    if (fit != engine_fit::rebuilt) return {};
-    for (std::size_t part = 0; part < objects.parts() && !disk.is_closing(); ++part)
-      buffer_->load(objects.copy_part(part, static_cast<std::uint64_t>(-1)));
+    if (!needs_load(fit, found.data)) return {};
+    if (disk_problem problem = load_engine(buffer_->behind(), disk, where, on_progress)) return problem;
+    static_cast<void>(buffer_->resume(found.data));
   } catch (...) {
     return {errc::store_failed, "the storage engine failed at the start: " + text_of(std::current_exception())};
   }

@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "artillery/replication/memory_store.hpp"
 #include "replication/io/copier.hpp"
 #include "replication/storage/io/chain_disk.hpp"
+#include "replication/store/engine_loader.hpp"
 #include "replication/store/engine_queue.hpp"
 
 namespace artillery::replication {
@@ -34,10 +34,14 @@ public:
   [[nodiscard]] bool has_engine() const noexcept { return buffer_ != nullptr; }
   /// Returns the engine, for the log to save its objects.
   [[nodiscard]] std::weak_ptr<const engine> share() const noexcept { return buffer_->share(); }
-  /// Checks at the start whether the engine and the log in the directory `where` belong together. `objects`: what the
-  /// log itself had, if it was written without the engine. They go into the engine. Runs on the thread that reads.
-  [[nodiscard]] disk_problem join(chain_disk& disk, const memory_store& objects, const std::string& where,
-                                  bool was_set_aside);
+  /// Returns the store into which the log must be read before `join`.
+  [[nodiscard]] dry_store store_for_log() const noexcept {
+    return dry_store{has_engine() ? &buffer_->behind() : nullptr};
+  }
+  /// Checks at the start whether the engine and the log in the directory `where` belong together. If the log was
+  /// written without the engine, fills the engine from it. Runs on the thread that reads.
+  [[nodiscard]] disk_problem join(chain_disk& disk, const dry_store& of_log, const std::string& where,
+                                  bool was_set_aside, const chain_disk::progress& on_progress);
   /// Returns the engine's newest record, if the log has none.
   [[nodiscard]] const version& only_in_engine() const noexcept { return only_in_engine_; }
 

@@ -597,11 +597,11 @@ disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
                       [](replica_driver& self) { self.log(log_level::info, self.status().disk_remark); });
   });
   if (engine_.has_engine()) disk.use_engine(engine_.share());
-  memory_store of_engine;
+  dry_store of_engine = engine_.store_for_log();
   store& into = engine_.has_engine() ? of_engine : objects;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, into, report, [&] {
     disk_problem problem = report_saved_data();
-    return problem ? problem : engine_.join(disk, of_engine, options_.directory, disk_.was_set_aside());
+    return problem ? problem : engine_.join(disk, of_engine, options_.directory, disk_.was_set_aside(), report);
   });
 }
 

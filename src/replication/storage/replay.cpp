@@ -7,6 +7,8 @@
 #include <span>
 #include <utility>
 
+#include "replication/store/engine_loader.hpp"
+
 namespace artillery::replication {
 namespace {
 
@@ -39,7 +41,8 @@ private:
 
 }  // namespace
 
-replay::replay(store& into, direct_store* direct) : into_{into}, direct_{direct} {
+replay::replay(store& into, direct_store* direct)
+    : into_{into}, direct_{direct}, has_values_{dynamic_cast<dry_store*>(&into) == nullptr} {
   into_.clear();
   if (direct_ != nullptr) direct_->begin_load();
 }
@@ -132,9 +135,10 @@ std::size_t replay::prefetch_records() const {
 
 void replay::apply(record& next) {
   for (object_effect& effect : next.effects) {
-    if (effect.is_suffix && !make_whole(effect, into_.fetch(effect.key.text()), appends_)) is_sound_ = false;
+    if (has_values_ && effect.is_suffix && !make_whole(effect, into_.fetch(effect.key.text()), appends_))
+      is_sound_ = false;
   }
-  if (!is_far_from_end_) {
+  if (!is_far_from_end_ && (has_values_ || !has_appends(next))) {
     restart_backlog_after_gap();
     found_.recent.push(next);
     found_.recent.trim(next.seq, recent_bytes_max);
@@ -162,7 +166,7 @@ void replay::put(std::string_view key, stored& written) {
 
 /// Gives the appends among the records that are not known to be committed their whole values.
 void replay::complete_uncommitted() {
-  if (std::none_of(records_.begin(), records_.end(), has_appends)) return;
+  if (!has_values_ || std::none_of(records_.begin(), records_.end(), has_appends)) return;
   std::map<bytes, stored> newer;
   for (record& next : records_) {
     for (object_effect& effect : next.effects) {

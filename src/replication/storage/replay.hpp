@@ -22,7 +22,8 @@ namespace artillery::replication {
 /// in memory, so that a long log needs little of it.
 class replay {
 public:
-  /// Clears the store. `direct` is the short way into the same store, if it has one.
+  /// Clears the store. `direct` is the short way into the same store, if it has one. With a `dry_store`, the
+  /// appends among the resulting records stay suffixes.
   explicit replay(store& into, direct_store* direct = nullptr);
 
   /// Small keys and values may be slices of a large buffer. Those that stay get memory of their own.
@@ -81,6 +82,7 @@ private:
 
   store& into_;
   direct_store* direct_;
+  bool has_values_;
   restored found_;  // without sessions and records
   sessions sessions_{1, 0, 0};
   append_buffers appends_;

@@ -172,13 +172,6 @@ engine_fit engine_buffer::resume(const restored& found) {
   return fit;
 }
 
-void engine_buffer::load(const std::vector<object>& of_log) {
-  for (const object& each : of_log) {
-    apply(each.key.text(), each.newest);
-    commit(each.key.text(), each.newest.version.seq);
-  }
-}
-
 // --- batches ---
 
 void engine_buffer::end_batch(const version& newest) {

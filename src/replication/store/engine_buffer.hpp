@@ -56,8 +56,6 @@ public:
   /// Continues from what the engine has, if the result is `continues`. Otherwise this store is empty, and the engine is
   /// cleared before something is written to it. Write nothing after `damaged` or `foreign`.
   [[nodiscard]] engine_fit resume(const restored& found);
-  /// After `rebuilt`: takes objects that the log has.
-  void load(const std::vector<object>& of_log);
   /// Whether `resume` returned `without_log`, and `clear` was not called since.
   [[nodiscard]] bool is_without_log() const noexcept { return is_without_log_; }
   /// Whether the engine has had the effects of any record since the start.

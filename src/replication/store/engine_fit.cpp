@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replication/chain/branch_history.hpp"
+#include "replication/model/appends.hpp"
 #include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {
@@ -19,6 +20,12 @@ engine_fit fit_of_engine(const version& in_engine, const restored& found) {
   // The replica may have run without its engine for a while.
   return branch_history{found.branches}.has_committed(in_engine, found.base) ? engine_fit::rebuilt
                                                                              : engine_fit::foreign;
+}
+
+bool needs_load(engine_fit fit, const restored& found) noexcept {
+  if (found.in_engine || (fit != engine_fit::rebuilt && fit != engine_fit::continues)) return false;
+  // An append needs the former value of its object, and the engine may already have a later one.
+  return (fit == engine_fit::rebuilt && found.base.seq != 0) || std::ranges::any_of(found.records, has_appends);
 }
 
 }  // namespace artillery::replication

@@ -18,4 +18,7 @@ enum class engine_fit : std::uint8_t {
 /// `in_engine`: the result of `engine::last_applied`.
 [[nodiscard]] engine_fit fit_of_engine(const version& in_engine, const restored& found);
 
+/// Whether an `engine_loader` must fill the engine from the log. `found` may be from a replay into a `dry_store`.
+[[nodiscard]] bool needs_load(engine_fit fit, const restored& found) noexcept;
+
 }  // namespace artillery::replication

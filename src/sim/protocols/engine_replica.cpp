@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "replication/store/engine_loader.hpp"
 
 namespace artillery::sim {
 
@@ -77,7 +78,12 @@ void engine_replica::clear() {
 void engine_replica::resume(const restored& found, const store& of_log) {
   const engine_fit fit = buffer_.resume(found);
   ARTILLERY_INVARIANT(fit != engine_fit::damaged && fit != engine_fit::foreign);
-  if (fit == engine_fit::rebuilt) buffer_.load(of_log.scan({}, key_order{}, of_log.size()));
+  if (fit == engine_fit::rebuilt && found.base.seq != 0) {
+    engine_loader loader{*engine_};
+    for (const object& each : of_log.scan({}, key_order{}, of_log.size())) loader.apply(each.key.text(), each.newest);
+    loader.finish(found.base);
+    static_cast<void>(buffer_.resume(found));
+  }
   resumed_at_ = engine_->last_applied().seq;
   for (const object& each : objects_.copy_part(0, resumed_at_)) model_->apply_committed(each.key.text(), each.newest);
 }

@@ -130,13 +130,42 @@ TEST_CASE("a restored log has everything from the backup, and a marker and an in
   REQUIRE_FALSE(log.open(on_disk.directory(), meant, objects));
   CHECK(time_of_incarnation(log.found().incarnation) == backup_epoch + epoch_gap);  // the time in 99 is behind
   const restored& data = log.found().data;
-  CHECK(data.base == version{backup_epoch, 5});
+  CHECK(data.base == version{backup_epoch, 7});
   CHECK(data.sessions.size() == 1);
-  CHECK(numbers(data.records) == std::vector<std::uint64_t>{6, 7});
-  CHECK(objects_in(objects) == std::vector<std::string>{"a=1", "b=2"});
+  CHECK(data.records.empty());
+  CHECK(objects_in(objects) == std::vector<std::string>{"b=2"});
   CHECK(data.epoch > backup_epoch);
   CHECK(data.epoch < first_epoch_of(3, 0));
   CHECK(is_undrawn(data.epoch + 1));
+}
+
+TEST_CASE("the writes during a backup take effect after its objects, and none stays in memory",
+          "[replication][backup]") {
+  backup_writer out{{1, 0, 7, "shop"}};
+  out.add(kept_copy{{1, 5}, {}});
+  out.add(kept_record{erase(6, "erased")});
+  for (std::uint64_t seq = 7; seq < 12; ++seq)
+    out.add(kept_record{put(seq, "k", std::string(backup_group_size / 2, 'x'))});
+  out.add(kept_record{put(12, "k", "last")});
+  out.add(kept_part{{}, {held("erased", "1", 3), held("k", "first", 4), held("other", "2", 5)}});
+  out.add(kept_copied{});
+  out.end(2);
+  backup_reader from{[&out](artillery::bytes& piece) {
+                       piece = out.take().value_or(artillery::bytes{});
+                       return std::error_code{};
+                     },
+                     "pipe"};
+  const backup_on_disk on_disk;
+  constexpr chain_disk::meaning meant{1, {1, 2}};
+  machines::backup_importer groups;
+  REQUIRE_FALSE(from.open());
+  REQUIRE_FALSE(restore_log(from, on_disk.directory(), meant, 99, groups));
+
+  memory_store objects{1};
+  chain_disk log{{}};
+  REQUIRE_FALSE(log.open(on_disk.directory(), meant, objects));
+  CHECK(log.found().data.records.empty());
+  CHECK(objects_in(objects) == std::vector<std::string>{"k=last", "other=2"});
 }
 
 TEST_CASE("a backup file appears under its name only when it is complete", "[replication][backup]") {

@@ -23,6 +23,10 @@ std::shared_ptr<artillery::replication::store> open_engine(const std::string& pa
   return std::make_shared<artillery::rocksdb_store>(options);
 }
 
+std::shared_ptr<const artillery::replication::engine> open_engine_to_read(const std::string& path) {
+  return artillery::open_rocksdb_to_read({.path = path});
+}
+
 #else
 
 void require_engine() {
@@ -36,6 +40,10 @@ std::shared_ptr<artillery::replication::store> open_engine(const std::string& /*
                                                            bool /*is_one_of_many*/) {
   require_engine();
   return nullptr;
+}
+
+std::shared_ptr<const artillery::replication::engine> open_engine_to_read(const std::string& /*path*/) {
+  throw failure{exit_code::failed, "this program was built without RocksDB (Debian: librocksdb-dev)"};
 }
 
 #endif

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "artillery/replication/store.hpp"
+#include "artillery/replication/engine.hpp"
 
 namespace tool::agent {
 
@@ -15,5 +15,8 @@ void require_engine();
 /// Throws like the constructor of `rocksdb_store`.
 [[nodiscard]] std::shared_ptr<artillery::replication::store> open_engine(const std::string& path,
                                                                          std::size_t cache_bytes, bool is_one_of_many);
+
+/// Opens the engine of an agent that does not run, and changes nothing. Throws likewise.
+[[nodiscard]] std::shared_ptr<const artillery::replication::engine> open_engine_to_read(const std::string& path);
 
 }  // namespace tool::agent

@@ -35,6 +35,30 @@ std::vector<std::string> backups_in(const std::string& source) {
   return files;
 }
 
+std::string advice_after_restore(const artillery::chains::backup_set& made, const std::string& directory,
+                                 std::size_t parts) {
+  return (parts == 1 ? "Now start" : "Restore the other parts at other machines. Then start") +
+         (" an agent with --chains " + std::to_string(made.count) + " --dir " + directory) +
+         (made.count == 1 ? " --authority etcd:URL" : "") +
+         ". Start the agents with empty directories after the restored ones.\n";
+}
+
+/// Retries if the replica fails or moves during its backup. The agent then chooses another one.
+json back_up_one_chain(control::client& agent, std::size_t chain, const std::string& file,
+                       artillery::duration timeout) {
+  constexpr int attempts_max = 3;
+  for (int attempt = 1;; ++attempt) {
+    control::message first = agent.request({{"op", "backup"}, {"chain", chain}}, timeout);
+    try {
+      return receive_backup(agent, std::move(first), file, timeout);
+    } catch (const control::refusal&) {
+      if (attempt == attempts_max) throw;
+    }
+  }
+}
+
+}  // namespace
+
 void make_backup_folder(const std::string& folder) {
   if (folder == "-")
     throw failure{exit_code::wrong_use, "each chain has its own file: name a folder, or one chain with --chain INDEX"};
@@ -45,18 +69,23 @@ void make_backup_folder(const std::string& folder) {
                 "each chain has its own file, but the folder " + folder + " cannot be made: " + error.message()};
 }
 
-std::string advice_after_restore(const artillery::chains::backup_set& made, const std::string& directory,
-                                 std::size_t parts) {
-  return (parts == 1 ? "Now start" : "Restore the other parts at other machines. Then start") +
-         (" an agent with --chains " + std::to_string(made.count) + " --dir " + directory) +
-         (made.count == 1 ? " --authority etcd:URL" : "") +
-         ". Start the agents with empty directories after the restored ones.\n";
+std::string backup_file_of(const std::string& folder, std::size_t chain) {
+  return std::filesystem::path{folder} / ("chain-" + std::to_string(chain) + ".backup");
 }
 
-}  // namespace
+void warn_of_little_space(const std::string& directory, std::uint64_t size) {
+  std::error_code unknown;
+  const std::uint64_t free_bytes = std::filesystem::space(directory, unknown).available;
+  if (unknown || free_bytes >= size) return;
+  output::print_to_error("warning: only " + to_size_text(free_bytes) + " are free in " + directory +
+                         ". The agent needs about " + to_size_text(size) +
+                         " to load its engine, or to compact its log. Add space before you start it.\n");
+}
 
-void back_up_into_folder(control::client& agent, const json& chains, const std::string& folder, bool only_tails,
+void back_up_into_folder(control::client& agent, const json& listed, const std::string& folder, bool only_tails,
                          const common_options& common) {
+  const json& chains = listed.at("chains");
+  const bool writes_all = !only_tails && listed.value("fetches", false);
   if (std::ranges::all_of(chains, [](const json& each) { return output::field_text(each, "tail").empty(); }))
     throw failure{exit_code::failed, "this agent knows no chain, so nothing was written. `artillery status` says why"};
   make_backup_folder(folder);
@@ -66,22 +95,21 @@ void back_up_into_folder(control::client& agent, const json& chains, const std::
   std::optional<failure> first_refusal;
   for (std::size_t i = 0; i < chains.size(); ++i) {
     const std::string name = "chain " + std::to_string(i);
-    if (!chains[i].value(only_tails ? "is_tail" : "is_here", false)) {
+    if (!writes_all && !chains[i].value(only_tails ? "is_tail" : "is_here", false)) {
       const std::string tail = output::field_text(chains[i], "tail");
       result["elsewhere"].push_back({{"chain", i}, {"tail", chains[i].value("tail", json{})}});
       lines.add(name, tail.empty() ? "not written: it is not founded"
                                    : "not written here; its tail is " + output::printable(tail));
       continue;
     }
-    const std::string file = std::filesystem::path{folder} / ("chain-" + std::to_string(i) + ".backup");
+    const std::string file = backup_file_of(folder, i);
     try {
-      json made =
-          receive_backup(agent, agent.request({{"op", "backup"}, {"chain", i}}, common.timeout), file, common.timeout);
+      json made = back_up_one_chain(agent, i, file, common.timeout);
       made["chain"] = i;
       lines.add(name, file + ": " + output::field_text(made, "objects") + " objects, " +
                           to_size_text(made.value("bytes", std::uint64_t{0})));
       result["files"].push_back(std::move(made));
-    } catch (const control::refusal& why) {  // its replica may have moved away since the list was made
+    } catch (const control::refusal& why) {
       lines.add(name, std::string{"failed: "} + why.what());
       result["failed"].push_back({{"chain", i}, {"message", why.what()}});
       if (!first_refusal) first_refusal.emplace(why.code(), name + " was not written: " + why.what());
@@ -125,6 +153,10 @@ void restore_from_folder(const std::string& source, const std::string& directory
   lines.add("restored here", "chains " + std::to_string(made.restored.front()) + " to " +
                                  std::to_string(made.restored.back()) + " of " + std::to_string(made.count));
   output::print(format, result, lines.text() + advice_after_restore(made, directory, how.parts));
+  std::uint64_t size = 0;
+  const std::size_t shares = made.count / made.files.size();
+  for (const std::size_t each : made.restored) size += made.files[each / shares].bytes / shares;
+  warn_of_little_space(directory, size);
 }
 
 }  // namespace tool

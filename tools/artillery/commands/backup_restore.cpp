@@ -1,4 +1,5 @@
-#include <poll.h>
+#include "commands/backup_restore.hpp"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,16 +27,6 @@ namespace {
 using artillery::replication::backup_result;
 using nlohmann::json;
 
-/// Writes a backup of the chain.
-struct backup_options {
-  common_options common;
-  std::string file;                      ///< `-`: standard output
-  std::optional<std::string> directory;  ///< is read in place of an agent's data
-  bool confirmed = false;                ///< --yes was given
-  std::optional<std::size_t> chain;      ///< of many
-  bool only_tails = false;
-};
-
 /// Prepares a directory with a backup, or checks the backup. Needs no agent.
 struct restore_options {
   std::string file;  ///< `-`: standard input
@@ -44,73 +35,6 @@ struct restore_options {
   artillery::chains::restore_config chains;
   output_format format = output_format::table;
 };
-
-/// Prints what is in a backup, and then `advice`.
-void print_backup(output_format format, const json& backup, const std::string& advice) {
-  output::listing lines;
-  if (const std::string cluster = output::field_text(backup, "cluster"); !cluster.empty())
-    lines.add("cluster", cluster);
-  lines.add("begun at", backup.value("begun_at", ""));
-  lines.add("newest record", backup.value("last", ""));
-  lines.add("objects", std::to_string(backup.value("objects", std::uint64_t{0})));
-  if (backup.contains("log_index")) lines.add("newest log entry", output::field_text(backup, "log_index"));
-  lines.add("size", to_size_text(backup.value("bytes", std::uint64_t{0})));
-  output::print(format, backup, lines.text() + advice);
-}
-
-void show_reading(progress_line& progress, std::uint64_t bytes_read, std::uint64_t bytes_in_all) {
-  const std::string share =
-      bytes_in_all == 0 ? "" : " (" + std::to_string(100 * bytes_read / std::max(bytes_in_all, bytes_read)) + " %)";
-  progress.show("read " + to_size_text(bytes_read) + share);
-}
-
-std::string what_may_be_missing(const artillery::directory_backup& found) {
-  const artillery::replication::version& last = found.info.last;
-  std::string text = "The log in " + found.log + " ends with record " + std::to_string(last.seq) + " of epoch " +
-                     std::to_string(last.epoch) +
-                     ".\nThe backup lacks all writes that the chain acknowledged after that record. If other replicas "
-                     "have left\ndirectories, use the one with the highest epoch, and then the highest record.\n";
-  const std::uint64_t doubtful = last.seq - found.committed.seq;
-  if (doubtful == 0) return text;
-  return text + "The backup includes the last " + (doubtful == 1 ? "record" : std::to_string(doubtful) + " records") +
-         " of the log, which may never have been acknowledged.\n";
-}
-
-/// Keeps signals from ending the process, so that the command can remove its incomplete file.
-support::file_descriptor catch_interrupts() {
-  std::signal(SIGXFSZ, SIG_IGN);
-  return catch_signals({SIGINT, SIGTERM, SIGHUP});
-}
-
-exit_code back_up_without_agent(const backup_options& options, const std::string& directory) {
-  std::optional<progress_line> progress{std::in_place};
-  const bool writes_file = options.confirmed && options.file != "-";
-  const support::file_descriptor interrupts = writes_file ? catch_interrupts() : support::file_descriptor{};
-  const auto show = [&](std::uint64_t done, std::uint64_t all) {
-    if (pollfd caught{interrupts.number(), POLLIN, 0}; ::poll(&caught, 1, 0) > 0) throw control::interrupted{};
-    show_reading(*progress, done, all);
-  };
-  const auto pass_on = [&options](const artillery::bytes& piece) {
-    if (options.confirmed) output::write(piece.text());
-    return std::error_code{};
-  };
-  const artillery::directory_backup made = writes_file ? artillery::back_up_directory(directory, options.file, show)
-                                                       : artillery::back_up_directory(directory, pass_on, show);
-  progress.reset();
-  if (made.error) throw failure{exit_code::failed, made.explanation};
-  output::print_to_error(what_may_be_missing(made));
-  if (!options.confirmed) {
-    output::print_to_error("\nNothing was done. Add --yes to do it.\n");
-    return exit_code::not_confirmed;
-  }
-  if (!writes_file) return exit_code::done;
-  json backup = artillery::admin::to_json(made.info);
-  backup["file"] = options.file;
-  backup["log"] = made.log;
-  backup["unconfirmed_records"] = made.info.last.seq - made.committed.seq;
-  print_backup(options.common.format, backup, {});
-  return exit_code::done;
-}
 
 exit_code run_backup(const backup_options& options) {
   const bool is_output = options.file == "-";
@@ -124,7 +48,7 @@ exit_code run_backup(const backup_options& options) {
   if (options.chain) request["chain"] = *options.chain;
   control::message first = client.request(std::move(request), options.common.timeout);
   if (first.head.contains("chains")) {
-    back_up_into_folder(client, first.head["chains"], options.file, options.only_tails, options.common);
+    back_up_into_folder(client, first.head, options.file, options.only_tails, options.common);
     return exit_code::done;
   }
   const json backup = receive_backup(client, std::move(first), options.file, options.common.timeout);
@@ -160,10 +84,34 @@ exit_code run_restore(const restore_options& options) {
   const std::string advice = "Now start an agent with --dir " + options.directory +
                              ", and the others of the new chain with empty directories. They copy the data.\n";
   print_backup(options.format, backup, options.checks ? "" : advice);
+  if (!options.checks) warn_of_little_space(options.directory, result.info.bytes);
   return exit_code::done;
 }
 
 }  // namespace
+
+void print_backup(output_format format, const json& backup, const std::string& advice) {
+  output::listing lines;
+  if (const std::string cluster = output::field_text(backup, "cluster"); !cluster.empty())
+    lines.add("cluster", cluster);
+  lines.add("begun at", backup.value("begun_at", ""));
+  lines.add("newest record", backup.value("last", ""));
+  lines.add("objects", std::to_string(backup.value("objects", std::uint64_t{0})));
+  if (backup.contains("log_index")) lines.add("newest log entry", output::field_text(backup, "log_index"));
+  lines.add("size", to_size_text(backup.value("bytes", std::uint64_t{0})));
+  output::print(format, backup, lines.text() + advice);
+}
+
+void show_reading(progress_line& progress, std::uint64_t bytes_read, std::uint64_t bytes_in_all) {
+  const std::string share =
+      bytes_in_all == 0 ? "" : " (" + std::to_string(100 * bytes_read / std::max(bytes_in_all, bytes_read)) + " %)";
+  progress.show("read " + to_size_text(bytes_read) + share);
+}
+
+support::file_descriptor catch_interrupts() {
+  std::signal(SIGXFSZ, SIG_IGN);
+  return catch_signals({SIGINT, SIGTERM, SIGHUP});
+}
 
 void add_backup_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<backup_options>();
@@ -174,17 +122,17 @@ void add_backup_command(CLI::App& app, std::optional<command>& chosen) {
       R"(The backup contains every write that was acknowledged before the command. Reads and writes continue. Run it at any
 agent that has a replica. FILE appears only when it is complete and on the disk; an existing one is then replaced.
 
-With many chains, FILE is a folder, and gets one file for each chain of which this agent has a replica. Run the command
-with --tails at all agents, and collect the files: they are a backup only together. If the agent refuses a chain, the
-others are still written, and the command then fails.
+With many chains, any agent will do. FILE is a folder, and gets one file for each chain. If a chain fails, the others
+are still written, and the command then fails.
 
 With --dir no agent is needed. The backup has what one replica had in its directory, which may be less than the chain
 has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and ends with 8.
+With many chains, repeat it for the directories of other nodes: the folder keeps the latest copy of each chain.
 
 Examples:
   artillery backup shop.backup
   artillery backup - | zstd > shop.backup.zst
-  artillery backup /mnt/backups/monday --tails    with many chains, at each agent
+  artillery backup /mnt/backups/monday           with many chains
   artillery backup shop.backup --dir /var/lib/artillery --yes
   artillery restore shop.backup --check          check the file, and show what is in it)");
   backup->add_option("FILE", options->file, "File to write; - writes to standard output")
@@ -196,6 +144,11 @@ Examples:
                                    "Directory of an agent that does not run, or a folder aside-* that an alarm names")
                                ->type_name("DIR");
   backup->add_flag("--yes", options->confirmed, "Confirm --dir, after reading what may be missing")->needs(directory);
+  backup
+      ->add_option("--engine-dir", options->engine_directory,
+                   "Folder of RocksDB, if a program keeps it elsewhere than an agent does")
+      ->type_name("DIR")
+      ->needs(directory);
   CLI::Option* chain = backup
                            ->add_option_function<std::size_t>(
                                "--chain", [options](std::size_t index) { options->chain = index; },
@@ -219,7 +172,8 @@ machine only: the other agents start with empty directories, and copy the data. 
 the old chain may not run in the same cluster.
 
 For many chains, FILE is the folder with all their files. --chains divides them into more. With --part, several
-machines each restore a share; one takes at most 16 chains. Start the restored agents first.
+machines each restore a share; one takes at most 16 chains. Start the restored agents first. If only one chain is
+lost, use `artillery chain restore`.
 
 Examples:
   artillery restore shop.backup --dir /var/lib/artillery

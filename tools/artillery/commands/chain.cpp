@@ -10,6 +10,7 @@
 #include "artillery/replication/slots.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
+#include "commands/backup_restore.hpp"
 #include "control/client.hpp"
 #include "output/chains_text.hpp"
 #include "output/event_text.hpp"
@@ -462,6 +463,7 @@ void add_chain_command(CLI::App& app, std::optional<command>& chosen) {
     add_common_options(*each, options->common);
     each->callback([options, &chosen] { chosen = make_command<run_chain>(*options); });
   }
+  add_chain_restore_command(*chain, chosen);
 }
 
 }  // namespace tool

@@ -16,9 +16,10 @@ disk_problem lock_for_backup(const std::string& path, net::locked_directory& loc
 }
 
 stored_backup back_up_replica(const std::string& path, const std::function<std::error_code(const bytes& piece)>& to,
-                              const backup_progress& on_progress) {
+                              const backup_progress& on_progress,
+                              const std::function<std::shared_ptr<const engine>(const std::string&)>& open_engine) {
   stored_log source;
-  stored_backup made{source.read(path, on_progress)};
+  stored_backup made{source.read(path, on_progress, open_engine)};
   if (made.problem) return made;
   made.committed = source.committed();
   if (const auto error = source.back_up(machines::export_stored_files, to, made.info))

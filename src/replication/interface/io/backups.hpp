@@ -16,6 +16,7 @@
 namespace artillery::replication {
 
 class backup_reader;
+class engine;
 
 /// Locks the directory at `path`, so that no process starts in it during a backup.
 [[nodiscard]] disk_problem lock_for_backup(const std::string& path, net::locked_directory& lock);
@@ -27,9 +28,10 @@ struct stored_backup {
 };
 
 /// Passes a backup of the replica's directory at `path` to `to`, piece by piece. Changes nothing in the directory.
-[[nodiscard]] stored_backup back_up_replica(const std::string& path,
-                                            const std::function<std::error_code(const bytes& piece)>& to,
-                                            const backup_progress& on_progress);
+[[nodiscard]] stored_backup back_up_replica(
+    const std::string& path, const std::function<std::error_code(const bytes& piece)>& to,
+    const backup_progress& on_progress,
+    const std::function<std::shared_ptr<const engine>(const std::string&)>& open_engine);
 
 /// Turns a backup into the directory of a new replica. It reads the file once, so that may be a pipe.
 class backup_restorer {

@@ -47,30 +47,47 @@ disk_problem backup_reader::incomplete(std::uint64_t size) const {
                                   "use another backup"};
 }
 
+/// `count` is 0 at the end of the backup.
+disk_problem backup_reader::read_some(std::span<std::byte> into, std::size_t& count) {
+  std::error_code error;
+  if (source_) {
+    if (unread_.empty()) error = source_(unread_);
+    count = std::min(into.size(), unread_.size());
+    std::copy_n(unread_.data(), count, into.data());
+    unread_ = unread_.slice(count);
+  } else {
+    for (error = std::make_error_code(std::errc::interrupted); error == std::errc::interrupted;) {
+      const ssize_t result = ::read(file_, into.data(), into.size());
+      error = result < 0 ? last_error() : std::error_code{};
+      count = static_cast<std::size_t>(std::max<ssize_t>(result, 0));
+    }
+  }
+  return error ? disk_problem{error, "the backup " + path_ + " cannot be read: " + error.message()} : disk_problem{};
+}
+
 /// Reads until `read_` has this size.
 disk_problem backup_reader::fill(std::size_t size) {
   while (read_.size() < size) {
     const std::size_t before = read_.size();
     read_.resize(std::min(size, before + read_at_once));
-    const ssize_t count = ::read(file_, read_.data() + before, read_.size() - before);
-    const std::error_code error = last_error();
-    read_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
-    if (count < 0 && error != std::errc::interrupted)
-      return {error, "the backup " + path_ + " cannot be read: " + error.message()};
+    std::size_t count = 0;
+    disk_problem problem = read_some(std::span{read_}.subspan(before), count);
+    read_.resize(before + count);
+    if (problem) return problem;
     if (count == 0) return incomplete(info_.bytes);
-    info_.bytes += static_cast<std::uint64_t>(std::max<ssize_t>(count, 0));
+    info_.bytes += count;
   }
   return {};
 }
 
 disk_problem backup_reader::open() {
-  file_ = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file_ < 0) {
+  if (!source_) file_ = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
+  if (!source_ && file_ < 0) {
     const std::error_code error = last_error();
     return {error, "the backup " + path_ + " cannot be opened: " + error.message()};
   }
   struct stat of{};
-  if (::fstat(file_, &of) == 0 && S_ISREG(of.st_mode)) size_ = static_cast<std::uint64_t>(of.st_size);
+  if (file_ >= 0 && ::fstat(file_, &of) == 0 && S_ISREG(of.st_mode)) size_ = static_cast<std::uint64_t>(of.st_size);
   disk_problem problem = fill(backup_prefix_size);
   const backup_prefix prefix = decode_backup_prefix(read_);
   if (prefix.fault == segment_fault::not_a_segment && (!problem || problem.code == errc::damaged_data)) {
@@ -167,7 +184,9 @@ disk_problem backup_reader::read(const std::function<disk_problem(std::vector<ke
   }
   std::byte more{};
   group_at_ = info_.bytes;
-  return ::read(file_, &more, 1) == 0 ? disk_problem{} : damaged();
+  std::size_t count = 0;
+  if (disk_problem problem = read_some({&more, 1}, count)) return problem;
+  return count == 0 ? disk_problem{} : damaged();
 }
 
 }  // namespace artillery::replication

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,10 @@ public:
   /// `path` is for explanations, too.
   backup_reader(std::string path, backup_progress on_progress)
       : path_{std::move(path)}, on_progress_{std::move(on_progress)} {}
+  /// Sets `piece` to the next bytes of a backup, or to none at its end.
+  using source = std::function<std::error_code(bytes& piece)>;
+  /// Reads from a function. `name` is for explanations.
+  backup_reader(source from, std::string name) : path_{std::move(name)}, source_{std::move(from)} {}
   backup_reader(const backup_reader&) = delete;
   backup_reader& operator=(const backup_reader&) = delete;
   ~backup_reader();
@@ -31,12 +36,15 @@ public:
                                   log_group_sink& groups);
 
   [[nodiscard]] const backup_info& info() const noexcept { return info_; }
+  /// Size of the file. 0 if it is no regular file.
+  [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
   /// Random number that tells this backup from all others.
   [[nodiscard]] std::uint64_t mark() const noexcept { return mark_; }
   /// Latest epoch that the items mention.
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
 
 private:
+  [[nodiscard]] disk_problem read_some(std::span<std::byte> into, std::size_t& count);
   [[nodiscard]] disk_problem fill(std::size_t size);
   [[nodiscard]] disk_problem read_group(log_group_sink& groups, bool& is_last);
   [[nodiscard]] bool follows(const kept_item& next);
@@ -45,6 +53,8 @@ private:
 
   std::string path_;
   backup_progress on_progress_;
+  source source_;
+  bytes unread_;  // the rest of its last piece
   int file_ = -1;
   std::uint64_t size_ = 0;  // of the file; 0: unknown
   std::uint64_t mark_ = 0;

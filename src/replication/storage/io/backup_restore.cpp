@@ -8,6 +8,7 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "replication/storage/io/backup_reader.hpp"
+#include "replication/storage/io/record_spool.hpp"
 #include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication {
@@ -60,23 +61,52 @@ private:
                     .free_again = {}}};
 };
 
-}  // namespace
-
-disk_problem restore_log(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
-                         std::uint64_t incarnation, log_group_sink& groups,
+/// Writes all objects first, and then the records as committed ones. So a replay need not hold the records in memory.
+disk_problem copy_backup(backup_reader& from, restored_log& log, const std::string& path, log_group_sink& groups,
                          const std::function<void(kept_item&)>& narrow) {
-  constexpr std::uint64_t waiting_max = std::uint64_t{32} << 20U;
-  restored_log log;
-  if (disk_problem problem = log.open(path, meant)) return problem;
-  log.keep(kept_name{incarnation});
+  constexpr std::uint64_t waiting_max = std::uint64_t{8} << 20U;
+  record_spool records{path + "/records.part"};
   const auto keep = [&](std::vector<kept_item> items) {
     for (kept_item& each : items) {
       if (narrow) narrow(each);
-      if (!std::holds_alternative<kept_epoch>(each)) log.keep(each);
+      if (std::holds_alternative<kept_record>(each)) {
+        if (disk_problem problem = records.add(std::move(each))) return problem;
+      } else if (!std::holds_alternative<kept_epoch>(each)) {
+        log.keep(each);
+      }
     }
     return log.flush(waiting_max);
   };
   if (disk_problem problem = from.read(keep, groups)) return problem;
+  return records.drain([&log](const std::vector<kept_item>& some) {
+    for (const kept_item& each : some) log.keep(each);
+    log.keep(kept_committed{std::get<kept_record>(some.back()).record.seq});
+    return log.flush(waiting_max);
+  });
+}
+
+}  // namespace
+
+disk_problem restore_older_copy(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
+                                std::uint64_t incarnation, log_group_sink& groups) {
+  restored_log log;
+  if (disk_problem problem = log.open(path, meant)) return problem;
+  log.keep(kept_name{incarnation});
+  if (disk_problem problem = copy_backup(from, log, path, groups, {})) return problem;
+  // A backup has no branch points, so records of earlier epochs at other replicas may be of any branch.
+  if (const std::uint64_t epoch = from.info().last.epoch; epoch != 0)
+    log.keep(kept_branches{{{.epoch = epoch, .base = {}, .is_new_history = true}}});
+  log.keep(kept_epoch{from.epoch()});
+  return log.flush(0);
+}
+
+disk_problem restore_log(backup_reader& from, const std::string& path, const chain_disk::meaning& meant,
+                         std::uint64_t incarnation, log_group_sink& groups,
+                         const std::function<void(kept_item&)>& narrow) {
+  restored_log log;
+  if (disk_problem problem = log.open(path, meant)) return problem;
+  log.keep(kept_name{incarnation});
+  if (disk_problem problem = copy_backup(from, log, path, groups, narrow)) return problem;
   const std::uint64_t generation = generation_of(from.epoch()) + 1;
   if (generation > epoch_generation_max)
     return {errc::invalid_argument, "this chain was restored or forced too often: its versions are used up"};

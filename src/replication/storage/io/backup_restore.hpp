@@ -21,4 +21,10 @@ class log_group_sink;
                                        std::uint64_t incarnation, log_group_sink& groups,
                                        const std::function<void(kept_item&)>& narrow = {});
 
+/// Like `restore_log`, for a chain that exists. The log is that of a replica which the chain dropped at the end of the
+/// backup, so `view_change::restart` can continue the chain with it.
+[[nodiscard]] disk_problem restore_older_copy(backup_reader& from, const std::string& path,
+                                              const chain_disk::meaning& meant, std::uint64_t incarnation,
+                                              log_group_sink& groups);
+
 }  // namespace artillery::replication

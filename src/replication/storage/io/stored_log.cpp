@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <exception>
 #include <limits>
 #include <map>
 #include <memory>
@@ -10,6 +11,7 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "artillery/replication/slots.hpp"
 #include "base/entropy.hpp"
 #include "net/file/log_files.hpp"
 #include "replication/model/log_window.hpp"
@@ -17,6 +19,7 @@
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/io/saved_data.hpp"
 #include "replication/storage/io/saved_engine.hpp"
+#include "replication/store/engine_fit.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -62,6 +65,11 @@ std::uint64_t count_objects(const store& objects, const std::vector<record>& rec
   return count;
 }
 
+disk_problem unreadable_engine(const std::string& path, const std::exception& error) {
+  return {errc::store_failed,
+          "the storage engine of the log in " + path + " cannot be read: " + error.what() + use_another};
+}
+
 }  // namespace
 
 disk_problem cannot_back_up(const std::string& path, std::error_code error) {
@@ -77,7 +85,8 @@ disk_problem cannot_back_up(const std::string& path, std::error_code error) {
   return {error, "the directory " + path + " cannot be opened: " + error.message() + ". " + remedy};
 }
 
-disk_problem stored_log::read(const std::string& path, const backup_progress& on_progress) {
+disk_problem stored_log::read(const std::string& path, const backup_progress& on_progress,
+                              const engine_opener& open_engine) {
   std::unique_ptr<net::log_files> files;
   if (const auto error = net::open_log_files_to_read(path, files)) return cannot_back_up(path, error);
   log_reader reader{*files, path};
@@ -98,30 +107,75 @@ disk_problem stored_log::read(const std::string& path, const backup_progress& on
   if (reader.end().newest.number == 0) return without_data(path, "has no log of a replica (files log-*)");
   count_ = count_objects(objects_, data_.records);
   has_window_ = objects_.fetch(window_bounds_key).value.has_value();
-  if (data_.in_engine || (data_.base.seq == 0 && data_.records.empty())) {
-    const std::error_code error = check_saved_engine(*files, on_progress);
-    if (!error) {
-      saved_engine_ = std::move(files);
-      return {};
-    }
-    if (error != std::errc::no_such_file_or_directory)
-      return {error, "the files objects-* in " + path + " cannot be read: " + error.message() + use_another};
-  }
+  if (!data_.in_engine && !is_log_empty()) return {};
+  files_ = std::move(files);
+  if (disk_problem saved = check_engine_objects(on_progress); saved.code != std::errc::no_such_file_or_directory)
+    return saved;
+  if (disk_problem problem = find_engine(open_engine)) return problem;
+  if (engine_ != nullptr) return check_engine_objects(on_progress);
+  files_.reset();
+  // A backup of many chains needs a file even for an empty one. Only a member of a chain has its branch points.
+  const bool is_one_of_many = chain_share::of_number(chain_).value_or(chain_share{}).count > 1;
+  if (last.seq == 0 && is_one_of_many && !data_.branches.empty()) return {};
   if (last.seq == 0) return without_data(path, "has a log without any write");
-  if (data_.base.seq == 0 && data_.records.empty())
+  if (is_log_empty())
     return without_data(path, "has only an incomplete copy: its replica stopped while it copied the chain's data");
-  if (!data_.in_engine) return {};
+  if (data_.base.seq == 0) return {};  // the log begins with the first write
   return {errc::foreign_data, "the objects of the log in " + path +
-                                  " are in a storage engine, such as RocksDB; nothing was changed. Start the replica "
-                                  "with its engine, and make the backup while it runs. Or copy both directories"};
+                                  " are in a storage engine, which was not found; nothing was changed. Name the "
+                                  "folder of RocksDB with --engine-dir. In a program, pass an `engine_opener`"};
+}
+
+/// Sets `engine_` if there is an engine with objects. After a crash it lags behind, and the log has the rest.
+disk_problem stored_log::find_engine(const engine_opener& open_engine) try {
+  auto opened = open_engine ? open_engine(path_) : nullptr;
+  if (opened == nullptr) return {};
+  in_engine_ = opened->last_applied();
+  const engine_fit fit = fit_of_engine(in_engine_, data_);
+  if (fit == engine_fit::damaged || fit == engine_fit::foreign) {
+    return {errc::foreign_data, "the storage engine and the log in " + path_ +
+                                    " do not belong together: the engine ends with record " +
+                                    std::to_string(in_engine_.seq) + " of epoch " + std::to_string(in_engine_.epoch) +
+                                    ", which the log does not have" + use_another};
+  }
+  if (fit == engine_fit::rebuilt) return {};
+  if (in_engine_.seq > data_.committed.seq) data_.committed = in_engine_;
+  engine_ = std::move(opened);
+  return {};
+} catch (const std::exception& error) {
+  return unreadable_engine(path_, error);
+}
+
+/// Passes a `kept_copy` and then the parts, from the engine or from the files that were saved from it. An error of `to`
+/// has no explanation.
+disk_problem stored_log::read_engine_objects(const item_sink& to) const {
+  std::error_code of_sink;
+  if (engine_ == nullptr) {
+    const auto error = read_saved_engine(*files_, [&](const kept_item& what) { return of_sink = to(what); });
+    if (!error || of_sink) return {of_sink, {}};
+    return {error, "the files objects-* in " + path_ + " cannot be read: " + error.message() + use_another};
+  }
+  of_sink = to(kept_copy{in_engine_, {}});
+  for (std::string from; !of_sink;) {
+    kept_part next;
+    try {
+      next.objects = engine_->read_range(from, backup_group_size);
+    } catch (const std::exception& error) {
+      return unreadable_engine(path_, error);
+    }
+    if (next.objects.empty()) break;
+    from = std::string{next.objects.back().key.text()} + '\0';  // the next possible key
+    of_sink = to(std::move(next));
+  }
+  return {of_sink, {}};
 }
 
 /// Reads the objects once without keeping them, so that damage is found before a backup begins.
-std::error_code stored_log::check_saved_engine(net::log_files& folder, const backup_progress& on_progress) {
-  const bool is_log_lost = data_.base.seq == 0 && data_.records.empty();
+disk_problem stored_log::check_engine_objects(const backup_progress& on_progress) {
+  const bool is_log_lost = is_log_empty();
   const auto changed = changed_keys(data_.records);
   std::uint64_t bytes_read = 0;
-  return read_saved_engine(folder, [&](const kept_item& what) {
+  return read_engine_objects([&](const kept_item& what) {
     if (const auto* copy = std::get_if<kept_copy>(&what); copy != nullptr && is_log_lost) data_.base = copy->base;
     const auto* part = std::get_if<kept_part>(&what);
     if (part == nullptr) return std::error_code{};
@@ -137,7 +191,7 @@ std::error_code stored_log::check_saved_engine(net::log_files& folder, const bac
   });
 }
 
-std::error_code stored_log::pass_objects(const item_sink& to) const {
+disk_problem stored_log::pass_objects(const item_sink& to) const {
   kept_part next;
   std::size_t weight = 0;
   const auto add = [&](const std::vector<object>& some) {
@@ -150,16 +204,15 @@ std::error_code stored_log::pass_objects(const item_sink& to) const {
     }
     return std::error_code{};
   };
+  const auto add_part = [&add](const kept_item& what) {
+    const auto* part = std::get_if<kept_part>(&what);
+    return part == nullptr ? std::error_code{} : add(part->objects);
+  };
+  if (disk_problem problem = files_ == nullptr ? disk_problem{} : read_engine_objects(add_part)) return problem;
   std::error_code error;
-  if (saved_engine_ != nullptr) {
-    error = read_saved_engine(*saved_engine_, [&add](const kept_item& what) {
-      const auto* part = std::get_if<kept_part>(&what);
-      return part == nullptr ? std::error_code{} : add(part->objects);
-    });
-  }
   for (std::size_t part = 0; part < objects_.parts() && !error; ++part)
     error = add(objects_.copy_part(part, std::numeric_limits<std::uint64_t>::max()));
-  return error || next.objects.empty() ? error : to(std::move(next));
+  return {error || next.objects.empty() ? error : to(std::move(next)), {}};
 }
 
 std::error_code stored_log::back_up(const log_group_source& groups, const writer& to, backup_info& info) const {
@@ -183,7 +236,10 @@ std::error_code stored_log::back_up(const log_group_source& groups, const writer
   };
   add(kept_epoch{std::max(data_.epoch, data_.base.epoch)});
   add(kept_copy{data_.base, data_.sessions});
-  if (const auto failed = pass_objects(add)) return failed;
+  if (const disk_problem failed = pass_objects(add)) {
+    info.problem = failed.explanation;
+    return failed.code;
+  }
   for (const record& each : data_.records) add(kept_record{each});
   add(kept_copied{});
   if (has_log && !error) {

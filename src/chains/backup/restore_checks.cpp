@@ -1,0 +1,96 @@
+#include "chains/backup/restore_checks.hpp"
+
+#include <algorithm>
+
+#include "artillery/replication/slots.hpp"
+#include "replication/chain/branch_history.hpp"
+
+namespace artillery::chains {
+
+namespace {
+
+constexpr const char* other_cluster_remedy =
+    "If this is the right backup, add --other-cluster (`allows_other_cluster`)";
+
+replication::disk_problem restore_refusal(errc code, const std::string& cause, const std::string& remedy) {
+  return {code, cause + "; nothing was changed. " + remedy};
+}
+
+/// Describes a running node's copy that may reach beyond the record `last`. Empty if there is none.
+std::string later_copy(const chain_status& known, const std::vector<host_status>& hosts, std::uint64_t last) {
+  if (known.fuller_copy && known.fuller_copy->last.value_or(last + 1) > last) {
+    const auto holder = std::ranges::find(hosts, known.fuller_copy->node, &host_status::id);
+    const std::string name = holder == hosts.end() ? to_string(known.fuller_copy->node) : holder->name;
+    if (!known.fuller_copy->last) return name + " has not reported how far its copy reaches";
+    return name + " has a copy up to record " + std::to_string(*known.fuller_copy->last);
+  }
+  return known.last_here > last ? "this node has a copy up to record " + std::to_string(known.last_here) : "";
+}
+
+}  // namespace
+
+replication::disk_problem restore_checks::check_chain(const status& surveyed) const {
+  const std::string name = "chain " + std::to_string(chain);
+  if (chain >= surveyed.chains.size())
+    return restore_refusal(errc::invalid_argument, "there is no " + name, "Expected 0 to " + std::to_string(count - 1));
+  const bool lacks_table = std::ranges::any_of(surveyed.health.findings, [](const finding& each) {
+    return each.code == finding_code::table_unavailable || each.code == finding_code::table_mismatch;
+  });
+  if (lacks_table || surveyed.chains[chain].view.epoch == 0)
+    return restore_refusal(errc::not_serving, "the table of views gives no view of " + name,
+                           "Follow `artillery status` first");
+  if (surveyed.chains[chain].copies == 0) return {};
+  return restore_refusal(errc::chain_in_use, "a replica of " + name + " answers, so its data is not lost",
+                         "To return to an earlier state, restore all chains into a new cluster");
+}
+
+replication::disk_problem restore_checks::check_header(const replication::backup_info& backup) const {
+  const auto name = [](replication::chain_share share) {
+    return "chain " + std::to_string(share.index) + " of " + std::to_string(share.count);
+  };
+  if (const replication::chain_share own{chain, count}; backup.chain != own.number()) {
+    const auto other = replication::chain_share::of_number(backup.chain);
+    return restore_refusal(errc::invalid_argument,
+                           "the backup is of " + (other ? name(*other) : "no data chain") + ", not of " + name(own),
+                           "Use the file chain-" + std::to_string(chain) + ".backup of this cluster");
+  }
+  if (how.allows_other_cluster || backup.cluster.empty() || backup.cluster == cluster) return {};
+  return restore_refusal(errc::wrong_cluster,
+                         "the backup is of the cluster '" + backup.cluster + "', not of '" + cluster + "'",
+                         other_cluster_remedy);
+}
+
+replication::disk_problem restore_checks::check_space(std::uint64_t free_bytes, bool has_engine) const {
+  const std::uint64_t copies = has_engine ? 2 : 1;  // the engine is loaded from the restored log
+  if (how.size <= free_bytes / copies) return {};
+  return restore_refusal(errc::disk_full,
+                         "the restore needs " + std::to_string(((how.size >> 20U) + 1) * copies) +
+                             " MiB of disk space, but this node has " + std::to_string(free_bytes >> 20U) + " MiB",
+                         "Free space, or restore at another node");
+}
+
+replication::disk_problem restore_checks::check_content(const replication::backup_info& backup, std::uint64_t epoch,
+                                                        const status& surveyed) const {
+  if (replication::disk_problem problem = check_chain(surveyed)) return problem;
+  const chain_status& known = surveyed.chains[chain];
+  if (backup.log_index != 0 || epoch > known.view.epoch) {
+    return restore_refusal(errc::invalid_argument,
+                           std::string{"the backup is of another cluster, and has "} +
+                               (backup.log_index != 0 ? "a replicated log" : "later versions than this chain"),
+                           "Use a backup of this cluster, or restore this one into a new cluster");
+  }
+  if (!how.allows_other_cluster && known.view.epoch - epoch >= replication::epoch_jump_min) {
+    return restore_refusal(
+        errc::wrong_cluster,
+        "the backup is of another cluster, or from before this one was restored or its table was rebuilt",
+        other_cluster_remedy);
+  }
+  const std::string later = how.allows_older_copy ? "" : later_copy(known, surveyed.hosts, backup.last.seq);
+  if (later.empty()) return {};
+  return restore_refusal(errc::stale_epoch,
+                         "the backup ends with record " + std::to_string(backup.last.seq) + ", but " + later,
+                         "To continue with that copy, run `artillery chain restart --chain " + std::to_string(chain) +
+                             "` there. To use the backup, add --older-copy (`allows_older_copy`)");
+}
+
+}  // namespace artillery::chains

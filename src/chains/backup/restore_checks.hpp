@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "artillery/chains/backup.hpp"
+#include "replication/storage/disk_problem.hpp"
+
+namespace artillery::chains {
+
+/// Decides whether one chain of a running cluster may continue with a backup. Each function returns the reason against
+/// it.
+struct restore_checks {
+  std::string cluster;
+  std::size_t count = 0;  ///< of the cluster's chains
+  std::size_t chain = 0;
+  restore_options how{};
+
+  [[nodiscard]] replication::disk_problem check_chain(const status& surveyed) const;
+  /// Needs only the beginning of the file.
+  [[nodiscard]] replication::disk_problem check_header(const replication::backup_info& backup) const;
+  [[nodiscard]] replication::disk_problem check_space(std::uint64_t free_bytes, bool has_engine) const;
+  /// Includes `check_chain`. `epoch` is the latest one in the backup.
+  [[nodiscard]] replication::disk_problem check_content(const replication::backup_info& backup, std::uint64_t epoch,
+                                                        const status& surveyed) const;
+};
+
+}  // namespace artillery::chains
