@@ -58,7 +58,7 @@ class Trial:
         check(status == 0, f"{step} failed: {command.output()}")
         self.report(step, usage.ru_maxrss << 10)
 
-    def cluster(self, *names: str) -> Cluster:
+    def cluster(self, *names: str) -> Cluster[Agent]:
         options: list[Word] = ["--engine", "rocksdb", "--expect", len(names)]
         return Cluster(Agent(self.processes, name, self.program, options) for name in names)
 
