@@ -50,6 +50,8 @@ std::string quotation(std::string_view foreign) {
 std::string text_of_fault(http_fault fault, const std::string& details) {
   switch (fault) {
     case http_fault::unknown_host: return "the host name was not found. Correct the endpoint, or the name server";
+    case http_fault::late_lookup:
+      return "no name server has answered for the host name yet. Check those in /etc/resolv.conf, or give an address";
     case http_fault::unreachable: return "unreachable" + details + ". Start etcd, or correct the endpoint or firewall";
     case http_fault::no_answer:
       return "no answer in time. Check that etcd runs, is reachable, has a leader, and is not overloaded";
@@ -77,7 +79,8 @@ std::string text_of_fault(http_fault fault, const std::string& details) {
 }  // namespace
 
 failure failure_of(const http_result& result) {
-  if (result.fault != http_fault::none) return {text_of_fault(result.fault, quotation(result.body))};
+  if (result.fault != http_fault::none)
+    return {text_of_fault(result.fault, quotation(result.body)), result.fault == http_fault::late_lookup};
   const std::optional<gateway_error> error = decode_error(result.body);
   const std::string& message = error ? error->message : result.body;
   const std::string cause = "the request failed" + quotation(message) + ". ";

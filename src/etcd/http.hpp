@@ -23,6 +23,7 @@ struct http_request {
 enum class http_fault : std::uint8_t {
   none,
   unknown_host,
+  late_lookup,
   unreachable,
   no_answer,
   broken,

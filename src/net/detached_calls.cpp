@@ -11,18 +11,22 @@
 namespace artillery::net {
 
 /// The state that the threads share with the service.
-struct detached_calls::calls {
+struct detached_calls::calls : std::enable_shared_from_this<calls> {
   struct call {
     std::uint64_t number;
     std::function<void()> work;
   };
+  struct pool {
+    std::deque<call> waiting;
+    std::size_t threads = 0;
+  };
 
   std::mutex mutex;
-  std::deque<call> waiting;
+  pool general;
+  pool lookups;
   /// Functions that post the completion of each call. Only the service owns them, since they hold executors.
   std::map<std::uint64_t, std::function<void()>> finished;
   std::uint64_t last = 0;
-  std::size_t threads = 0;
   bool is_shut_down = false;
 
   /// Returns the number of a new call. The mutex is locked.
@@ -44,14 +48,29 @@ struct detached_calls::calls {
   }
 
   /// Runs calls until none waits.
-  void serve() {
+  void serve(pool& from) {
     std::unique_lock guard{mutex};
-    while (!waiting.empty()) {
-      call next = std::move(waiting.front());
-      waiting.pop_front();
+    while (!from.waiting.empty()) {
+      call next = std::move(from.waiting.front());
+      from.waiting.pop_front();
       perform(std::move(next), guard);
     }
-    --threads;
+    --from.threads;
+  }
+
+  std::error_code enqueue(pool& into, const strand& on, std::function<void()>&& work, std::function<void()>&& done) {
+    const std::lock_guard guard{mutex};
+    if (is_shut_down) return std::make_error_code(std::errc::operation_canceled);
+    if (into.threads < threads_max) {
+      try {
+        std::thread{[all = shared_from_this(), &into] { all->serve(into); }}.detach();
+        ++into.threads;
+      } catch (const std::system_error& error) {
+        if (into.threads == 0) return error.code();
+      }
+    }
+    into.waiting.push_back({add(on, std::move(done)), std::move(work)});
+    return {};
   }
 };
 
@@ -63,20 +82,13 @@ detached_calls::detached_calls(asio::execution_context& owner)
 detached_calls::~detached_calls() = default;
 
 std::error_code detached_calls::run(const strand& on, std::function<void()> work, std::function<void()> done) {
-  auto& context = asio::query(on, asio::execution::context);
-  const std::shared_ptr<calls> all = asio::use_service<detached_calls>(context).calls_;
-  const std::lock_guard guard{all->mutex};
-  if (all->is_shut_down) return std::make_error_code(std::errc::operation_canceled);
-  if (all->threads < threads_max) {
-    try {
-      std::thread{[all] { all->serve(); }}.detach();
-      ++all->threads;
-    } catch (const std::system_error& error) {
-      if (all->threads == 0) return error.code();
-    }
-  }
-  all->waiting.push_back({all->add(on, std::move(done)), std::move(work)});
-  return {};
+  calls& all = *asio::use_service<detached_calls>(asio::query(on, asio::execution::context)).calls_;
+  return all.enqueue(all.general, on, std::move(work), std::move(done));
+}
+
+std::error_code detached_calls::run_lookup(const strand& on, std::function<void()> work, std::function<void()> done) {
+  calls& all = *asio::use_service<detached_calls>(asio::query(on, asio::execution::context)).calls_;
+  return all.enqueue(all.lookups, on, std::move(work), std::move(done));
 }
 
 std::error_code detached_calls::run_alone(const strand& on, std::function<void()> work, std::function<void()> done) {
@@ -112,10 +124,12 @@ std::function<void()> detached_calls::package(const strand& on, std::function<vo
 /// Drops all calls that wait, since the execution context is about to be destroyed.
 void detached_calls::shutdown() {
   std::deque<calls::call> waiting;
+  std::deque<calls::call> lookups;
   std::map<std::uint64_t, std::function<void()>> finished;  // destroyed without the mutex
   const std::lock_guard guard{calls_->mutex};
   calls_->is_shut_down = true;
-  waiting.swap(calls_->waiting);
+  waiting.swap(calls_->general.waiting);
+  lookups.swap(calls_->lookups.waiting);
   finished.swap(calls_->finished);
 }
 

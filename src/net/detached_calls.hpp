@@ -18,7 +18,8 @@ namespace artillery::net {
 class detached_calls final : public asio::execution_context::service {
 public:
   static const asio::execution_context::id id;
-  /// Number of threads for each execution context. Further calls wait until a thread is free.
+  /// Number of threads for `run` in each execution context, and again for `run_lookup`. Further calls wait until a
+  /// thread is free.
   static constexpr std::size_t threads_max = 4;
 
   explicit detached_calls(asio::execution_context& owner);
@@ -28,6 +29,9 @@ public:
   /// `work` must own everything that it uses, and must hold no executor, since it may end after the execution context.
   /// Returns an error if no thread can be started. Then neither function is called.
   [[nodiscard]] static std::error_code run(const strand& on, std::function<void()> work, std::function<void()> done);
+  /// The same for a call that asks a name server. If that does not answer, only other look-ups wait.
+  [[nodiscard]] static std::error_code run_lookup(const strand& on, std::function<void()> work,
+                                                  std::function<void()> done);
   /// The same on a thread that runs only this call, so that it neither waits for other calls nor delays them. The
   /// caller must limit the number of its calls.
   [[nodiscard]] static std::error_code run_alone(const strand& on, std::function<void()> work,

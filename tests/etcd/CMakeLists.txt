@@ -2,7 +2,7 @@ if(NOT TARGET artillery_etcd)
   return()
 endif()
 
-artillery_test(etcd_tests SOURCES client_test.cpp core_test.cpp gateway_test.cpp LINKS etcd LABELS tsan WAITS)
+artillery_test(etcd_tests SOURCES address_cache_test.cpp client_test.cpp core_test.cpp gateway_test.cpp LINKS etcd LABELS tsan WAITS)
 
 # These start Debian's etcd, which `./dev test --tier system` unpacks. Without it, they are skipped.
 artillery_test(etcd_server_tests SOURCES etcd_cluster.cpp nodes_test.cpp table_test.cpp tls_test.cpp

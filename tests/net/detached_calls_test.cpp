@@ -100,3 +100,16 @@ TEST_CASE("calls above the number of threads wait until a thread is free", "[net
   }
   CHECK(over == blocked.size() + 1);
 }
+
+TEST_CASE("look-ups that wait for a name server delay no other call", "[net][calls]") {
+  asio::io_context context;
+  const strand here{context.get_executor()};
+  std::array<std::shared_ptr<blocked_call>, detached_calls::threads_max + 1> calls;
+  for (auto& call : calls) {
+    call = std::make_shared<blocked_call>();
+    const auto run = &call == &calls.back() ? detached_calls::run : detached_calls::run_lookup;
+    REQUIRE_FALSE(run(here, blocked_call::work(call), [] {}));
+    CHECK(is_ready(call->begun.get_future()));
+  }
+  for (const auto& call : calls) call->release.set_value();
+}

@@ -27,6 +27,7 @@ const std::vector<exemption>& exemptions() {
        "a disk or a user's state machine may block; the protocols continue meanwhile"},
       {"polite", "src/net/detached_calls.*",
        "a name server may take ten seconds; the thread of Asio's resolver would delay the end of the program as long"},
+      {"polite", "src/etcd/io/address_cache.cpp", "a name server may take longer than a request to etcd has"},
       {"polite", "src/etcd/io/etcd_table.cpp",
        "libcurl waits for its own sockets, and its TLS handshakes would delay the protocols on a strand"},
       {"polite", "src/admin/http/server.cpp", "/healthz must answer while the program's executor is blocked"},

@@ -377,7 +377,7 @@ private:
   /// The look-up has a thread of its own, so that a program can end while name servers do not answer.
   void look_up(const net::host_name& name) {
     const auto found = std::make_shared<std::vector<endpoint>>();
-    const auto refused = net::detached_calls::run(
+    const auto refused = net::detached_calls::run_lookup(
         net::strand{context_->executor},
         [found, name] { *found = net::look_up(name, false).all; },  // a missing answer is logged
         [weak = weak_from_this(), found] {

@@ -16,8 +16,7 @@ namespace {
 
 constexpr std::size_t body_size_max = std::size_t{16} << 20U;
 constexpr long idle_connections_max = 32;
-/// A member in a container gets another address at each start.
-constexpr long address_cache_seconds = 5;
+constexpr long address_cache_seconds = address_cache::refresh_after.count();
 constexpr long ca_cache_seconds = 60;
 
 long whole_milliseconds(duration time) noexcept {
@@ -78,6 +77,7 @@ struct http_client::transfer {
   http_request request;
   http_result result;
   std::array<char, CURL_ERROR_SIZE> error_text{};
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> addresses{nullptr, curl_slist_free_all};
   std::unique_ptr<CURL, void (*)(CURL*)> handle{curl_easy_init(), curl_easy_cleanup};
 };
 
@@ -120,6 +120,7 @@ CURLcode http_client::configure(transfer& which) const {
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_QUICK_EXIT, 1L);  // otherwise `cancel` waits for a name server
   set(CURLOPT_DNS_CACHE_TIMEOUT, address_cache_seconds);
+  set(CURLOPT_RESOLVE, which.addresses.get());  // without any, libcurl looks the name up
   set(CURLOPT_OPENSOCKETFUNCTION, &open_private_socket);
 
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
@@ -146,7 +147,10 @@ CURLcode http_client::configure(transfer& which) const {
 
 void http_client::start(http_request request) {
   const request_id id = request.id;
+  const address_cache::answer known = addresses_.find(request.url, clock::now());
+  if (known.is_late) return ended_.push_back({.id = id, .fault = http_fault::late_lookup, .was_sent = false});
   auto added = std::make_unique<transfer>();
+  if (!known.entry.empty()) added->addresses.reset(curl_slist_append(nullptr, known.entry.c_str()));
   added->request = std::move(request);
   added->result = {.id = id, .was_sent = false};
   CURLcode code = configure(*added);

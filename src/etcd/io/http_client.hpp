@@ -8,6 +8,7 @@
 
 #include "artillery/etcd.hpp"
 #include "etcd/http.hpp"
+#include "etcd/io/address_cache.hpp"
 
 namespace artillery::etcd {
 
@@ -34,6 +35,7 @@ private:
   [[nodiscard]] CURLcode configure(transfer& which) const;
 
   const config settings_;
+  address_cache addresses_{settings_.endpoints};
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers_{nullptr, curl_slist_free_all};
   std::unique_ptr<CURLM, CURLMcode (*)(CURLM*)> multi_{nullptr, curl_multi_cleanup};
   std::map<request_id, std::unique_ptr<transfer>> transfers_;

@@ -54,7 +54,7 @@ void named_seeds::look_up(const std::shared_ptr<entry>& which) {
   const auto result = std::make_shared<net::host_addresses>();
   result->error = std::make_error_code(std::errc::not_enough_memory);  // if the look-up throws an exception
   const bool asks_ttl = !which->addresses.empty();                     // the first addresses are used at once
-  const std::error_code refused = net::detached_calls::run(
+  const std::error_code refused = net::detached_calls::run_lookup(
       strand_, [result, name = which->name, asks_ttl, call = calls_.look_up] { *result = call(name, asks_ttl); },
       [weak = weak_from_this(), which, result] {
         if (const auto self = weak.lock()) self->looked_up(which, *result);

@@ -72,7 +72,7 @@ private:
       const auto result = std::make_shared<net::host_addresses>();
       result->error = std::make_error_code(std::errc::not_enough_memory);  // if the look-up throws an exception
       const bool asks_ttl = watched_.has_addresses(which);                 // the first addresses are reported at once
-      const std::error_code refused = net::detached_calls::run(
+      const std::error_code refused = net::detached_calls::run_lookup(
           *strand_, [result, name = names_[which], asks_ttl, call = resolver_] { *result = call(name, asks_ttl); },
           [weak = weak_from_this(), which, result] {
             if (const auto self = weak.lock()) self->looked_up(which, *result);
