@@ -76,7 +76,7 @@ enum class finding_code : std::uint8_t {
   readmission_delayed,
   /// A node runs a release without storage.
   older_release,
-  /// The replica holds 90 % of `store_bytes_max` or more; writes above it are refused.
+  /// The objects take 90 % of `store_bytes_max` or of the memory budget, or more; writes above it are refused.
   memory_full,
   /// The disk or the engine is full, hangs or has failed.
   disk_blocked,

@@ -22,7 +22,7 @@ const char* describe_data_model(errc code) noexcept {
     case errc::value_replaced: return "the value was overwritten or erased while it was being read: read it again";
     case errc::store_full:
       return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
-             "(artillery agent --memory-max) at all replicas";
+             "(artillery agent --memory-max) at all replicas; `artillery status` names the limit";
     case errc::machine_failed: return "the state machine has failed: see the status of its log";
     case errc::map_full: return "the map of this member would exceed 2 MiB or 32,768 keys: erase some keys";
     case errc::cross_slot:

@@ -1,5 +1,6 @@
 #include "node/module_configs.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -27,6 +28,14 @@ duration lease_of(const node_config& node) noexcept {
   return 1s;
 }
 
+/// A backlog must hold several values, and twice what a link has in flight.
+void fit_records(replication::replica_config& config, std::size_t bytes_max) noexcept {
+  if (bytes_max == 0) return;
+  const std::size_t least = std::max(config.link_bytes_max, 2 * config.value_size_max);
+  config.backlog_bytes_max = std::min(config.backlog_bytes_max, std::max(bytes_max / 5 * 4, 2 * least));
+  config.window_bytes_max = std::min(config.window_bytes_max, std::max(bytes_max / 5, least));
+}
+
 }  // namespace
 
 node_config own_chain_config_of(node_config node) {
@@ -34,6 +43,7 @@ node_config own_chain_config_of(node_config node) {
   if (!node.chains.has_root) node.expect = 0;
   node.store_objects = true;
   node.store_bytes_max = 0;
+  node.memory = nullptr;
   node.replicas_min = 1;  // no chain could replace a replica while the root refused writes
   node.value_size_max = node_config{}.value_size_max;
   node.commands = {};
@@ -132,6 +142,8 @@ replication::replica_config replica_config_of(const node_config& node, std::uint
   if (node.timings == timing_preset::wan) config.beat_min = std::chrono::milliseconds{300};
   if (node.beat_min != duration{0}) config.beat_min = node.beat_min;
   config.store_bytes_max = node.store_bytes_max;
+  config.memory = node.memory;
+  if (node.memory != nullptr) fit_records(config, node.memory->limits().records_bytes_max);
   config.clients_max = node.clients_max;
   config.history_bytes_max = node.history_bytes_max;
   config.large_value_size_max = node.large_value_size_max;

@@ -42,12 +42,13 @@ artillery_library(replication
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
     views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
+    views/rate_floor.cpp chain/memory_policy.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/lock_acquirer.cpp model/lock_acquisition.cpp
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/engine_writer.cpp io/read_front.cpp
-    io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp
+    io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp io/memory_share.cpp
     machines/io/chain_requests.cpp machines/io/log_driver.cpp machines/io/log_port.cpp machines/io/log_threads.cpp
     machines/io/log_inbox.cpp machines/io/replicated_log.cpp
     interface/io/backups.cpp interface/io/directories.cpp interface/io/embedding.cpp

@@ -555,7 +555,7 @@ void core::poll_space(const replica_step& step) {
     persistence_.manage_space(ledger_, step);
     space_.poll(persistence_, step);
   }
-  settings_.note_space(space_policy::report(persistence_, place_));
+  settings_.note_space(memory_.poll(space_policy::report(persistence_, place_), step));
 }
 
 void core::poll_view(const replica_step& step) {
@@ -588,7 +588,7 @@ std::optional<time_point> core::next_deadline() const {
                          feeds_.next_deadline(), pipeline_.next_deadline(ledger_, links_, place_, config_));
   if (!untaken_.frames.empty()) next = detail::earlier_of(next, untaken_.again_at);
   next = detail::earlier_of(next, space_.next_deadline(), attached_.next_deadline(), calls_.next_deadline(),
-                            callers_.next_deadline());
+                            callers_.next_deadline(), memory_.next_deadline());
   if (!place_.is_managed()) return next;
   next = detail::earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())

@@ -17,6 +17,7 @@
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
 #include "replication/chain/log_attachment.hpp"
+#include "replication/chain/memory_policy.hpp"
 #include "replication/chain/node_calls.hpp"
 #include "replication/chain/persistence.hpp"
 #include "replication/chain/pipeline.hpp"
@@ -186,6 +187,7 @@ public:
   [[nodiscard]] bool is_client(const connection& peer) const noexcept { return links_.is_client(peer.number); }
   /// Returns an incarnation for `begin_anew`, above every one that the view lists for this node.
   [[nodiscard]] std::uint64_t next_incarnation() noexcept { return place_.next_incarnation(random_); }
+  [[nodiscard]] std::size_t expiring_objects() const noexcept { return ledger_.lifetimes().objects(); }
   [[nodiscard]] const replica_counters& counters() const noexcept { return counters_; }
 
   [[nodiscard]] std::uint64_t hash(time_point now, detail::state_hash into = {}) const;
@@ -327,6 +329,7 @@ private:
   ledger ledger_;
   persistence persistence_;
   space_policy space_;
+  memory_policy memory_;
   link_table links_;
   settings_exchange settings_;
   pipeline pipeline_;

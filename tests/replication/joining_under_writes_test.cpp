@@ -52,6 +52,12 @@ public:
   [[nodiscard]] bool joins_under_writes(artillery::duration pause) {
     return writes_until(pause, [this] { return order().size() > learner; });
   }
+  /// Returns the number of writes in that time.
+  [[nodiscard]] std::size_t write_for(artillery::duration time, artillery::duration pause) {
+    const std::size_t before = writes_;
+    REQUIRE(writes_until(pause, [this, end = world.now() + time] { return world.now() >= end; }));
+    return writes_ - before;
+  }
   [[nodiscard]] learner_status progress() {
     const auto all = replica(learner - 1).core().status().learners;
     return all.empty() ? learner_status{} : all.front();
@@ -153,11 +159,11 @@ TEST_CASE("writers that outrun a learner are slowed until it has joined", "[repl
 
 TEST_CASE("a learner joins under writes that outrun it, although each of its steps is longer than a freeze",
           "[replication][learners]") {
-  const auto joins = [](busy_chain& chain) {
+  const auto joins = [](busy_chain& chain, artillery::duration pause) {
     chain.time_max = 10min;
     chain.add_learner();
     REQUIRE(
-        chain.writes_until(10ms, [&] { return chain.order().size() > chain.learner || !chain.abandoned().empty(); }));
+        chain.writes_until(pause, [&] { return chain.order().size() > chain.learner || !chain.abandoned().empty(); }));
     CHECK(chain.abandoned().empty());
     CHECK(chain.slowed_for > 0s);
   };
@@ -165,20 +171,41 @@ TEST_CASE("a learner joins under writes that outrun it, although each of its ste
     busy_chain chain{2};
     chain.writers = 1;
     chain.world.set_faults(chain.host(1), chain.host(2), {.stream_bytes_per_ms = 4, .stream_frames_take_time = true});
-    joins(chain);
+    joins(chain, 250ms);
   }
   SECTION("all disks take 600 ms for a sync") {
     busy_chain chain{2};
     chain.writers = 16;
     chain.world.set_faults(chain.host(1), chain.host(2), {.stream_bytes_per_ms = 25, .stream_frames_take_time = true});
     for (std::size_t i = 0; i < 3; ++i) chain.slow_down_disk(i, 600ms);
-    joins(chain);
+    joins(chain, 10ms);
   }
   SECTION("only its disk does, and the chain has one copy") {
     busy_chain chain{1};
     chain.slow_down_disk(1, 600ms);
-    joins(chain);
+    joins(chain, 30ms);
   }
+}
+
+TEST_CASE("a learner behind a slow link leaves writers a quarter of their rate, and joins when they write less",
+          "[replication][learners]") {
+  busy_chain chain{GENERATE(std::size_t{1}, std::size_t{2})};
+  chain.writers = GENERATE(1U, 8U);
+  chain.world.set_faults(chain.host(chain.learner - 1), chain.host(chain.learner),
+                         {.stream_bytes_per_ms = 10, .stream_frames_take_time = true});
+  const std::size_t before = chain.write_for(1s, 20ms);
+  chain.add_learner();
+  for (int second = 0; second < 10; ++second) {
+    REQUIRE(4 * chain.write_for(1s, 20ms) >= before);
+    // The backlog is freed in whole blocks.
+    REQUIRE(chain.replica(chain.learner - 1).core().log().recent_weight() <= 100'000 + (64U << 10U));
+  }
+  CHECK(chain.slowed_for > 0s);
+  CHECK(chain.abandoned().at(0).cause == copy_failure::outrun);
+
+  chain.time_max = 2min;
+  chain.add_learner();
+  CHECK(chain.joins_under_writes(500ms));
 }
 
 TEST_CASE("a learner whose disk is slow or hangs slows no writer, and the tail names the disk",
@@ -196,7 +223,7 @@ TEST_CASE("writers that are slowed for a learner do not wait for it when it stal
   chain.add_learner();
   REQUIRE(chain.writes_until(1ms, [&] { return chain.progress().slows_writes; }));
   chain.hold_back(2, true);
-  REQUIRE(chain.writes_until(1ms, [&] { return !chain.abandoned().empty(); }));
+  REQUIRE(chain.writes_until(10ms, [&] { return !chain.abandoned().empty(); }));
   CHECK(chain.slowed_for < replica_config{}.freeze_max + 50ms);
   CHECK(chain.abandoned().front().cause == copy_failure::stalled);
 }

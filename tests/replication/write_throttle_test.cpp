@@ -1,5 +1,6 @@
 #include "replication/views/write_throttle.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 
@@ -9,9 +10,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A healthy learner that lacks 1,000 records.
+/// A healthy learner that lacks most of 1,000 records. The writers were slow, so their floor is one record in 4.8 s.
 struct throttled_learner {
-  throttled_learner() { confirms(0, 0ms); }
+  throttled_learner() {
+    confirms(0, 0ms);
+    for (int i = 0; i < 15; ++i) confirms(4, 100ms);
+    ++seen.commit;
+    confirms(4, 100ms);
+  }
   void confirms(std::uint64_t records, artillery::duration after) {
     seen.position += records;
     now += after;
@@ -19,7 +25,7 @@ struct throttled_learner {
   }
 
   artillery::replication::write_throttle throttle;
-  artillery::replication::write_throttle::facts seen{.commit = 1000, .is_healthy = true, .falls_behind = true};
+  artillery::replication::write_throttle::facts seen{.commit = 999, .is_healthy = true, .falls_behind = true};
   artillery::time_point now{1h};
 };
 
@@ -65,4 +71,24 @@ TEST_CASE("writers wait for a frame that arrives slowly, but no write times out"
   CHECK(learner.throttle.limit() == 1064U);
   receives_for(3s);
   CHECK_FALSE(learner.throttle.limit());
+}
+
+TEST_CASE("writers keep a third of their rate, and all of it if that does not help", "[replication][learners]") {
+  artillery::replication::write_throttle throttle;
+  artillery::replication::write_throttle::facts seen{.commit = 1000, .is_healthy = true};
+  artillery::time_point now{1h};
+  const auto writes_in_a_second = [&] {
+    const std::uint64_t before = seen.commit;
+    for (int tick = 0; tick < 100; ++tick) {
+      seen.commit = std::min(seen.commit, throttle.limit().value_or(seen.commit)) + 30;
+      ++seen.position;
+      throttle.update(seen, 200ms, now += 10ms);
+    }
+    return seen.commit - before;
+  };
+  CHECK(writes_in_a_second() == 3000);
+  seen.falls_behind = true;
+  writes_in_a_second();
+  for (int second = 0; second < 4; ++second) CHECK(writes_in_a_second() == 1000);
+  CHECK(writes_in_a_second() > 2900);
 }

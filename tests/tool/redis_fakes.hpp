@@ -108,6 +108,7 @@ public:
     begin([this, changed = std::move(changed)] { changed(newer_fault(), {}); });
   }
   void end_watch() override { watcher = {}; }
+  void after(artillery::duration /*delay*/, std::function<void()> then) override { begin(std::move(then)); }
   [[nodiscard]] std::size_t further_copies() const override { return 2; }
   [[nodiscard]] std::string info() const override { return "# Server\r\na:1\r\n\r\n# Replication\r\nrole:master\r\n"; }
   void keyspace_info(std::function<void(const std::string&)> done) override { done("db0:keys=1\r\n"); }

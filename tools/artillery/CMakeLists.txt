@@ -56,6 +56,7 @@ add_library(artillery_command STATIC
   bench/target.cpp
   bench/workload.cpp
   config/event_script.cpp
+  config/memory_plan.cpp
   config/settings.cpp
   config/suggestion.cpp
   control/arrival.cpp
@@ -77,6 +78,7 @@ add_library(artillery_command STATIC
   output/screen.cpp
   output/table.cpp
   output/version_line.cpp
+  redis/chain_outages.cpp
   redis/client_table.cpp
   redis/cluster_commands.cpp
   redis/commands.cpp
@@ -91,6 +93,7 @@ add_library(artillery_command STATIC
   redis/object_calls.cpp
   redis/object_commands.cpp
   redis/object_steps.cpp
+  redis/pattern_index.cpp
   redis/put_run.cpp
   redis/reply_writer.cpp
   redis/request_reader.cpp
@@ -106,6 +109,7 @@ add_library(artillery_command STATIC
   system/file_content.cpp
   system/locked_program.cpp
   agent/engine.cpp
+  system/process_memory.cpp
 )
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")

@@ -257,6 +257,9 @@ struct node_config {
   /// Set it to false, with `expect` 0, in a cluster that uses only membership and shared state. The node is then
   /// healthy without a chain, as long as no member hosts a replica. Default: true.
   bool needs_chain = true;
+  /// Limits the memory of all replicas of this node together, except that of a root. The limits may differ between
+  /// nodes. Not set (default): no limit.
+  std::shared_ptr<replication::memory_budget> memory = {};
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,6 +23,7 @@
 #include "artillery/replication/command.hpp"
 #include "artillery/replication/figures.hpp"
 #include "artillery/replication/log_types.hpp"
+#include "artillery/replication/memory_budget.hpp"
 #include "artillery/replication/routing.hpp"
 #include "artillery/replication/view.hpp"
 
@@ -313,7 +315,7 @@ struct replica_config {
   /// expelled. When an expelled learner returns (see `readmit_min` and `readmit_max`), it is synchronised from the
   /// start. Each replica always keeps its newest records, up to an eighth of this size. So a replica that was away for
   /// a short time receives only what it missed.
-  /// From half of this size on, the tail slows the writers for a learner that is healthy.
+  /// From half of this size on, the tail slows the writers for a healthy learner, at most to a third of their rate.
   std::size_t backlog_bytes_max = std::size_t{64} << 20U;
 
   /// Time after which the chain is reported as stopped: a neighbour has been unreachable, or a write has waited, for
@@ -354,6 +356,8 @@ struct replica_config {
   /// 1 s). It does so only while writes follow each other closely, and no watch or read waits for them. Writers never
   /// wait for it. Objects stay dirty at the other replicas for that time. 0 turns it off.
   duration ack_delay_max = std::chrono::milliseconds{4};
+  /// Memory that this replica shares with others of its process. Not set (default): no limit.
+  std::shared_ptr<memory_budget> memory = {};
 
   /// Checks the configuration, as `replica::async_run` does. Returns a description of the first problem, for example
   /// "sessions_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
@@ -698,6 +702,8 @@ struct replica_status {
   bool is_redundant = false;
   /// Describes an exception that the store has thrown in the last 10 s, with its text. Empty if there was none.
   std::string store_remark = {};
+  /// Use and limit of `replica_config::memory`, in words. Empty while less than 90 % of it is used.
+  std::string memory_remark = {};
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
   /// moment, so use this time to judge whether the authority answers. It gives no right to read.

@@ -23,6 +23,9 @@ void examine_storage(const examined_replica& own, const peer_lookup& peers, cons
                   " bytes of keys and values. Writes are refused above " + std::to_string(most) + " bytes",
               "erase objects, or raise `store_bytes_max` (artillery agent --memory-max)");
   }
+  if (!here.memory_remark.empty())
+    found.add(finding_code::memory_full, here.memory_remark,
+              "erase objects, or restart this node with more memory or with an engine on disk (--engine rocksdb)");
   found.add(finding_code::store_failing, here.store_remark);
   // A node is up only after its own chain's replica has read its data.
   const bool is_loading = own.chain && here.view.epoch == 0 && !here.disk_failed;

@@ -12,6 +12,21 @@
 
 namespace artillery::replication {
 
+namespace {
+
+/// Beside an engine, a restart loads all records of the log. Returns an estimate of the memory for one.
+std::uint64_t replay_bytes_of(const record& kept) noexcept {
+  constexpr std::uint64_t overhead = 512;
+  return kept.weight() + overhead * (1 + kept.effects.size());
+}
+
+bool exceeds_memory(std::uint64_t replay_bytes, const replica_config& config) noexcept {
+  const std::size_t most = config.memory == nullptr ? 0 : config.memory->limits().records_bytes_max;
+  return most != 0 && replay_bytes > most;
+}
+
+}  // namespace
+
 std::uint64_t persistence::durable(const ledger& data, const placement& place) const noexcept {
   const bool counts_held = !disk_.on_disk() || mutant(mutation::counts_before_sync);
   const std::uint64_t here = counts_held ? data.log().last_seq() : disk_.synced();
@@ -48,6 +63,7 @@ void persistence::persist(record& next, std::uint64_t commit, const replica_step
   }
   disk_.holds(next.seq);
   disk_.took_record(step.now);
+  if (disk_.has_engine()) replay_bytes_ += replay_bytes_of(next);
   space_.note_record(!next.effects.empty() && next.effects.front().what == object_effect::kind::erase);
   // The log must not grow much during a copy. So writes speed the copy up, beyond the limit of its bandwidth.
   constexpr std::uint64_t copied_for_each_written = 4;
@@ -94,6 +110,7 @@ bool persistence::begin_copy(const ledger& data, const replica_step& step) {
   const std::deque<session_row> rows = data.sessions().rows();
   copied_item_ = 0;
   space_.copy_begins();
+  replay_bytes_ = 0;
   for (const session_row& each : rows) space_.copy_grows(weight_of(each));
   persist(kept_copy{data.log().last(), {rows.begin(), rows.end()}}, step);
   if (disk_.has_engine()) persist(kept_elsewhere{}, step);
@@ -139,7 +156,8 @@ void persistence::manage_space(const ledger& data, const replica_step& step) {
   // Another program has taken the space. The copy would use up the reserve, and then block all erasures.
   if (disk_copy_.is_under_way() && !space_.copy_fits()) abandon_copy();
   space_.update(disk_.has_engine() ? held_data{0, data.log().weight()} : count(data, step), step.now);
-  if (space_.wants_copy()) static_cast<void>(begin_copy(data, step));
+  const bool is_too_long = exceeds_memory(replay_bytes_, step.config) && copied_item_ == 0 && space_.copy_fits();
+  if (space_.wants_copy() || is_too_long) static_cast<void>(begin_copy(data, step));
 }
 
 held_data persistence::count(const ledger& data, const replica_step& step) {
@@ -154,6 +172,7 @@ held_data persistence::count(const ledger& data, const replica_step& step) {
 
 void persistence::restore(restored& found) {
   kept_epoch_ = found.epoch;
+  for (const record& each : found.records) replay_bytes_ += disk_.has_engine() ? replay_bytes_of(each) : 0;
   static_cast<void>(disk_.notes_commit(found.base.seq));
   branches_ = branch_history{std::move(found.branches)};
 }

@@ -113,6 +113,7 @@ private:
   void note_commit(std::uint64_t commit, const replica_step& step);
   void persist_branches(const replica_step& step);
 
+  std::uint64_t replay_bytes_ = 0;  // with an engine: memory that a restart needs for the records since the last copy
   durability disk_;
   disk_copy disk_copy_;
   disk_space space_;

@@ -29,7 +29,8 @@ settings_exchange::settings_exchange(const replica_config& config, storage where
 void settings_exchange::begin_epoch() noexcept {
   behind_.disks = disks_in_chain::unknown;
   behind_.effects_max = 0;
-  behind_.space = {.room = behind_.space.room};  // until the next report, assume that no disk has more
+  // Until the next report, assume that no replica has more space.
+  behind_.space = {.room = behind_.space.room, .lacks_memory = behind_.space.lacks_memory};
 }
 
 rear_report settings_exchange::limits(const learner_feeds& feeds, const placement& place) const noexcept {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/codec/crc32c.hpp"
+#include "replication/chain/memory_policy.hpp"
 #include "replication/chain/space_policy.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/evaluation.hpp"
@@ -224,6 +225,8 @@ reply_status write_path::evaluate(write_request& request, record& next, const wr
   reply_status status = check_object(request, step);
   if (status == reply_status::ok)
     status = is_plan ? record_plan(request, next, step) : record_object(request, next, step);
+  if (status == reply_status::ok && step.limits.space.lacks_memory && memory_policy::grows(next, step.objects))
+    return reply_status::full;
   if (status == reply_status::ok && step.limits.space.room < space_report::plenty)
     status = space_policy::admit(next, step.data.log().weight(), step.limits, step.durable, step);
   return status;

@@ -176,6 +176,7 @@ void replica_driver::flush() {
   send_at_once([this, gathers] {
     step([this, gathers](core& c, const step_context& at) {
       read_for_barriers(at);
+      store_.count_memory(c.expiring_objects());
       c.flush(at, gathers);
       pass_barriers(at.now);
       trims_.observe(store_.usage(), c.log().last_seq(), at.now);

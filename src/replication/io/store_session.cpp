@@ -25,6 +25,7 @@ store_session::copy_result try_copy(Copy copy) {
 
 store_session::store_session(store* given, const replica_config& config, asio::any_io_executor copies_on, logger report)
     : log_{std::move(report)},
+      share_{config.memory},
       own_{given == nullptr ? std::make_unique<memory_store>() : nullptr},
       behind_{given == nullptr ? own_.get() : given},
       objects_{
@@ -66,7 +67,16 @@ void store_session::copy_next(std::uint64_t watermark, std::function<void(copy_i
                done = std::move(done)] { done(which, try_copy([&] { return objects_.copy(job); })); });
 }
 
+void store_session::count_memory(std::size_t expiring_objects) {
+  // A restart or a copy gives each lifetime its long form, and there must be memory for that.
+  constexpr std::size_t lifetime_bytes = 200;
+  store_usage held = usage();
+  if (own_ != nullptr) held.bytes += lifetime_bytes * expiring_objects;
+  if (share_.update(held)) log_(log_level::error, share_.remark() + ". Erase objects, or give the node more memory");
+}
+
 void store_session::add_to(replica_status& status) const {
+  status.memory_remark = share_.remark();
   if (own_ != nullptr) status.memory_bytes = own_->bytes_held();
   const time_point failed_at{duration{failures_told_at_.load(std::memory_order_relaxed)}};
   if (failures() == 0 || clock::now() >= failed_at + failure_shown_for) return;

@@ -16,6 +16,7 @@
 #include "artillery/replication/memory_store.hpp"
 #include "replication/core_effects.hpp"
 #include "replication/io/copier.hpp"
+#include "replication/io/memory_share.hpp"
 #include "replication/io/store_claim.hpp"
 #include "replication/store/guarded_store.hpp"
 #include "replication/store/trim_schedule.hpp"
@@ -84,6 +85,8 @@ public:
     const store_usage unfreed = direct_->unfreed();
     return {direct_->footprint() + unfreed.bytes, own_->size() + unfreed.objects};
   }
+  /// Updates this store's share of the memory budget.
+  void count_memory(std::size_t expiring_objects);
   [[nodiscard]] std::uint64_t failures() const noexcept { return failures_.load(std::memory_order_relaxed); }
   void add_to(replica_status& status) const;
 
@@ -93,6 +96,7 @@ private:
   void memory_changed(bool is_full, std::uint64_t bytes_max) noexcept;
 
   const logger log_;
+  memory_share share_;
   const std::unique_ptr<memory_store> own_;  // null: the user gave a store
   direct_store* const direct_ = own_ == nullptr ? nullptr : &direct_store::of(*own_);
   store* behind_;  // null after `detach`

@@ -103,8 +103,14 @@ std::optional<checkpoint_part> next_checkpoint_part(learner_feed& feed, const le
   return part;
 }
 
+/// Writers are not slowed below their floor. So the records get the whole link before the backlog overflows.
+bool are_records_urgent(const learner_feed& feed, const ledger& data, const replica_config& config) noexcept {
+  return feed.in_flight != 0 && feed.is_saturated &&
+         data.log().weight_after(feed.position) > config.backlog_bytes_max / 8 * 5;
+}
+
 void send_checkpoint_parts(learner_feed& feed, const ledger& data, copy_id& next_copy, const replica_step& step) {
-  while (feed.takes_parts()) {
+  while (feed.takes_parts() && !are_records_urgent(feed, data, step.config)) {
     const std::optional<checkpoint_part> part = next_checkpoint_part(feed, data, next_copy, step);
     if (!part) return;
     ++feed.parts_sent;

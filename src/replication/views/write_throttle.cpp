@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace artillery::replication {
 
@@ -9,6 +10,8 @@ void write_throttle::update(const facts& seen, duration stall_after, time_point 
   constexpr duration promoted_within = std::chrono::seconds{5};
   const auto earned_by = [](std::uint64_t position) { return position - position / 4; };
   watch_progress(seen, stall_after, now);
+  watch_writers(seen, now);
+  review(seen, now);
   if (limit_ && seen.position > before_.position) *limit_ += earned_by(seen.position) - earned_by(before_.position);
   before_ = seen;
   deadline_.reset();
@@ -16,11 +19,12 @@ void write_throttle::update(const facts& seen, duration stall_after, time_point 
   is_needed_ = seen.falls_behind || (is_needed_ && !seen.has_recovered);
   if (limit_ && seen.is_near && !ends_at_) ends_at_ = now + promoted_within + seen.probation;
   if (!is_needed_ || !seen.is_healthy || has_stalled(now) || (ends_at_ && *ends_at_ <= now)) return limit_.reset();
+  if (!floor_.is_known() || now < futile_until_) return limit_.reset();
   if (!limit_) limit_ = seen.commit;
   release_overdue(seen.commit, now);
   if (limit() >= seen.commit) return;
   if (seen.position >= seen.commit) return release_to_idle_learner(seen.commit, now);
-  deadline_ = std::min(progress_at_ + stall_after, timed_until_);
+  deadline_ = std::min({progress_at_ + stall_after, timed_until_, now + floor_.next_in()});
 }
 
 /// A stall suspends the throttling for as long again. So a learner that stalls by turns slows nobody in between.
@@ -33,6 +37,26 @@ void write_throttle::watch_progress(const facts& seen, duration stall_after, tim
     progress_at_ = confirmed_at_ = now;
   if (seen.is_awaited)
     progress_at_ = std::max(progress_at_, std::min(seen.receiving_at, confirmed_at_ + frame_time_max));
+}
+
+void write_throttle::watch_writers(const facts& seen, time_point now) noexcept {
+  const std::optional<time_point> since = std::exchange(updated_at_, now);
+  if (!since) return;
+  const duration passed = std::max(now - *since, duration{0});
+  if (const auto allowed = limit()) return floor_.advance(std::min(*allowed, seen.commit), passed);
+  // Only the load that has put the learner behind counts, and not the quiet time before it.
+  const bool was_level = !is_needed_ && before_.position >= before_.commit;
+  if (was_level) floor_ = {};
+  floor_.measure(seen.commit - before_.commit, was_level ? duration{0} : passed);
+}
+
+/// Slowing is futile for a learner that takes less than half of the remaining writes.
+void write_throttle::review(const facts& seen, time_point now) noexcept {
+  constexpr duration retry_after = std::chrono::seconds{30};
+  if (limit_ && now < reviewed_.at + frame_time_max) return;
+  if (limit_ && 2 * (seen.position - reviewed_.position) < seen.commit - reviewed_.commit)
+    futile_until_ = now + retry_after;
+  reviewed_ = {seen.commit, seen.position, now};
 }
 
 /// The learner's later progress pays for these records, so that it still gains on the writers.
@@ -59,6 +83,8 @@ void write_throttle::hash(detail::state_hash& into, time_point now) const {
   into.add(is_needed_);
   if (!is_needed_) return;
   into.add(limit_.value_or(0)).add(deadline_, now).add(ends_at_, now).add(progress_at_, now);
+  into.add(reviewed_.commit).add(reviewed_.position).add(reviewed_.at, now).add(std::max(futile_until_, now), now);
+  floor_.hash(into);
   into.add(overdue_).add(timed_).add(timed_until_, now).add(confirmed_at_, now);
   into.add(std::max(suspended_until_, now), now).add(std::max(release_at_, now), now);
 }

@@ -7,11 +7,13 @@
 
 #include "artillery/clock.hpp"
 #include "base/state_hash.hpp"
+#include "replication/views/rate_floor.hpp"
 
 namespace artillery::replication {
 
 /// Slows the writers for a learner that works, but would never catch up. The tail then acknowledges three records for
 /// every four that the learner confirms. A late acknowledgement is always safe. Nobody waits for a learner that stalls.
+/// The writers always keep their `rate_floor`, and are not slowed for a learner that stays far below it.
 class write_throttle {
 public:
   /// A record is held for at most twice this time, which is less than the default timeout of a write.
@@ -38,18 +40,30 @@ public:
 
   /// Returns the newest record that may be acknowledged. Nothing if there is no limit.
   [[nodiscard]] std::optional<std::uint64_t> limit() const noexcept {
-    return limit_ ? std::optional{std::max(*limit_, overdue_)} : std::nullopt;
+    return limit_ ? std::optional{std::max({*limit_, overdue_, floor_.assured()})} : std::nullopt;
   }
   [[nodiscard]] bool has_stalled(time_point now) const noexcept { return now < suspended_until_; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
+  struct sample {
+    std::uint64_t commit = 0;
+    std::uint64_t position = 0;
+    time_point at{};
+  };
+
   void watch_progress(const facts& seen, duration stall_after, time_point now) noexcept;
+  void watch_writers(const facts& seen, time_point now) noexcept;
+  void review(const facts& seen, time_point now) noexcept;
   void release_overdue(std::uint64_t commit, time_point now) noexcept;
   void release_to_idle_learner(std::uint64_t commit, time_point now) noexcept;
 
   facts before_;
+  std::optional<time_point> updated_at_;
+  rate_floor floor_;
+  sample reviewed_;
+  time_point futile_until_ = time_point::min();
   bool is_needed_ = false;
   std::optional<std::uint64_t> limit_;  // that the learner's progress allows
   std::uint64_t overdue_ = 0;           // newest record that was released for its age

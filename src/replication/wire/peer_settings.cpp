@@ -17,7 +17,8 @@ enum class field : std::uint64_t {
   tags = 8,
   space = 9,
   older = 10,
-  with_disk = 11
+  with_disk = 11,
+  lacks_memory = 16
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -109,7 +110,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U) +
                                (message.older.is_none() ? 0U : 1U) + (message.with_disk == 0 ? 0U : 1U);
   writer header = begin(out, frame_kind::settings, epoch);
-  header.put_varint(fields);
+  header.put_varint(fields + (message.space.lacks_memory ? 1U : 0U));
   put_number(header, field::value_size_max, message.value_size_max);
   std::vector<std::byte> takes;
   writer{takes}.put_varint(message.takes.size).put(message.takes.set_by.node);
@@ -125,6 +126,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
     writer{space}.put_varint(message.space.room).put_varint(message.space.tight).put(message.space.full);
     header.put_varint(static_cast<std::uint64_t>(field::space)).put_sized(bytes_view{space});
   }
+  if (message.space.lacks_memory) put_number(header, field::lacks_memory, 1);
   if (!message.older.is_none())
     header.put_varint(static_cast<std::uint64_t>(field::older))
         .put_varint(2 * sizeof(std::uint64_t))
@@ -140,6 +142,7 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
   if (body.left() > settings_size_max) return std::nullopt;
   peer_settings result;
   bool is_sound = true;
+  bool lacks_memory = false;
   constexpr std::size_t field_size_min = 2;
   const std::size_t fields = body.take_count(settings_size_max, field_size_min);
   for (std::size_t i = 0; i < fields; ++i) {
@@ -156,12 +159,14 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::effects_max: result.effects_max = take_number(value, is_sound); break;
       case field::tags: result.tags = take_tags(value, is_sound); break;
       case field::space: result.space = take_space(value, is_sound); break;
+      case field::lacks_memory: lacks_memory = take_number(value, is_sound) != 0; break;
       case field::older: result.older = take_older_node(value, is_sound); break;
       case field::with_disk: result.with_disk = take_number(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }
   if (!body.complete() || !is_sound) return std::nullopt;
+  result.space.lacks_memory = lacks_memory;
   return result;
 }
 

@@ -9,17 +9,19 @@
 
 namespace artillery::replication {
 
-/// The disks of one replica, or of several. The default means that all have plenty of space, and is not sent.
+/// The disks and memory of one replica, or of several. The default means that all have plenty, and is not sent.
 struct space_report {
   static constexpr std::uint64_t plenty = std::uint64_t{1} << 30U;
 
   std::uint64_t room = plenty;  ///< bytes that each disk can spare now, rounded down to a power of two
   std::uint64_t tight = 0;      ///< number of replicas whose disks are full or nearly full, or that have none
   node_id full{};               ///< one replica whose disk is full, if there is any
+  bool lacks_memory = false;    ///< the `memory_budget` of a replica is full
 
   void include(const space_report& other) noexcept {
     room = std::min(room, other.room);
     tight += other.tight;
+    lacks_memory = lacks_memory || other.lacks_memory;
     if (full.is_none()) full = other.full;
   }
   friend bool operator==(const space_report&, const space_report&) noexcept = default;

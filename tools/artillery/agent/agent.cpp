@@ -37,6 +37,7 @@
 #include "notation.hpp"
 #include "output/print.hpp"
 #include "redis/server/redis_server.hpp"
+#include "system/process_memory.hpp"
 
 namespace tool {
 
@@ -348,6 +349,7 @@ void wait_for_address(agent_options& options) {
 
 exit_code run(const agent_options& given) {
   agent_options options = given;
+  reserve_little_under_rlimit();
   // A reload during the start waits, and does not end the agent.
   if (!options.config.path.empty()) mask_hangup(SIG_BLOCK);
   if (!options.bind_interface.empty()) wait_for_address(options);

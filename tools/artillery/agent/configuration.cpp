@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent/data_layout.hpp"
+#include "config/memory_plan.hpp"
 #include "config/settings.hpp"
 #include "control/socket_path.hpp"
 #include "network/key_support.hpp"
@@ -117,7 +118,9 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.replicas_min = options.replicas_min;
   config.value_size_max = options.value_size_max;
   config.large_value_size_max = options.large_value_size_max;
-  config.history_bytes_max = options.history_bytes_max;
+  const memory_plan memory = plan_memory(options);
+  config.memory = std::make_shared<artillery::replication::memory_budget>(memory.replicas);
+  config.history_bytes_max = memory.history;
   config.watches_max = options.watches_max;
   config.maps_bytes_max = options.state_memory_max;
   config.store_bytes_max = options.memory_max;

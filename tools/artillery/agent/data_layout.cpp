@@ -75,8 +75,8 @@ artillery::chain_layout layout_of(const agent_options& options) {
       .count = options.chains, .copies = options.copies, .table = open_authority(options.authority)};
   chains.replace_after = options.replace_after.value_or(chains.replace_after);
   if (options.engine == engine_kind::rocksdb) {
-    chains.open_store = [cache = options.engine_cache, is_one_of_many = options.chains > 1](const std::string& path) {
-      return open_engine(path, cache, is_one_of_many);
+    chains.open_store = [memory = plan_memory(options), is_one_of_many = options.chains > 1](const std::string& path) {
+      return open_engine(path, memory, is_one_of_many);
     };
   }
   return artillery::chains::layout(std::move(chains));
@@ -93,7 +93,7 @@ std::shared_ptr<artillery::replication::store> open_only_store(const agent_optio
   asio::steady_timer next_attempt{waiting};  // nothing reports the end of RocksDB's lock
   for (;;) {
     try {
-      return open_engine(path, options.engine_cache, false);
+      return open_engine(path, plan_memory(options), false);
     } catch (const std::system_error& refused) {
       const bool is_in_use = refused.code() == artillery::errc::directory_in_use;
       if (!is_in_use || artillery::clock::now() >= until) {

@@ -12,14 +12,14 @@ namespace tool::agent {
 
 void require_engine() {}
 
-std::shared_ptr<artillery::replication::store> open_engine(const std::string& path, std::size_t cache_bytes,
+std::shared_ptr<artillery::replication::store> open_engine(const std::string& path, const memory_plan& memory,
                                                            bool is_one_of_many) {
   constexpr std::size_t files_of_stores = 1024;  // half of those that the agent keeps for its own work
-  artillery::rocksdb_options options{.path = path, .cache_bytes = cache_bytes, .open_files_max = files_of_stores};
-  if (is_one_of_many) {
-    options.write_buffer_bytes /= 4;
-    options.open_files_max /= artillery::chains::replicas_per_node_max;
-  }
+  artillery::rocksdb_options options{.path = path,
+                                     .cache_bytes = memory.engine_cache,
+                                     .write_buffer_bytes = memory.engine_write_buffer,
+                                     .open_files_max = files_of_stores};
+  if (is_one_of_many) options.open_files_max /= artillery::chains::replicas_per_node_max;
   return std::make_shared<artillery::rocksdb_store>(options);
 }
 
@@ -36,7 +36,7 @@ void require_engine() {
       "program again, or use --engine memory"};
 }
 
-std::shared_ptr<artillery::replication::store> open_engine(const std::string& /*path*/, std::size_t /*cache_bytes*/,
+std::shared_ptr<artillery::replication::store> open_engine(const std::string& /*path*/, const memory_plan& /*memory*/,
                                                            bool /*is_one_of_many*/) {
   require_engine();
   return nullptr;

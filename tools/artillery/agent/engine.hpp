@@ -1,20 +1,21 @@
 #pragma once
 
-#include <cstddef>
 #include <memory>
 #include <string>
 
 #include "artillery/replication/engine.hpp"
+#include "config/memory_plan.hpp"
 
 namespace tool::agent {
 
 /// Throws `failure` if this program was built without RocksDB.
 void require_engine();
 
-/// Opens the store of one replica. `is_one_of_many`: up to 16 stores share the agent's memory and open files.
+/// Opens the store of one replica. `is_one_of_many`: up to 16 stores share the agent's open files.
 /// Throws like the constructor of `rocksdb_store`.
 [[nodiscard]] std::shared_ptr<artillery::replication::store> open_engine(const std::string& path,
-                                                                         std::size_t cache_bytes, bool is_one_of_many);
+                                                                         const memory_plan& memory,
+                                                                         bool is_one_of_many);
 
 /// Opens the engine of an agent that does not run, and changes nothing. Throws likewise.
 [[nodiscard]] std::shared_ptr<const artillery::replication::engine> open_engine_to_read(const std::string& path);

@@ -260,8 +260,8 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       ->default_str("16M");
   add_parsed_option(
       app, "--memory-max", options.memory_max, parse_memory, "1K or more, such as 500M, 8000M",
-      "Refuse writes when all keys and values of a chain have this size, the same at all agents; by default "
-      "there is no limit")
+      "Refuse writes when all keys and values of a chain have this size, the same at all agents; by default, "
+      "objects in memory are limited by the cgroup, ulimit or RAM of each agent")
       ->type_name("SIZE");
   add_parsed_option(
       app, "--state-memory-max", options.state_memory_max, parse_memory, "1K or more, such as 64M, 1G",

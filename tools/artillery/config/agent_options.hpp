@@ -63,13 +63,13 @@ struct agent_options {
   artillery::duration beat_min{};  ///< 0: that of the preset
   std::size_t value_size_max = std::size_t{1} << 20U;
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
-  std::size_t history_bytes_max = std::size_t{16} << 20U;
+  std::optional<std::size_t> history_bytes_max;  ///< not set: see `plan_memory`
   std::size_t watches_max = 65'536;
   artillery::log_level log_level = artillery::log_level::warning;
   artillery::duration start_timeout = std::chrono::seconds{10};
   std::size_t replicas_min = 1;
   bool uses_leases = true;
-  std::size_t memory_max = 0;  ///< 0: no limit
+  std::size_t memory_max = 0;  ///< 0: see `plan_memory`
   std::size_t state_memory_max = std::size_t{256} << 20U;
   bool in_memory = false;
   bool no_chain = false;
@@ -87,7 +87,7 @@ struct agent_options {
   std::optional<artillery::duration> replace_after;  ///< not set: the library's default
   authority_options authority;
   engine_kind engine = engine_kind::memory;
-  std::size_t engine_cache = std::size_t{64} << 20U;  ///< of each replica
+  std::optional<std::size_t> engine_cache;  ///< of each replica; not set: see `plan_memory`
 
   /// Whether the views are in a table: in a root chain, or in etcd.
   [[nodiscard]] bool has_table() const noexcept { return chains > 1 || !authority.endpoints.empty(); }

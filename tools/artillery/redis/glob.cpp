@@ -26,7 +26,7 @@ bool take_class(std::string_view& pattern, char c) noexcept {
   return is_listed != is_negated;
 }
 
-/// Removes the first element from `pattern`, and returns whether it matches `c`. The element is no star.
+/// Removes the first element from `pattern`, and returns whether it matches `c`. A star matches only itself.
 bool take_element(std::string_view& pattern, char c) noexcept {
   char first = pattern.front();
   pattern.remove_prefix(1);
@@ -65,12 +65,21 @@ bool glob_matches(std::string_view pattern, std::string_view text) noexcept {
 }
 
 std::string glob_prefix(std::string_view pattern) {
-  std::string prefix;
-  for (std::size_t i = 0; i < pattern.size() && pattern[i] != '*' && pattern[i] != '?' && pattern[i] != '['; ++i) {
-    if (pattern[i] == '\\' && i + 1 < pattern.size()) ++i;
-    prefix += pattern[i];
+  return glob_literals(pattern).front();
+}
+
+std::vector<std::string> glob_literals(std::string_view pattern) {
+  std::vector<std::string> literals(1);
+  while (!pattern.empty()) {
+    const char first = pattern.front();
+    if (first == '*' || first == '?' || first == '[') {
+      literals.emplace_back();
+    } else {
+      literals.back() += first == '\\' && pattern.size() > 1 ? pattern[1] : first;
+    }
+    take_element(pattern, first);
   }
-  return prefix;
+  return literals;
 }
 
 }  // namespace tool::redis

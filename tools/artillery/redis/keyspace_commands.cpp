@@ -50,15 +50,18 @@ private:
     const std::size_t limit = wanted_.count == 0 ? keys_per_page : wanted_.count + (wanted_.after.empty() ? 0 : 1);
     service_.scan(range_, scan_options{}.limit(limit).cursor(std::move(cursor)).keys_only(),
                   [self = shared_from_this()](std::error_code error, const objects_result& page) {
-                    error ? self->fail(error) : self->take(page);
+                    error ? self->fail(error) : self->take(std::make_shared<const objects_result>(page), 0);
                   });
   }
 
-  void take(const objects_result& page) {
+  void take(const std::shared_ptr<const objects_result>& page, std::size_t next) {
     std::string_view last;
-    for (const artillery::replication::entry& each : page.objects) {
-      if (each.key.text() == wanted_.after) continue;
-      last = each.key.text();
+    for (std::size_t cost = 0; next < page->objects.size(); ++next) {
+      if (cost >= glob_cost_at_once)
+        return service_.after({}, [self = shared_from_this(), page, next] { self->take(page, next); });
+      if (page->objects[next].key.text() == wanted_.after) continue;
+      last = page->objects[next].key.text();
+      cost += glob_cost(wanted_.pattern, last);
       if (!glob_matches(wanted_.pattern, last)) continue;
       spoken_keys_.text(last);
       ++found_;
@@ -68,8 +71,8 @@ private:
         to.error("ERR the keys have more than " + std::to_string(values_size_max >> 20U) + " MiB together: use SCAN");
       });
     }
-    if (page.cursor.empty()) return reply(0);
-    wanted_.count == 0 || last.empty() ? read_page(page.cursor) : reply(service_.shared().cursors.add(last));
+    if (page->cursor.empty()) return reply(0);
+    wanted_.count == 0 || last.empty() ? read_page(page->cursor) : reply(service_.shared().cursors.add(last));
   }
 
   void reply(std::uint64_t cursor) {

@@ -1,5 +1,6 @@
 #include "redis/notifier.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -59,7 +60,10 @@ void notifier::prepare(std::function<void(std::error_code)> ready) {
 
 void notifier::add(conversation& subscriber, topic kind, std::string_view name) {
   const bool is_new = subscribers_[&subscriber][index_of(kind)].emplace(name).second;
-  if (is_new) audiences_[index_of(kind)][std::string{name}].push_back(&subscriber);
+  if (!is_new) return;
+  std::vector<conversation*>& listeners = audiences_[index_of(kind)][std::string{name}];
+  if (listeners.empty() && kind == topic::pattern) patterns_.add(name);
+  listeners.push_back(&subscriber);
 }
 
 void notifier::remove(conversation& subscriber, topic kind, std::string_view name) {
@@ -67,6 +71,7 @@ void notifier::remove(conversation& subscriber, topic kind, std::string_view nam
   const auto listeners = all.find(name);
   if (listeners == all.end() || std::erase(listeners->second, &subscriber) == 0) return;
   subscribers_[&subscriber][index_of(kind)].erase(listeners->first);
+  if (listeners->second.empty() && kind == topic::pattern) patterns_.remove(name);
   if (listeners->second.empty()) all.erase(listeners);
   if (count(subscriber) == 0) subscribers_.erase(&subscriber);
   end_if_unused();
@@ -76,6 +81,11 @@ void notifier::remove_all(conversation& subscriber) {
   for (const topic kind : {topic::channel, topic::pattern}) {
     for (const std::string& name : subscriptions(subscriber, kind)) remove(subscriber, kind, name);
   }
+}
+
+void notifier::when_idle(std::function<void()> then) {
+  if (unpublished_.empty()) return then();
+  on_idle_ = std::move(then);
 }
 
 notifier::names notifier::subscriptions(conversation& subscriber, topic kind) const {
@@ -91,7 +101,14 @@ std::size_t notifier::count(conversation& subscriber) const {
 void notifier::end_if_unused() {
   if (state_ != state::watching || !subscribers_.empty() || !preparing_.empty()) return;
   state_ = state::idle;
+  drop_unpublished();
   service_.end_watch();
+}
+
+void notifier::drop_unpublished() {
+  unpublished_.clear();
+  unmatched_.clear();
+  on_idle_ = {};
 }
 
 void notifier::begun(std::error_code error) {
@@ -115,23 +132,38 @@ void notifier::changed(std::error_code error, const artillery::replication::chan
       if (each->note_flush_due()) reached_.push_back(each->shared_from_this());
     }
     audiences_ = {};
+    patterns_ = {};
+    drop_unpublished();
     state_ = state::idle;
   }
   const event_classes wanted = service_.shared().notified.load();
   for (const artillery::replication::change& each : batch.changes) report(each, wanted);
-  // Each connection sends the whole batch at once. While it does, subscriptions may change.
+  publish_some();
+}
+
+void notifier::publish_some() {
+  for (std::size_t cost = 0; !unpublished_.empty() && cost < glob_cost_at_once;) cost += publish_step();
+  // Each connection sends all these messages at once. While it does, subscriptions may change.
   auto reached = std::exchange(reached_, {});
   for (const auto& each : reached) each->flush();
   reached.clear();
   reached_ = std::move(reached);  // its memory is used again
+  if (unpublished_.empty() && on_idle_) std::exchange(on_idle_, {})();
+  if (unpublished_.empty() || std::exchange(is_continued_, true)) return;
+  service_.after({}, [this] {
+    is_continued_ = false;
+    publish_some();
+  });
 }
 
 void notifier::report(const artillery::replication::change& what, event_classes wanted) {
   using kind = artillery::replication::change::kind;
   const auto notify = [&](char letter, std::string_view event) {
     if (!wanted.has(letter)) return;
-    if (wanted.has('K')) publish(std::string{"__keyspace@0__:"} += what.key.text(), event);
-    if (wanted.has('E')) publish(std::string{"__keyevent@0__:"} += event, what.key.text());
+    if (wanted.has('K'))
+      unpublished_.push_back({std::string{"__keyspace@0__:"} += what.key.text(), std::string{event}});
+    if (wanted.has('E'))
+      unpublished_.push_back({std::string{"__keyevent@0__:"} += event, std::string{what.key.text()}});
   };
   if (what.former.is_none() && !what.value) return;  // an absent object was erased
   if (what.former.is_none()) notify('n', "new");
@@ -148,27 +180,42 @@ void notifier::report(const artillery::replication::change& what, event_classes 
   }
 }
 
-void notifier::publish(const std::string& channel, std::string_view message) {
-  const auto send = [&](const std::vector<conversation*>& listeners, const std::string* pattern) {
-    std::array<std::string, 2> encoded;  // in each version of the protocol
-    for (std::size_t i = 0; i < listeners.size(); ++i) {
-      constexpr std::size_t ahead = 4;
-      if (i + ahead < listeners.size()) listeners[i + ahead]->prefetch();
-      conversation* const each = listeners[i];
-      std::string& text = encoded[each->spoken() == protocol::resp2 ? 0 : 1];
-      if (text.empty()) {
-        reply_writer to{text, each->spoken()};
-        pattern == nullptr ? to.push(3).text("message") : to.push(4).text("pmessage").text(*pattern);
-        to.text(channel).text(message);
-      }
-      each->push([&](reply_writer to) { to.encoded(text); });
-      if (each->note_flush_due()) reached_.push_back(each->shared_from_this());
+std::size_t notifier::publish_step() {
+  constexpr std::size_t search_cost_per_byte = 32;
+  const notification& next = unpublished_.front();
+  std::size_t cost = search_cost_per_byte * next.channel.size();
+  if (unmatched_.empty()) {
+    send(next, topic::channel, next.channel);
+    unmatched_ = patterns_.candidates(next.channel);
+    std::ranges::reverse(unmatched_);
+  } else {
+    const std::string& pattern = *unmatched_.back();
+    cost += glob_cost(pattern, next.channel);
+    if (glob_matches(pattern, next.channel)) send(next, topic::pattern, pattern);
+    unmatched_.pop_back();
+  }
+  if (unmatched_.empty()) unpublished_.pop_front();
+  return cost;
+}
+
+void notifier::send(const notification& what, topic kind, const std::string& name) {
+  const audience& all = audiences_[index_of(kind)];
+  const auto found = all.find(name);
+  if (found == all.end()) return;
+  const std::vector<conversation*>& listeners = found->second;
+  std::array<std::string, 2> encoded;  // in each version of the protocol
+  for (std::size_t i = 0; i < listeners.size(); ++i) {
+    constexpr std::size_t ahead = 4;
+    if (i + ahead < listeners.size()) listeners[i + ahead]->prefetch();
+    conversation* const each = listeners[i];
+    std::string& text = encoded[each->spoken() == protocol::resp2 ? 0 : 1];
+    if (text.empty()) {
+      reply_writer to{text, each->spoken()};
+      kind == topic::channel ? to.push(3).text("message") : to.push(4).text("pmessage").text(name);
+      to.text(what.channel).text(what.message);
     }
-  };
-  const audience& by_name = audiences_[index_of(topic::channel)];
-  if (const auto found = by_name.find(channel); found != by_name.end()) send(found->second, nullptr);
-  for (const auto& [pattern, listeners] : audiences_[index_of(topic::pattern)]) {
-    if (glob_matches(pattern, channel)) send(listeners, &pattern);
+    each->push([&](reply_writer to) { to.encoded(text); });
+    if (each->note_flush_due()) reached_.push_back(each->shared_from_this());
   }
 }
 

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "artillery/replication/queries.hpp"
+#include "redis/pattern_index.hpp"
 
 namespace tool::redis {
 
@@ -36,7 +38,7 @@ private:
 enum class topic : std::uint8_t { channel, pattern };
 
 /// Turns the changes of the chain into keyspace notifications for the conversations of one thread. It watches the chain
-/// only while there are subscribers.
+/// only while there are subscribers. It matches patterns in short steps, between which the thread does other work.
 class notifier {
 public:
   using names = std::set<std::string, std::less<>>;
@@ -49,6 +51,8 @@ public:
   void add(conversation& subscriber, topic kind, std::string_view name);
   void remove(conversation& subscriber, topic kind, std::string_view name);
   void remove_all(conversation& subscriber);
+  /// Calls `then` when all changes so far are published. It replaces an earlier call that still waits.
+  void when_idle(std::function<void()> then);
 
   [[nodiscard]] names subscriptions(conversation& subscriber, topic kind) const;
   /// Number of channels and patterns.
@@ -57,11 +61,19 @@ public:
 private:
   enum class state : std::uint8_t { idle, beginning, watching };
   using audience = std::map<std::string, std::vector<conversation*>, std::less<>>;
+  struct notification {
+    std::string channel;
+    std::string message;
+  };
 
   void changed(std::error_code error, const artillery::replication::change_batch& batch);
   void begun(std::error_code error);
   void report(const artillery::replication::change& what, event_classes wanted);
-  void publish(const std::string& channel, std::string_view message);
+  void publish_some();
+  /// Begins the first notification, or matches it with one pattern. Returns the cost, as `glob_cost` counts it.
+  std::size_t publish_step();
+  void send(const notification& what, topic kind, const std::string& name);
+  void drop_unpublished();
   void end_if_unused();
 
   service& service_;
@@ -69,6 +81,11 @@ private:
   std::vector<std::function<void(std::error_code)>> preparing_;  ///< at most one of each connection
   std::array<audience, 2> audiences_;                            ///< for each kind of topic
   std::map<conversation*, std::array<names, 2>> subscribers_;
+  pattern_index patterns_;
+  std::deque<notification> unpublished_;           ///< of one batch
+  std::vector<pattern_index::pattern> unmatched_;  ///< candidates for the first of them; the next one comes last
+  bool is_continued_ = false;                      ///< a call of `publish_some` is due
+  std::function<void()> on_idle_;
   std::vector<std::shared_ptr<conversation>> reached_;  ///< by the batch that is being reported
 };
 

@@ -66,9 +66,11 @@ public:
   virtual void count_objects(handler<artillery::replication::count_result> done) = 0;
   virtual void erase_objects(handler<artillery::replication::erase_result> done) = 0;
   /// Watches all keys. Calls `changed` without changes when the watch has begun, and then for each batch, until an
-  /// error or `end_watch`. There is at most one watch at a time.
+  /// error or `end_watch`. There is at most one watch at a time. Each batch waits for `notifier::when_idle`.
   virtual void begin_watch(handler<artillery::replication::change_batch> changed) = 0;
   virtual void end_watch() = 0;
+  /// Calls `then` after `delay`. With 0, other work of this thread still runs first.
+  virtual void after(artillery::duration delay, std::function<void()> then) = 0;
 
   /// Number of replicas that hold each acknowledged write, besides the first.
   [[nodiscard]] virtual std::size_t further_copies() const = 0;

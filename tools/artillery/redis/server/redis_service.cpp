@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <asio/bind_executor.hpp>
+#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <fstream>
@@ -39,7 +40,60 @@ std::string info_line(std::string_view name, std::string_view value) {
   return std::string{name} + ':' + std::string{value} + "\r\n";
 }
 
+using chain_target = redis::chain_outages::target;
+
+chain_target target_of(std::string_view key, std::size_t chains) noexcept {
+  return artillery::replication::chain_share::of_key(key, chains).index;
+}
+
+/// The ranges of SCAN and KEYS end with a prefix. If that has a whole tag, one chain holds all their keys.
+chain_target target_of(const artillery::replication::key_range& range, std::size_t chains) {
+  const std::string_view first = range.from().text();
+  const std::string_view tagged = first.substr(0, first.find('}', first.find('{')) + 1);
+  const bool is_in_one =
+      !artillery::replication::tag_of_key(tagged).empty() && !range.to().empty() &&
+      range.to().text() <= artillery::replication::key_range::prefix(std::string{tagged}).to().text();
+  return is_in_one ? target_of(tagged, chains) : std::nullopt;
+}
+
+chain_target target_of(const artillery::replication::transaction& what, std::size_t chains) {
+  if (!what.conditions().empty()) return target_of(what.conditions().front().key.text(), chains);
+  return what.on_success().empty() ? chain_target{0} : target_of(what.on_success().front().key.text(), chains);
+}
+
 }  // namespace
+
+template <class Keys, class Result>
+bool redis_service::admit(const Keys& keys, access how, handler<Result>& done) {
+  if (!has_many_chains()) return true;
+  const chain_target chain = target_of(keys, shared().chains);
+  if (outages_.is_down(chain, how)) {
+    after({}, [refused = std::move(done)] { refused(artillery::errc::not_serving, {}); });
+    return false;
+  }
+  done = [this, chain, inner = std::move(done)](std::error_code error, const Result& result) {
+    if (!redis::chain_outages::is_timeout(error)) return inner(error, result);
+    outages_.examine(chain, shared().chains, [inner, error, result] { inner(error, result); });
+  };
+  return true;
+}
+
+void redis_service::probe(std::size_t chain, access how, std::function<void(std::error_code)> done) {
+  std::string key = "probe";
+  for (std::size_t i = 0; target_of(std::string_view{key}, shared().chains) != chain; ++i)
+    key = "probe" + std::to_string(i);
+  auto ended = asio::bind_executor(
+      executor_, [done = std::move(done)](std::error_code error, const auto& /*result*/) { done(error); });
+  if (how == access::read)
+    return node_.async_read(artillery::bytes{key}, artillery::replication::strong, std::move(ended));
+  node_.async_transact(artillery::replication::transaction{}.if_present(key), std::move(ended));
+}
+
+void redis_service::after(artillery::duration delay, std::function<void()> then) {
+  if (delay == artillery::duration{0}) return asio::post(executor_, std::move(then));
+  const auto timer = std::make_shared<asio::steady_timer>(executor_, delay);
+  timer->async_wait([timer, then = std::move(then)](std::error_code /*never*/) { then(); });
+}
 
 artillery::replication::local_read redis_service::try_read(std::string_view key) const {
   const http::stopwatch timed = sampler_.start(http::operation_kind::read);
@@ -57,16 +111,19 @@ void redis_service::try_read_each(std::span<const std::string_view> keys,
 }
 
 void redis_service::read(artillery::bytes key, read_done done) {
+  if (!admit(key.text(), access::read, done)) return;
   node_.async_read(std::move(key), artillery::replication::strong,
                    timed_on(executor_, sampler_.start(http::operation_kind::read), std::move(done)));
 }
 
 void redis_service::write(artillery::replication::write what, write_done done) {
+  if (!admit(what.key.text(), access::write, done)) return;
   node_.async_write(std::move(what), {},
                     timed_on(executor_, sampler_.start(http::operation_kind::write), std::move(done)));
 }
 
 void redis_service::put_some(std::span<const artillery::replication::key_value> puts, handler<std::size_t> done) {
+  if (!puts.empty() && !admit(puts.front().key, access::write, done)) return;
   const http::stopwatch timed = sampler_.start(http::operation_kind::write);
   auto ended = [timed, done = std::move(done)](std::error_code error, std::size_t count) {
     timed.stop(error ? 1 : count);
@@ -76,22 +133,26 @@ void redis_service::put_some(std::span<const artillery::replication::key_value> 
 }
 
 void redis_service::read_together(std::vector<artillery::bytes> keys, objects_done done) {
+  if (!keys.empty() && !admit(keys.front().text(), access::read, done)) return;
   node_.async_read(std::move(keys), artillery::replication::strong,
                    timed_on(executor_, sampler_.start(http::operation_kind::read), std::move(done)));
 }
 
 void redis_service::transact(artillery::replication::transaction what, transaction_done done) {
+  if (!admit(what, access::write, done)) return;
   node_.async_transact(std::move(what),
                        timed_on(executor_, sampler_.start(http::operation_kind::write), std::move(done)));
 }
 
 void redis_service::scan(artillery::replication::key_range range, artillery::replication::scan_options page,
                          objects_done done) {
+  if (!admit(range, access::read, done)) return;
   node_.async_scan(std::move(range), artillery::replication::strong, std::move(page),
                    timed_on(executor_, sampler_.start(http::operation_kind::read), std::move(done)));
 }
 
 void redis_service::count_objects(handler<artillery::replication::count_result> done) {
+  if (!admit(artillery::replication::key_range{}, access::read, done)) return;
   node_.async_count({}, artillery::replication::strong, asio::bind_executor(executor_, std::move(done)));
 }
 
@@ -126,7 +187,12 @@ void redis_service::report(const std::weak_ptr<running_watch>& of, std::error_co
   if (running == nullptr) return;
   if (error) watch_.reset();
   running->changed(error, batch);
-  if (running != watch_) return;
+  if (running == watch_) notifications().when_idle([this, of] { await_changes(of); });
+}
+
+void redis_service::await_changes(const std::weak_ptr<running_watch>& of) {
+  const auto running = of.lock();
+  if (running == nullptr) return;
   const auto arrived = [this, of](std::error_code failed, const artillery::replication::change_batch& next) {
     // After a timeout the watch can go on without a gap.
     report(of, failed == artillery::errc::timed_out ? std::error_code{} : failed, next);

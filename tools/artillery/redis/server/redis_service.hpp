@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -14,6 +15,7 @@
 #include "admin/http/latency.hpp"
 #include "artillery/chains/watch_all.hpp"
 #include "artillery/node.hpp"
+#include "redis/chain_outages.hpp"
 #include "redis/server/client_turns.hpp"
 #include "redis/service.hpp"
 
@@ -50,6 +52,7 @@ public:
   void erase_objects(handler<artillery::replication::erase_result> done) override;
   void begin_watch(handler<artillery::replication::change_batch> changed) override;
   void end_watch() override;
+  void after(artillery::duration delay, std::function<void()> then) override;
   [[nodiscard]] std::size_t further_copies() const override;
   [[nodiscard]] std::string info() const override;
   void keyspace_info(std::function<void(const std::string&)> done) override;
@@ -65,6 +68,13 @@ private:
     artillery::chains::watch_all of_all{};    ///< with many
   };
 
+  using access = redis::chain_outages::access;
+
+  /// Returns whether to make a call. If so, `done` now also reports a timeout to `outages_`. Otherwise it fails soon.
+  template <class Keys, class Result>
+  [[nodiscard]] bool admit(const Keys& keys, access how, handler<Result>& done);
+  void probe(std::size_t chain, access how, std::function<void(std::error_code)> done);
+  void await_changes(const std::weak_ptr<running_watch>& of);
   void report(const std::weak_ptr<running_watch>& of, std::error_code error,
               const artillery::replication::change_batch& batch);
   [[nodiscard]] std::string chain_lines(const artillery::node_status& status) const;
@@ -79,6 +89,8 @@ private:
   std::uint64_t keys_ = 0;                ///< as last counted
   artillery::time_point next_count_at_{};
   client_turns connections_{executor_};
+  redis::chain_outages outages_{
+      {std::bind_front(&redis_service::probe, this), std::bind_front(&redis_service::after, this)}};
 };
 
 }  // namespace tool::agent
