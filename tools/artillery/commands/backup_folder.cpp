@@ -144,6 +144,7 @@ void restore_from_folder(const std::string& source, const std::string& directory
   const auto [first, last] =
       std::ranges::minmax_element(made.files, {}, &artillery::replication::backup_info::begun_at);
   output::listing lines;
+  if (!first->cluster.empty()) lines.add("cluster", output::printable(first->cluster));
   lines.add("files", std::to_string(made.files.size()));
   lines.add("oldest file", time_text(first->begun_at));
   lines.add("newest file", time_text(last->begun_at));
