@@ -49,6 +49,7 @@ artillery_library(replication
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/engine_writer.cpp io/read_front.cpp
     io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp io/memory_share.cpp
+    io/space_account.cpp chain/space_budget.cpp
     machines/io/chain_requests.cpp machines/io/log_driver.cpp machines/io/log_port.cpp machines/io/log_threads.cpp
     machines/io/log_inbox.cpp machines/io/replicated_log.cpp
     interface/io/backups.cpp interface/io/directories.cpp interface/io/embedding.cpp

@@ -86,6 +86,7 @@ public:
   void synced(std::uint64_t items, const step_context& given);
   /// Takes a measurement of the disk. Call it after each `synced`, and after `core_effects::measure_disk`.
   void measured(const disk_usage& usage) noexcept { persistence_.measured(usage); }
+  [[nodiscard]] const disk_space& space() const noexcept { return persistence_.space(); }
   /// Whether the disk is full, or too small for this node to join.
   [[nodiscard]] bool lacks_space() const noexcept { return space_.lacks_space(persistence_, place_, config_); }
   /// The disk has finished nothing for long. Until it does, the neighbours are asked to continue without this replica.

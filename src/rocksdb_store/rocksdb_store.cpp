@@ -5,7 +5,6 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
-#include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 #include <rocksdb/slice.h>
 #include <rocksdb/snapshot.h>
@@ -16,10 +15,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <cstdarg>
 #include <cstdint>
+#include <exception>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -28,7 +28,10 @@
 
 #include "artillery/error.hpp"
 #include "replication/model/object_walk.hpp"
+#include "rocksdb_store/background_jobs.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
+#include "rocksdb_store/full_compaction.hpp"
+#include "rocksdb_store/object_tally.hpp"
 
 namespace artillery {
 namespace {
@@ -43,12 +46,8 @@ constexpr std::string_view newest_key = "newest";
 constexpr std::size_t copied_size_max = 4096;
 /// A scan visits this many deletion markers in a row before it consults `empty_ranges`.
 constexpr std::uint64_t markers_max = 32;
-
-/// RocksDB has no code of its own for a used-up quota. A write is incomplete if a compaction lacks space.
-bool is_disk_full(const rocksdb::Status& status) {
-  return status.IsNoSpace() || status.IsIncomplete() ||
-         (status.IsIOError() && status.ToString().ends_with(std::generic_category().message(EDQUOT)));
-}
+/// RocksDB limits a compaction to about 25 files of 64 MiB.
+constexpr std::uint64_t compaction_bytes_max = std::uint64_t{2} << 30U;
 
 void check(const rocksdb::Status& status) {
   if (status.ok()) return;
@@ -66,22 +65,6 @@ std::string key_of(std::string_view key) {
   return object_prefix + std::string{key};
 }
 
-/// RocksDB can continue after a full disk, but takes a used-up quota for a broken disk, so this makes them the same. It
-/// also keeps RocksDB from waiting for space by itself: writes would wait with it for any time, and nobody would know.
-class error_listener final : public rocksdb::EventListener {
-public:
-  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override {
-    if (error->IsNoSpace() || !is_disk_full(*error)) return;
-    const bool stops_writes = reason != rocksdb::BackgroundErrorReason::kCompaction;
-    *error = {rocksdb::Status::NoSpace(error->ToString()),
-              stops_writes ? rocksdb::Status::kHardError : rocksdb::Status::kSoftError};
-  }
-  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason /*reason*/, rocksdb::Status /*error*/,
-                            bool* continues_by_itself) override {
-    *continues_by_itself = false;
-  }
-};
-
 /// Takes the place of RocksDB's text log. That would end the process when the disk is full: some builds of RocksDB
 /// check with `assert` that nothing is logged after a failed write to the log.
 class no_text_log final : public rocksdb::Logger {
@@ -92,7 +75,7 @@ public:
 
 /// Index and filters are read in small pieces through the cache, so that neither they nor the number of open files
 /// grow with the data.
-rocksdb::Options options_for(const rocksdb_options& chosen) {
+rocksdb::Options options_for(const rocksdb_options& chosen, std::shared_ptr<background_jobs> listener) {
   constexpr int filter_bits_per_key = 10;
   constexpr long open_files_max = 100'000;
   rocksdb::BlockBasedTableOptions table;
@@ -104,7 +87,14 @@ rocksdb::Options options_for(const rocksdb_options& chosen) {
   rocksdb::Options open;
   open.create_if_missing = true;
   open.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  open.listeners.push_back(std::make_shared<error_listener>());
+  open.listeners.push_back(std::move(listener));
+  // The engine itself stops writes and waits for flushes: see `background_jobs`.
+  constexpr int never = 1'000'000;
+  open.max_write_buffer_number = never;
+  open.level0_stop_writes_trigger = never;
+  open.hard_pending_compaction_bytes_limit = 0;
+  open.avoid_flush_during_shutdown = true;
+  open.allow_fallocate = false;  // it would take up to 70 MiB for a small file
   // The other half of this process's descriptors is for sockets, and for files of its own.
   if (const long descriptors = ::sysconf(_SC_OPEN_MAX); descriptors > 0)
     open.max_open_files = static_cast<int>(std::min(descriptors / 2, open_files_max));
@@ -240,16 +230,64 @@ private:
   std::size_t size_ = 0;
 };
 
+std::uint64_t property_of(rocksdb::DB& db, const std::string& name) {
+  std::uint64_t value = 0;
+  db.GetIntProperty(name, &value);
+  return value;
+}
+
+std::uint64_t payload_of(const rocksdb::Slice& key, const rocksdb::Slice& row) noexcept {
+  return key.size() - 1 + row.size() - std::min(row.size(), row_end{}.size());
+}
+
+/// Counts the objects if an earlier release has written the last batch. In a large database, the first objects stand
+/// for the rest.
+object_tally read_tally(rocksdb::DB& db) {
+  if (std::string row; db.Get({}, newest_key, &row).ok()) {
+    if (const auto found = object_tally::decode(from_row(bytes{row}).value.value_or(bytes{}))) return *found;
+  }
+  constexpr std::uint64_t counted_max = std::uint64_t{256} << 20U;
+  const std::uint64_t files = property_of(db, rocksdb::DB::Properties::kLiveSstFilesSize);
+  const rocksdb::Slice first{&object_prefix, 1};
+  object_tally tally;
+  const std::unique_ptr<rocksdb::Iterator> at{db.NewIterator({})};
+  for (at->Seek(first); at->Valid() && tally.live() < counted_max; at->Next())
+    tally.add(payload_of(at->key(), at->value()));
+  if (at->Valid()) {
+    const rocksdb::Range counted{first, at->key()};
+    std::uint64_t size = 0;
+    if (db.GetApproximateSizes(&counted, 1, &size).ok() && size != 0) {
+      constexpr std::uint64_t steps = 1024;
+      const std::uint64_t factor = files * steps / size;
+      tally = {tally.objects * factor / steps, tally.payload * factor / steps};
+    }
+  }
+  tally.replaced = files - std::min(files, tally.live());
+  return tally;
+}
+
 class rocksdb_engine final : public engine {
 public:
   explicit rocksdb_engine(const rocksdb_options& options) {
     make_private_directory(options.path);
     std::unique_ptr<rocksdb::DB> opened;
-    const rocksdb::Status status = open_database(options_for(options), options.path, opened);
+    const rocksdb::Status status = open_database(options_for(options, jobs_), options.path, opened);
     if (is_locked(status)) throw std::system_error{errc::directory_in_use, "RocksDB: " + status.ToString()};
     check(status);
     db_ = std::move(opened);
     unlogged_.disableWAL = true;
+    tally_ = read_tally(*db_);
+    if (struct stat about{}; ::stat(options.path.c_str(), &about) == 0) device_ = about.st_dev;
+  }
+
+  rocksdb_engine(const rocksdb_engine&) = delete;
+  rocksdb_engine& operator=(const rocksdb_engine&) = delete;
+  ~rocksdb_engine() override {
+    try {
+      if (is_unsynced_) rocksdb_engine::sync();
+    } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): the replica's log has these batches
+    }
+    if (compaction_.is_running()) rocksdb::CancelAllBackgroundWork(db_.get(), false);  // it may wait for a flush
   }
 
   explicit rocksdb_engine(std::unique_ptr<rocksdb::DB> read_only) : db_{std::move(read_only)} {}
@@ -318,17 +356,29 @@ public:
       const std::array row{slice_of(*each.newest.value), slice_of(end)};
       check(batch.Put(keys, {row.data(), 2}));
     }
-    check(batch.Put(newest_key, slice_of(row_end_of({.version = newest, .value = {}}))));
+    const object_tally before = tally();
+    const object_tally after = tally_after(changes, before);
+    const bytes counted = bytes::copy(after.encode());
+    check(batch.Put(newest_key,
+                    slice_of(counted).ToString() + slice_of(row_end_of({.version = newest, .value = {}})).ToString()));
     const empty_ranges::writing announced{empty_, std::move(with_values)};
     put(batch);
+    const std::lock_guard guard{mutex_};  // a full compaction may have ended meanwhile
+    tally_ = {after.objects, after.payload, tally_.replaced + after.replaced - before.replaced};
   }
 
   /// Without a log, a batch is durable once it is in a table.
   void sync() override {
     rocksdb::FlushOptions options;
     options.allow_write_stall = true;  // otherwise this would wait for compactions, also if they lack space
-    resume();
-    note(db_->Flush(options));
+    options.wait = false;
+    jobs_->clear_error();
+    needs_flush_ = true;
+    check(db_->Resume());
+    check(db_->Flush(options));
+    while (property_of(*db_, rocksdb::DB::Properties::kNumImmutableMemTable) != 0) check(jobs_->wait());
+    needs_flush_ = false;
+    is_unsynced_ = false;
   }
 
   /// Frees the disk space at once, since there may be too little for the next objects beside the old ones. Files go
@@ -340,28 +390,85 @@ public:
     check(batch.DeleteRange(begin, end));
     check(batch.Delete(newest_key));
     put(batch);
+    {
+      const std::lock_guard guard{mutex_};
+      tally_ = {};
+    }
     sync();
+    compaction_.cancel();
     check(rocksdb::DeleteFilesInRange(db_.get(), db_->DefaultColumnFamily(), &begin, &end));
-    note(db_->CompactRange({}, &begin, &end));
+    check(db_->CompactRange({}, &begin, &end));
+  }
+
+  [[nodiscard]] std::optional<engine_space> report_space() const noexcept override {
+    using names = rocksdb::DB::Properties;
+    const object_tally known = tally();
+    const std::uint64_t files = property_of(*db_, names::kLiveSstFilesSize);
+    const std::uint64_t unwritten = property_of(*db_, names::kCurSizeAllMemTables);
+    const bool is_compacting = compaction_.is_running() || property_of(*db_, names::kNumRunningCompactions) != 0;
+    return engine_space{.device = device_,
+                        .objects = known.payload,
+                        .files = files,
+                        .unwritten = unwritten,
+                        .garbage = known.garbage_in(files + unwritten),
+                        .compaction = std::min({files + unwritten, known.live(), compaction_bytes_max}),
+                        .compacted = is_compacting ? jobs_->compacted() : 0,
+                        .is_compacting = is_compacting};
+  }
+
+  void reclaim_space() override {
+    compaction_.start(*db_, [this, freed = tally().replaced] {
+      const std::lock_guard guard{mutex_};
+      tally_.replaced -= std::min(tally_.replaced, freed);
+    });
   }
 
 private:
+  [[nodiscard]] object_tally tally() const {
+    const std::lock_guard guard{mutex_};
+    return tally_;
+  }
+
+  /// An unreadable object counts as absent, so that a write can replace it.
+  [[nodiscard]] object_tally tally_after(std::span<const object> changes, object_tally counted) const {
+    for (const object& each : changes) {
+      const std::string key = key_of(each.key.text());
+      rocksdb::PinnableSlice row;
+      if (db_->Get({}, db_->DefaultColumnFamily(), key, &row).ok()) counted.remove(payload_of(key, row));
+      if (each.newest.value) counted.add(each.key.size() + each.newest.value->size());
+    }
+    return counted;
+  }
+
+  /// These are RocksDB's default limits.
+  [[nodiscard]] bool is_backlogged() const {
+    constexpr int level_0_files_max = 36;
+    std::string files = "0";
+    db_->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files);
+    return property_of(*db_, rocksdb::DB::Properties::kNumImmutableMemTable) >= 2 ||
+           std::stoi(files) >= level_0_files_max;
+  }
+
   void put(rocksdb::WriteBatch& batch) {
-    if (is_full_) resume();
-    note(db_->Write(unlogged_, &batch));
+    if (needs_flush_ || is_disk_full(jobs_->error())) sync();  // RocksDB does not retry a flush
+    is_unsynced_ = true;
+    while (is_backlogged()) {
+      check(jobs_->wait());
+      check(jobs_->take_compaction_error());
+    }
+    check(db_->Write(unlogged_, &batch));
   }
 
-  /// Once the disk was full, RocksDB refuses writes, or merges no tables any more, until `Resume` is called.
-  void resume() { note(db_->Resume()); }
-  void note(const rocksdb::Status& status) {
-    is_full_ = is_disk_full(status);
-    check(status);
-  }
-
+  const std::shared_ptr<background_jobs> jobs_ = std::make_shared<background_jobs>();
   std::shared_ptr<rocksdb::DB> db_;  // shared with the values that use its cache
   mutable empty_ranges empty_;
   rocksdb::WriteOptions unlogged_;
-  bool is_full_ = false;
+  bool needs_flush_ = false;  // the last one has failed
+  bool is_unsynced_ = false;
+  std::uint64_t device_ = 0;
+  mutable std::mutex mutex_;
+  object_tally tally_;          // guarded by the mutex
+  full_compaction compaction_;  // last, since its thread uses the other members
 };
 
 }  // namespace
@@ -371,7 +478,7 @@ std::shared_ptr<engine> open_rocksdb(const rocksdb_options& options) {
 }
 
 std::shared_ptr<const engine> open_rocksdb_to_read(const rocksdb_options& options) {
-  rocksdb::Options existing = options_for(options);
+  rocksdb::Options existing = options_for(options, std::make_shared<background_jobs>());
   existing.create_if_missing = false;
   std::unique_ptr<rocksdb::DB> opened;
   check(open_database_to_read(existing, options.path, opened));

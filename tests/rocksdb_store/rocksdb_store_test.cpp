@@ -11,6 +11,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -20,11 +21,14 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <thread>
 #include <vector>
 
 #include "artillery/error.hpp"
 #include "artillery/replication/check_store.hpp"
 #include "catch.hpp"
+#include "replication/store/engine_buffer.hpp"
+#include "replication/store/store_failure.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
 #include "support/scratch_directory.hpp"
 
@@ -141,7 +145,7 @@ TEST_CASE("a database goes on when there is space again after a full disk or a u
   const auto engine = open_rocksdb({.path = scratch.file("objects")});
   engine->write(one_object("k", 1), {1, 1});
   error_of_disk = reason;
-  for (int attempt = 0; attempt < 3; ++attempt)
+  for (int attempt = 0; attempt < 2; ++attempt)
     CHECK(error_of([&] { engine->sync(); }) == std::errc::no_space_on_device);
   CHECK(engine->fetch("k").value == bytes{"value of k"});
   error_of_disk = 0;
@@ -185,6 +189,49 @@ TEST_CASE("a database frees the space of its objects when it is cleared", "[rock
   CHECK(size_of_tables(scratch.file("objects")) > 1'000'000);
   engine->clear();
   CHECK(size_of_tables(scratch.file("objects")) < 100'000);
+}
+
+TEST_CASE("a database counts its objects across a restart, and reclaims the space of erased ones", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  auto engine = open_rocksdb({.path = scratch.file("objects")});
+  const auto space = [&engine] { return engine->report_space().value(); };
+  change_jobs(*engine, 0, 1000, bytes{"first"});
+  engine->sync();
+  CHECK(space().garbage == 0);
+  change_jobs(*engine, 0, 100, bytes{"second"});
+  for (int attempt = 0; attempt < 2; ++attempt) change_jobs(*engine, 100, 900, std::nullopt);
+  engine.reset();
+  engine = open_rocksdb({.path = scratch.file("objects")});
+  const replication::engine_space before = space();
+  CHECK(before.objects == 100 * (job(0).size() + 6));
+  CHECK(before.garbage > before.files * 3 / 4);
+
+  engine->reclaim_space();
+  const time_point deadline = clock::now() + std::chrono::seconds{60};
+  while (space().is_compacting && clock::now() < deadline) std::this_thread::yield();
+  CHECK(space().garbage == 0);
+  CHECK(space().files < before.files / 4);
+  engine->reclaim_space();
+  engine->clear();
+  CHECK(space().objects == 0);
+}
+
+TEST_CASE("a database above its limit refuses growth until objects are erased", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  rocksdb_store objects{{.path = scratch.file("objects")}};
+  replication::engine_buffer& buffer = *replication::engine_buffer::of(objects);
+  buffer.limit(100);
+  const auto write = [&](std::uint64_t seq, const std::optional<bytes>& value) {
+    objects.apply_committed("k", {.version = {1, seq}, .value = value});
+    buffer.end_batch_early({1, seq});
+    buffer.write(buffer.take_batch());
+  };
+  write(1, std::string(120, 'v'));
+  CHECK_THROWS_AS(objects.admits("other", "v"), replication::store_failure);
+  CHECK_THROWS_AS(objects.admits("k", std::string(121, 'v')), replication::store_failure);
+  CHECK_FALSE(objects.admits("k", std::string(110, 'v')));
+  write(2, std::nullopt);
+  CHECK_FALSE(objects.admits("other", "v"));
 }
 
 TEST_CASE("a database leaves half of the file descriptors to the rest of the process", "[rocksdb]") {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <system_error>
@@ -14,6 +15,18 @@
 #include "artillery/replication/types.hpp"
 
 namespace artillery::replication {
+
+/// The disk space of an `engine`, in bytes. Estimates are enough.
+struct engine_space {
+  std::uint64_t device = 0;      ///< `st_dev` of its files. Their sizes count if the replica's log is on that device.
+  std::uint64_t objects = 0;     ///< all keys and values, uncompressed; `store_bytes_max` limits this
+  std::uint64_t files = 0;       ///< on disk, without `compacted`
+  std::uint64_t unwritten = 0;   ///< by which the next `sync` enlarges the files
+  std::uint64_t garbage = 0;     ///< the part of `files` and `unwritten` that `reclaim_space` would free
+  std::uint64_t compaction = 0;  ///< temporary space that a compaction needs; the replica keeps it free
+  std::uint64_t compacted = 0;   ///< the part of `compaction` that is in use now
+  bool is_compacting = false;    ///< whether a compaction is in progress
+};
 
 /// A storage engine that keeps the objects of a replica on disk, such as LMDB or RocksDB. To connect your engine,
 /// derive from this class, and pass it to the replica in an `engine_store`.
@@ -77,6 +90,17 @@ public:
   virtual void sync() = 0;
   /// Removes all objects, and `newest`.
   virtual void clear() = 0;
+  /// @}
+
+  /// @name Optional: disk space
+  /// @{
+
+  /// Returns the space that the engine uses and needs, so that the replica refuses writes before the disk is full.
+  /// Belongs to the first group, and must not wait for the disk. The default returns nothing.
+  [[nodiscard]] virtual std::optional<engine_space> report_space() const noexcept { return std::nullopt; }
+  /// Frees the space of erased and overwritten objects, preferably in the background. Belongs to the second group.
+  /// Called after `sync` if space is short, and `report_space` shows enough garbage.
+  virtual void reclaim_space() {}
   /// @}
 
 protected:

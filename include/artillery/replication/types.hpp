@@ -324,7 +324,7 @@ struct replica_config {
 
   /// Maximum number of bytes of all keys and values in the replica's own `memory_store` (0: no limit). A write that
   /// needs more fails with `errc::store_full`. Objects can still be made smaller, and erased. Set the same limit at all
-  /// replicas.
+  /// replicas. It also applies to an engine that implements `report_space`, as `rocksdb_store` does.
   std::size_t store_bytes_max = 0;
 
   /// Maximum size in bytes of the newest changes that the replica keeps for watches (default: 16 MiB). A watch that
@@ -646,7 +646,8 @@ struct replica_status {
   replica_id value_size_set_by{};  ///< the replica whose configuration determines `value_size_max`
   /// Nodes that failed repeatedly while this replica followed the chain. A node whose time is over may return now.
   std::vector<readmission> readmissions = {};
-  /// Bytes of all keys and values in the replica's own `memory_store`; 0 if the replica uses another store.
+  /// Bytes of all keys and values in the replica's own `memory_store`, or in an engine that `store_bytes_max` limits.
+  /// Otherwise 0.
   std::size_t memory_bytes = 0;
   /// Explains why the replica's disk keeps it from working, or how far it has read its data at the start. Empty if it
   /// works, and if the replica has no `directory`.

@@ -9,6 +9,7 @@
 #include "chains/configs.hpp"
 #include "net/detached_calls.hpp"
 #include "net/file/durable_file.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::chains {
 
@@ -133,7 +134,12 @@ void hosted_replicas::run(const action::start_replica& what, std::shared_ptr<rep
   own.replica->set_detours(clients_.detours_of(chain));
   clients_.set_replica(chain, own.replica);
   ++running_;
-  const auto ended = [this, chain, kept = own.cancellation](std::error_code why) { on_ended(chain, why); };
+  const auto closed = [this, chain](std::error_code why) { on_ended(chain, why); };
+  replication::embedding::close_in_background(*own.replica,
+                                              {on_strand_.even_if_stopped(closed), port_->user_executor()});
+  const auto ended = [this, chain, kept = own.cancellation](std::error_code /*why*/) {
+    clients_.set_replica(chain, nullptr);
+  };
   own.replica->async_run(asio::bind_cancellation_slot(own.cancellation->slot(), on_strand_.even_if_stopped(ended)));
   pull_events(chain);
 }
@@ -169,8 +175,14 @@ void hosted_replicas::on_ended(std::size_t chain, std::error_code why) {
 /// Called when a replica is destroyed. Closing its store may take long, and the strand must renew the other leases.
 void hosted_replicas::erase_folder(std::size_t chain,
                                    const std::shared_ptr<std::shared_ptr<replication::store>>& objects) {
+  if (is_stopping_) return;
+  if (*objects != nullptr) {
+    const auto again = [this, chain, objects] { erase_folder(chain, objects); };
+    const auto close = [objects] { objects->reset(); };
+    if (!net::detached_calls::run_alone(on_strand_.strand(), close, [post = post_, again] { post(again); })) return;
+  }
   replicas_.at(chain).is_released = true;
-  if (is_stopping_ || !erased_.contains(chain)) return;
+  if (!erased_.contains(chain)) return;
   const auto problem = std::make_shared<std::string>();
   const auto then = [this, chain, problem] {
     if (!problem->empty()) notify_.log(log_level::warning, *problem);

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "artillery/clock.hpp"
+#include "base/deadline.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/disk_usage.hpp"
 
@@ -13,6 +14,7 @@ namespace artillery::replication {
 struct held_data {
   std::optional<std::uint64_t> committed{};  ///< size of a copy; nothing if the store cannot tell
   std::uint64_t uncommitted = 0;             ///< weight of the records above the watermark
+  bool can_copy = true;                      ///< false while it has no complete data
 };
 
 /// The space on one replica's disk. Decides when the disk is full, and when a copy replaces the log.
@@ -20,6 +22,8 @@ struct held_data {
 /// Only a copy frees space, and a copy needs space first. So the disk counts as full while it still has space for a
 /// copy and a *margin*. The margin is for erasures, sessions and the last admitted write. Without a measurement, the
 /// disk is never full, and no copy is due.
+///
+/// The measurement includes the replica's engine, and the other accounts of its `space_budget`.
 class disk_space {
 public:
   // --- inputs; call `update` afterwards ---
@@ -35,10 +39,15 @@ public:
   /// Call it when a complete copy is on disk and measured, or when a copy is abandoned.
   void copy_ends(bool is_complete) noexcept;
   void update(const held_data& held, time_point now) noexcept;
+  /// Returns whether to measure the disk now, since an engine changes it without any write of the log.
+  [[nodiscard]] bool take_measurement(time_point now) noexcept;
 
   // --- decisions ---
   [[nodiscard]] bool is_measured() const noexcept { return is_measured_; }
   [[nodiscard]] bool wants_copy() const noexcept;
+  /// Whether the engine should reclaim its space as part of the copy in progress.
+  [[nodiscard]] bool reclaims_engine() const noexcept { return is_reclaiming_; }
+  [[nodiscard]] space_claim claim() const noexcept;
   /// Whether the rest of the copy in progress, or a whole new one, fits on the disk.
   [[nodiscard]] bool copy_fits() const noexcept;
   /// Whether no data may be added, and no copy would change that.
@@ -58,23 +67,36 @@ public:
 
   /// Time at which `update` should be called.
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    return is_shrink_due_ ? std::nullopt : shrinks_at_;
+    return detail::earlier_of(is_shrink_due_ ? std::nullopt : shrinks_at_, measures_at_);
   }
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
-  [[nodiscard]] std::uint64_t margin() const noexcept;
+  void update_full(time_point now) noexcept;
+  [[nodiscard]] bool is_copy_due() const noexcept;
+  [[nodiscard]] bool has_engine_garbage() const noexcept;
+  [[nodiscard]] bool is_worth_freeing(std::uint64_t size) const noexcept;
+  [[nodiscard]] bool fits_in(std::uint64_t free) const noexcept;
+  [[nodiscard]] other_claims rivals() const noexcept { return usage_.has_priority ? other_claims{} : usage_.others; }
+  [[nodiscard]] std::uint64_t margin(const other_claims& others) const noexcept;
+  [[nodiscard]] std::uint64_t margin() const noexcept { return margin(rivals()); }
+  [[nodiscard]] std::uint64_t largest_copy(const other_claims& others) const noexcept;
   [[nodiscard]] std::uint64_t counted() const noexcept { return held_.committed.value_or(usage_.copy); }
   [[nodiscard]] std::uint64_t garbage() const noexcept;
   [[nodiscard]] std::uint64_t still_to_copy() const noexcept;
-  [[nodiscard]] std::uint64_t headroom() const noexcept;
-  [[nodiscard]] std::uint64_t headroom_with(std::uint64_t data) const noexcept;
+  [[nodiscard]] std::uint64_t headroom(const other_claims& others) const noexcept;
+  [[nodiscard]] std::uint64_t headroom_with(std::uint64_t data, std::uint64_t in_engine) const noexcept;
+  [[nodiscard]] std::uint64_t headroom_after_copies() const noexcept {
+    return headroom_with(data_bytes(), usage_.engine.live());
+  }
   [[nodiscard]] bool has_shrunk() const noexcept;
 
   disk_usage usage_;
   held_data held_;
   bool is_measured_ = false;
   bool is_full_ = false;
+  std::optional<time_point> short_since_;  // there is no room, but the disk does not count as full yet
+  std::optional<time_point> measures_at_;
 
   bool is_copying_ = false;
   std::uint64_t copied_ = 0;           // of the copy in progress
@@ -86,6 +108,10 @@ private:
   bool has_grown_ = true;   // by any record; otherwise another copy would end as the last one did
   std::optional<time_point> shrinks_at_;
   bool is_shrink_due_ = false;
+
+  bool is_reclaim_due_ = false;
+  bool is_reclaiming_ = false;
+  time_point reclaims_at_ = time_point::min();  // at the earliest
 };
 
 }  // namespace artillery::replication

@@ -153,9 +153,12 @@ void persistence::measured(const disk_usage& usage) noexcept {
 }
 
 void persistence::manage_space(const ledger& data, const replica_step& step) {
-  // Another program has taken the space. The copy would use up the reserve, and then block all erasures.
+  // Another program or an earlier copy has taken the space. This one would use up the reserve, and block all erasures.
   if (disk_copy_.is_under_way() && !space_.copy_fits()) abandon_copy();
-  space_.update(disk_.has_engine() ? held_data{0, data.log().weight()} : count(data, step), step.now);
+  held_data held = disk_.has_engine() ? held_data{0, data.log().weight()} : count(data, step);
+  held.can_copy = data.is_whole() && data.log().last_seq() != 0;
+  space_.update(held, step.now);
+  if (space_.take_measurement(step.now)) step.out.measure_disk();
   const bool is_too_long = exceeds_memory(replay_bytes_, step.config) && copied_item_ == 0 && space_.copy_fits();
   if (space_.wants_copy() || is_too_long) static_cast<void>(begin_copy(data, step));
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <chrono>
-#include <string_view>
 
 #include "replication/model/reserved.hpp"
 #include "replication/views/checkpoint.hpp"
@@ -16,11 +15,8 @@ namespace {
 
 constexpr duration measuring_interval = std::chrono::seconds{1};
 
-/// Sessions, the clock and the log's bounds do not count: erasing, holding a lock and trimming need them.
 bool adds_data(const object_effect& effect) noexcept {
-  if (effect.what != object_effect::kind::put) return false;
-  const std::string_view key = effect.key.text();
-  return !is_reserved(key) || is_reserved(key, reserved_kind::piece) || is_reserved(key, reserved_kind::batch);
+  return effect.what == object_effect::kind::put && is_data(effect.key.text());
 }
 
 /// Whether so many replicas have ample space that the chain can go on without the full ones.
@@ -90,7 +86,8 @@ std::optional<view> space_policy::next_step(const rear_report& chain, const repl
 
 std::optional<space_demand> space_policy::demand(const persistence& own, const ledger& data, const replica_step& step) {
   if (!(own.disk().on_disk() ? own.space().is_measured() : step.place.waits_for_disks())) return std::nullopt;
-  const auto counted = persistence::count(data, step).committed;
+  const std::uint64_t in_engine = own.space().usage().engine.objects;
+  const auto counted = in_engine != 0 ? in_engine : persistence::count(data, step).committed;
   return space_demand{counted ? std::max({*counted, own.space().data_bytes(), std::uint64_t{1}}) : 0,
                       own.space().is_tight()};
 }
@@ -123,8 +120,9 @@ void space_policy::hash(detail::state_hash& into, time_point now) const {
 }
 
 std::uint64_t space_policy::data_to_hold(const persistence& own) const noexcept {
-  const bool is_known = demand_.data_bytes != 0 && !own.disk().has_engine();
-  return is_known ? std::min(demand_.data_bytes, disk_usage::unlimited / 4) : own.space().data_bytes();
+  const std::uint64_t in_engine = own.space().usage().engine.objects;
+  const bool is_known = demand_.data_bytes != 0 && (!own.disk().has_engine() || in_engine != 0);
+  return is_known ? std::min(demand_.data_bytes, disk_usage::unlimited / 4) : own.space().data_bytes() + in_engine;
 }
 
 bool space_policy::needs_checkpoint(const persistence& own) const noexcept {

@@ -145,16 +145,20 @@ void disk_session::note_trouble(event::kind what, const std::string& explanation
        explanation.empty() ? "the disk has space again" : explanation);
 }
 
-std::optional<event::kind> disk_session::note_space(bool is_lacking) {
+std::optional<event::kind> disk_session::note_space(bool is_lacking, const std::string& engine_error) {
   if (is_lacking != space_remark_.empty() || disk_ == nullptr) return std::nullopt;
   std::string text;
-  if (is_lacking && usage().is_blocked) {
+  if (is_lacking && !engine_error.empty()) {
+    text = "the disk of the storage engine is full: " + engine_error +
+           ". Free space there (df). Until then, the chain goes on without this replica if it can, or refuses writes "
+           "that add data";
+  } else if (is_lacking && usage().is_blocked) {
     text = "the disk of " + directory_ +
            " is full, and the log's reserve is used up. Free space there (df), or inodes (df -i), or raise this "
            "user's quota. Until then, the chain goes on without this replica if it can. Otherwise erasures wait, too";
   } else if (is_lacking) {
     text = "the disk of " + directory_ + " is full: " + std::to_string(usage().free >> 20U) +
-           " MiB were left, and a replica keeps room for a second copy of its objects, to compact its log. Erase "
+           " MiB were left, and a node keeps room to compact its largest log, engine or state machine. Erase "
            "objects, free space there (df), or enlarge the disk. Until then, the chain goes on without this replica "
            "if it can, or refuses writes that add data. A replica that joins also needs room for the writes during its "
            "copy. Otherwise the copy starts over: make room, or write less until it has joined";
@@ -204,6 +208,14 @@ bool disk_session::close() {
   const std::shared_ptr<chain_disk> disk = disk_;
   guard.unlock();
   return disk == nullptr || disk->close();
+}
+
+bool disk_session::close_detached(const net::strand& on, std::function<void(bool)> done) {
+  if (disk_ == nullptr) return false;
+  const auto has_closed = std::make_shared<bool>(false);
+  return !net::detached_calls::run_alone(
+      on, [disk = disk_, has_closed] { *has_closed = disk->close(); },
+      [has_closed, done = std::move(done)] { done(*has_closed); });
 }
 
 void disk_session::reset() {

@@ -75,7 +75,7 @@ public:
   /// Notes and logs that the disk is full, has space again, or has failed.
   void note_trouble(event::kind what, const std::string& explanation);
   /// Notes and logs whether the core lacks space. Returns the event to report, if that is news.
-  [[nodiscard]] std::optional<event::kind> note_space(bool is_lacking);
+  [[nodiscard]] std::optional<event::kind> note_space(bool is_lacking, const std::string& engine_error);
   /// Returns whether the alarm is new.
   [[nodiscard]] bool raise_alarm(const std::string& folder, time_point now);
   /// Looks for the alarms' folders on another thread, since the disk may hang. `done` gets the missing ones on `on`.
@@ -90,6 +90,8 @@ public:
   // --- the end ---
   /// Ends the reading, or writes what waits. Then unlocks the directory. Returns false if the disk hangs. Any thread.
   bool close();
+  /// The same on another thread. Posts `done` with the result to `on`. Returns false if it has started nothing.
+  [[nodiscard]] bool close_detached(const net::strand& on, std::function<void(bool)> done);
   /// Destroys the log, after `close`.
   void reset();
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <system_error>
 
@@ -120,6 +121,7 @@ void engine_writer::begin(std::function<void(const kept_item&)> to_disk, write_h
 void engine_writer::write(const version& newest, std::optional<std::uint64_t> may_have, time_point now) {
   const auto batch = queue_->end_step(newest, may_have, now);
   if (batch == nullptr) return;
+  is_writing_ = true;
   worker_.run([this, batch] {
     std::exception_ptr failure;
     try {
@@ -132,11 +134,32 @@ void engine_writer::write(const version& newest, std::optional<std::uint64_t> ma
 }
 
 engine_writer::write_outcome engine_writer::end_write(const std::exception_ptr& failure) {
-  write_outcome result{queue_->is_disk_full(), failure && means_full_disk(failure),
-                       failure ? text_of(failure) : std::string{}};
+  is_writing_ = false;
+  space_valid_until_ = time_point::min();
+  write_outcome result{failure && means_full_disk(failure), failure ? text_of(failure) : std::string{}};
+  lack_of_space_ = result.is_full ? result.text : std::string{};
   if (result.is_full) queue_->disk_is_full(clock::now());
   if (!failure) queue_->written();
   return result;
+}
+
+void engine_writer::add_to(disk_usage& usage, const space_account& disk, time_point now) {
+  if (!queue_) return;
+  usage.is_blocked = usage.is_blocked || queue_->is_disk_full();
+  if (now >= space_valid_until_) {  // the log is measured at each sync
+    space_ = buffer_->behind().report_space();
+    if (space_ && !disk.is_on(space_->device)) space_.reset();
+    space_valid_until_ = now + std::chrono::milliseconds{20};
+  }
+  if (!space_) return;
+  const std::uint64_t waiting = buffer_->bytes_waiting();
+  usage.engine = {.objects = std::max<std::uint64_t>(space_->objects, 1),
+                  .files = space_->files,
+                  .unwritten = space_->unwritten + waiting,
+                  .garbage = space_->garbage,
+                  .copy = space_->compaction + waiting,
+                  .copied = space_->compacted,
+                  .is_compacting = space_->is_compacting};
 }
 
 }  // namespace artillery::replication

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "replication/io/copier.hpp"
+#include "replication/io/space_account.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/store/engine_loader.hpp"
 #include "replication/store/engine_queue.hpp"
@@ -22,9 +23,8 @@ public:
   /// Called on the other thread after each write, with null after a success. Pass the argument to `end_write`.
   using write_handler = std::function<void(const std::exception_ptr&)>;
   struct write_outcome {
-    bool was_full = false;  ///< the disk, at the write before
-    bool is_full = false;   ///< the disk; the write is repeated later
-    std::string text;       ///< of the exception
+    bool is_full = false;  ///< the disk; the write is repeated later
+    std::string text;      ///< of the exception
   };
 
   /// `buffer` is null if the store has no engine.
@@ -52,7 +52,12 @@ public:
   /// Starts the next write, if one is due. See `engine_queue::end_step`.
   void write(const version& newest, std::optional<std::uint64_t> may_have, time_point now);
   [[nodiscard]] write_outcome end_write(const std::exception_ptr& failure);
-  [[nodiscard]] bool is_writing() const noexcept { return queue_ && queue_->is_writing(); }
+  [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
+  /// Adds the engine to a measurement of the log's disk.
+  void add_to(disk_usage& usage, const space_account& disk, time_point now);
+  void reclaim_after_sync() noexcept { buffer_->reclaim_after_sync(); }
+  /// Returns the engine's error while it waits for space.
+  [[nodiscard]] const std::string& lack_of_space() const noexcept { return lack_of_space_; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
     return queue_ ? queue_->next_deadline() : std::nullopt;
   }
@@ -64,6 +69,10 @@ private:
   version only_in_engine_;
   std::optional<engine_queue> queue_;
   write_handler on_written_;
+  bool is_writing_ = false;
+  std::string lack_of_space_;
+  std::optional<engine_space> space_;
+  time_point space_valid_until_ = time_point::min();
   copier worker_;  // last, since its work uses the other members
 };
 

@@ -129,6 +129,7 @@ void replica_driver::let_go() noexcept {
     front_.publish({});
   }
   // The executor may never run again. No thread of this object may post to it, or keep the directory locked.
+  space_.close();
   disk_.close();
   store_.stop();
   engine_.stop();
@@ -189,7 +190,16 @@ void replica_driver::flush() {
   poll_backup();
   // Only now, since the thread that writes would take the processor, and delay the successor.
   if (!gathers) disk_.flush();
-  if (const auto news = disk_.note_space(core_.lacks_space())) events_.push({*news, core_.in_force().epoch, {}, 0});
+  report_space();
+}
+
+void replica_driver::report_space() {
+  if (core_.space().is_measured()) {
+    const space_claim claim = core_.space().claim();
+    if (std::exchange(claimed_, claim) != claim) space_.claim(claim);
+  }
+  if (const auto news = disk_.note_space(core_.lacks_space(), engine_.lack_of_space()))
+    events_.push({*news, core_.in_force().epoch, {}, 0});
 }
 
 void replica_driver::report_slowness(time_point now) {
@@ -290,6 +300,7 @@ std::error_code replica_driver::on_start() {
   if (!has_disk()) return listen();
   // After an error, `listen` tries again, and reports it.
   if (has_authority_ && !open_port()) reading_.emplace(config_, clock::now());
+  space_.on_news([this] { post_weak([this] { refresh_usage(); }); });
   reads_since_ = clock::now();
   read_disk();
   return {};
@@ -560,8 +571,7 @@ chain_disk::events replica_driver::disk_events() {
   };
   on.free_again = [post] { post([](replica_driver& self) { self.disk_troubled(event::kind::disk_free, {}); }); };
   on.measured = [post] {
-    post(
-        [](replica_driver& self) { self.step([&](core& c, const step_context&) { c.measured(self.disk_.usage()); }); });
+    post([](replica_driver& self) { self.step([&](core&, const step_context& at) { self.pass_usage(at.now); }); });
   };
   on.saved_log = [post](const std::string& name) {
     post([name](replica_driver& self) { self.raise_alarm(full_path(self.options_.directory, name)); });
@@ -601,6 +611,7 @@ disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
   dry_store of_engine = engine_.store_for_log();
   store& into = engine_.has_engine() ? of_engine : objects;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, into, report, [&] {
+    space_.open(options_.directory);
     disk_problem problem = report_saved_data();
     return problem ? problem : engine_.join(disk, of_engine, options_.directory, disk_.was_set_aside(), report);
   });
@@ -720,9 +731,25 @@ void replica_driver::disk_synced(std::uint64_t items) {
   const bool flushes_here = !std::exchange(is_flush_due_, true);  // the successor waits for this news
   step([&](core& c, const step_context& at) {
     if (of_core != 0) c.synced(of_core, at);
-    c.measured(disk_.usage());
+    pass_usage(at.now);
   });
   if (flushes_here) flush();
+}
+
+/// Passes the state of the log, the engine and the budget to the core. Call this in a step.
+void replica_driver::pass_usage(time_point now) {
+  disk_usage usage = space_.share(disk_.usage());
+  usage.has_priority = has_priority_;
+  engine_.add_to(usage, space_, now);
+  core_.measured(usage);
+}
+
+void replica_driver::refresh_usage() {
+  if (!is_in_use()) return;
+  step([this](core& c, const step_context& at) {
+    // With an older measurement, what the engine has written since would count as free.
+    if (c.space().is_measured()) engine_.has_engine() ? disk_.measure() : pass_usage(at.now);
+  });
 }
 
 void replica_driver::raise_alarm(const std::string& folder) {
@@ -757,10 +784,18 @@ void replica_driver::disk_troubled(event::kind what, const std::string& explanat
 
 /// Ends the reading, or writes what waits. Afterwards the directory is unlocked, and the store is not filled any more.
 void replica_driver::close_disk() {
-  const bool has_closed = disk_.close();
+  space_.close();
+  const auto closed = [this, weak = weak_from_this()](bool has_closed) {
+    if (const auto alive = weak.lock()) disk_closed(has_closed);
+  };
+  if (!on_closed_ || !disk_.close_detached(executor(), closed)) disk_closed(disk_.close());
+}
+
+void replica_driver::disk_closed(bool has_closed) {
   {
     const std::lock_guard guard{mutex_};
     disk_.reset();
+    is_disk_closed_ = true;
     if (has_closed) store_.end_load();
     release_store();
   }
@@ -836,7 +871,9 @@ void replica_driver::copied(copy_id which, std::optional<copied_range> result) {
 /// Lets another replica use the store, if this one has ended and nothing is read or written any more. Call this under
 /// the mutex.
 void replica_driver::release_store() noexcept {
-  if (is_over_ && !store_.is_busy() && !engine_.is_writing()) store_.release();
+  if (!is_over_ || store_.is_busy() || engine_.is_writing()) return;
+  store_.release();
+  if (is_disk_closed_ && on_closed_) std::exchange(on_closed_, {})(stopped());
 }
 
 /// Called when the data on disk were read.
@@ -885,6 +922,7 @@ void replica_driver::pass_barriers(time_point now) {
 }
 
 void replica_driver::sync_engine(copy_id which) {
+  if (core_.space().reclaims_engine()) engine_.reclaim_after_sync();
   engine_.queue()->sync(core_.committed(),
                         [this, which] { post_weak([this, which] { copied(which, copied_range{}); }); });
 }
@@ -892,19 +930,15 @@ void replica_driver::sync_engine(copy_id which) {
 void replica_driver::engine_written(const std::exception_ptr& failure) {
   std::unique_lock guard{mutex_};
   if (store_.is_detached()) return;  // the engine may no longer exist
-  const auto [was_full, is_full, text] = engine_.end_write(failure);
+  const auto [is_full, text] = engine_.end_write(failure);
   release_store();
   guard.unlock();
-  if (is_full) {
-    if (!was_full)
-      disk_troubled(event::kind::disk_full, "the disk of the storage engine is full: " + text +
-                                                ". Free space there: the replica tries again by itself");
-    step([](core& /*c*/, const step_context& /*at*/) {});  // sets the timer for the next try
-  } else if (failure) {
+  refresh_usage();  // on a full disk, this also sets the timer for the next try
+  if (is_full) return;
+  if (failure) {
     log(log_level::error, "the storage engine failed, and this replica ends: " + text);
     stop(make_error_code(errc::store_failed));
   } else {
-    if (was_full) disk_troubled(event::kind::disk_free, {});
     step([](core& c, const step_context& at) { c.store_ready(at); });
   }
 }

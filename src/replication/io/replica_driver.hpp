@@ -26,6 +26,7 @@
 #include "replication/io/pending.hpp"
 #include "replication/io/pending_reads.hpp"
 #include "replication/io/read_front.hpp"
+#include "replication/io/space_account.hpp"
 #include "replication/io/store_session.hpp"
 #include "replication/machines/io/log_port.hpp"
 #include "replication/reads/engine_barriers.hpp"
@@ -56,6 +57,10 @@ public:
   void back_up(const std::shared_ptr<backup_job>& job);
   /// See `embedding::share_port`.
   void use_shared_port(const endpoint& at) noexcept { shared_port_ = at; }
+  /// See `embedding::prioritise_writes`.
+  void prioritise_writes() noexcept { has_priority_ = true; }
+  /// See `embedding::close_in_background`.
+  void close_in_background(detail::completion<run_signature> done) { on_closed_ = std::move(done); }
   void retire();
   void stay();
   /// See `core::forget_view`.
@@ -187,6 +192,10 @@ private:
   [[nodiscard]] disk_problem report_saved_data();
   void disk_read(const disk_problem& problem);
   void close_disk();
+  void disk_closed(bool has_closed);
+  void pass_usage(time_point now);
+  void refresh_usage();
+  void report_space();
   void raise_alarm(const std::string& folder);
   void check_alarms(time_point now);
   void restore_records(std::vector<record> all, std::size_t next);
@@ -236,6 +245,8 @@ private:
   time_point checked_at_{};  ///< when the clock was last checked
   endpoint bound_;
   bool is_over_ = false;
+  bool is_disk_closed_ = false;
+  detail::completion<run_signature> on_closed_;
 
   // also used on other threads, without the mutex
   read_front front_;
@@ -243,6 +254,7 @@ private:
   std::atomic<request_id> next_request_{1};
   pending_reads reads_;
   disk_session disk_;
+  space_account space_{executor()};
   slow_notices slow_;
   transport_figures transport_figures_;
 
@@ -252,6 +264,8 @@ private:
   std::size_t log_reads_ = 0;      // that have not ended yet
   sink sink_;
   trim_schedule trims_;
+  space_claim claimed_;
+  bool has_priority_ = false;
   net::event_queue<event> events_;
   pending_operations<change_signature> changes_;
   engine_barriers barriers_;

@@ -34,6 +34,7 @@ store_session::store_session(store* given, const replica_config& config, asio::a
       worker_{std::move(copies_on)} {
   const auto most = config.store_bytes_max;
   if (own_ != nullptr) own_->limit(most, [this, most](bool is_full) { memory_changed(is_full, most); });
+  if (engine_buffer* const buffer = find_engine()) buffer->limit(most);
   set_loading(false);
 }
 
@@ -78,6 +79,8 @@ void store_session::count_memory(std::size_t expiring_objects) {
 void store_session::add_to(replica_status& status) const {
   status.memory_remark = share_.remark();
   if (own_ != nullptr) status.memory_bytes = own_->bytes_held();
+  if (const engine_buffer* const buffer = is_detached() ? nullptr : find_engine())
+    status.memory_bytes = static_cast<std::size_t>(buffer->limited_bytes());
   const time_point failed_at{duration{failures_told_at_.load(std::memory_order_relaxed)}};
   if (failures() == 0 || clock::now() >= failed_at + failure_shown_for) return;
   const std::lock_guard guard{mutex_};

@@ -1,6 +1,7 @@
 #include "replication/machines/compaction.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 
 #include "replication/machines/mutant.hpp"
@@ -10,6 +11,21 @@ namespace artillery::replication::machines {
 std::uint64_t compaction::base(const applier& machine, const local_log& log, const log_setup& setup) noexcept {
   if (!setup.has_directory) return machine.applied();
   return machine.synced().value_or(log.usable_snapshot().value_or(snapshot_info{}).at.index);
+}
+
+void compaction::measured(const disk_usage& disk, const local_log& log) noexcept {
+  const std::uint64_t snapshot = log.usable_snapshot().value_or(snapshot_info{}).size;
+  const std::uint64_t margin = disk.margin_with(log.stored().journal_bytes + snapshot + disk.others.used);
+  const std::uint64_t kept = disk.others.unwritten + std::max(snapshot, disk.others.largest_copy) + 2 * margin;
+  room_ = std::bit_floor(excess_of(disk.free, kept));
+}
+
+space_claim compaction::claim(const applier& machine, const local_log& log) noexcept {
+  const std::uint64_t snapshot = log.usable_snapshot().value_or(snapshot_info{}).size;
+  const std::uint64_t used = log.stored().journal_bytes + snapshot;
+  if (machine.synced()) return {.used = used};  // its snapshots are for others, and free nothing
+  const bool writes = machine.is_writing_snapshot();
+  return {.used = used, .copy = snapshot + 1, .is_copying = writes, .is_compacting = writes};
 }
 
 void compaction::flush(file_demand demand, applier& machine, local_log& log, const log_step& step) {
@@ -30,9 +46,10 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   const std::uint64_t durable = base(machine, log, step.setup);
   const std::uint64_t since = machine.bytes_applied() - bytes_at_base_;
   const bool has_applied_lost = entry_range{durable + 1, machine.applied()}.holds(log.stored().intact_from() - 1);
-  const bool is_due =
-      durable < machine.applied() &&
-      (has_applied_lost || is_full || since >= (is_in_memory ? std::max(kept, snapshot.size) : kept / 2));
+  constexpr std::uint64_t freed_min = std::uint64_t{256} << 10U;
+  const std::uint64_t since_max = std::min(is_in_memory ? std::max(kept, snapshot.size) : kept / 2,
+                                           std::max({room_ / 2, is_in_memory ? snapshot.size / 8 : 0, freed_min}));
+  const bool is_due = durable < machine.applied() && (has_applied_lost || is_full || since >= since_max);
   const bool is_asked =
       demand.is_backup || (snapshot.at.index < demand.snapshot_from && demand.snapshot_from <= machine.applied());
   const bool wants_snapshot = (is_asked || (is_due && is_in_memory)) && machine.applied() > 0;
@@ -52,7 +69,7 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
     return log.change(disk::erase_snapshot{});
   std::uint64_t last = snapshot.size == 0 ? durable : std::min(durable, snapshot.at.index);
   if (mutant(log_mutation::trims_behind_applied)) last = machine.applied();
-  trim({std::min(last + 1, demand.entries_from), is_full ? 0 : kept}, log, step);
+  trim({std::min(last + 1, demand.entries_from), is_full ? 0 : std::min(kept, room_)}, log, step);
 }
 
 void compaction::trim(disk::trim what, local_log& log, const log_step& step) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "replication/chain/disk_usage.hpp"
 #include "replication/machines/applier.hpp"
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
@@ -25,12 +26,17 @@ public:
   /// Deletes the entries before this one.
   void trim(disk::trim what, local_log& log, const log_step& step);
 
+  /// Takes the state of the space budget. The journal shrinks with the room that is left.
+  void measured(const disk_usage& disk, const local_log& log) noexcept;
+  [[nodiscard]] static space_claim claim(const applier& machine, const local_log& log) noexcept;
+
   /// Returns the newest entry that the machine does not need after a power cut.
   [[nodiscard]] static std::uint64_t base(const applier& machine, const local_log& log,
                                           const log_setup& setup) noexcept;
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
 
 private:
+  std::uint64_t room_ = UINT64_MAX;  // for the journal
   std::uint64_t bytes_at_base_ = 0;  // of `applier::bytes_applied`
   std::uint64_t next_base_ = 0;      // likewise, for the snapshot that is being written
   disk::trim last_trim_;

@@ -67,6 +67,11 @@ public:
   /// The machine has called `snapshot_writer::resume_applying`.
   void snapshot_fixed() noexcept { applier_.resume(); }
 
+  // --- the space budget ---
+
+  void measured(const disk_usage& disk) noexcept { compaction_.measured(disk, log_); }
+  [[nodiscard]] space_claim claim() const noexcept { return compaction::claim(applier_, log_); }
+
   // --- backups ---
 
   /// While this is set, the files come to hold the whole state, and then only grow, up to a limit.

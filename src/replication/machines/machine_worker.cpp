@@ -209,7 +209,7 @@ void machine_worker::load_snapshot(machine_result& result) {
 
 void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying) {
   try {
-    snapshot_output file{folder_, at};
+    snapshot_output file{folder_, at, expect_room_};
     snapshot_access access{is_stopped_};
     file_snapshot_writer out{file, access, resume_applying};
     access.supervise([&] { call_machine("write_snapshot", [&] { machine_.write_snapshot(out); }); });

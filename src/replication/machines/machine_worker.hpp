@@ -1,7 +1,9 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
+#include <utility>
 
 #include "artillery/replication/state_machine.hpp"
 #include "replication/machines/files.hpp"
@@ -18,6 +20,8 @@ public:
   [[nodiscard]] machine_result run(const machine_job& job, const std::function<void()>& resume_applying = {});
   /// From now on, each read or write of a snapshot throws. Any thread may call this.
   void stop() noexcept { is_stopped_ = true; }
+  /// Sets a function that gets the size of a snapshot at its start and as it grows. It throws to stop the snapshot.
+  void limit_snapshots(std::function<void(std::uint64_t)> expect_room) { expect_room_ = std::move(expect_room); }
 
 private:
   void sync(machine_result& result);
@@ -29,6 +33,7 @@ private:
 
   state_machine& machine_;
   files& folder_;
+  std::function<void(std::uint64_t)> expect_room_;
   std::atomic<bool> is_stopped_{false};
 };
 

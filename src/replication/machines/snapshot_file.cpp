@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <system_error>
+#include <utility>
 
 #include "artillery/error.hpp"
 #include "base/codec/crc32c.hpp"
@@ -53,9 +54,10 @@ void snapshot_check::add(bytes_view data) noexcept {
   offset += data.size();
 }
 
-snapshot_output::snapshot_output(files& folder, const position& at)
-    : folder_{folder}, buffer_{encode_file_header(snapshot_magic, at)} {
+snapshot_output::snapshot_output(files& folder, const position& at, std::function<void(std::uint64_t)> expect_room)
+    : folder_{folder}, expect_room_{std::move(expect_room)}, buffer_{encode_file_header(snapshot_magic, at)} {
   folder_.remove(snapshot_names::writing);
+  if (expect_room_) expect_room_(0);
 }
 
 void snapshot_output::write(bytes_view data) {
@@ -69,6 +71,7 @@ void snapshot_output::write(bytes_view data) {
     checksum_ = detail::crc32c(buffer_, checksum_);
     written_ += buffer_.size();
     buffer_.clear();
+    if (expect_room_) expect_room_(written_);
     if (written_ % unsynced_bytes_max == 0) folder_.sync(snapshot_names::writing);
   }
 }

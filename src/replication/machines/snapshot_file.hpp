@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,7 +50,8 @@ struct snapshot_check {
 /// Writes the file `snapshot_names::writing`, through a buffer.
 class snapshot_output {
 public:
-  snapshot_output(files& folder, const position& at);
+  /// `expect_room`: see `machine_worker::limit_snapshots`.
+  snapshot_output(files& folder, const position& at, std::function<void(std::uint64_t)> expect_room = {});
 
   void write(bytes_view data);
   /// Adds the trailer, and syncs.
@@ -57,6 +59,7 @@ public:
 
 private:
   files& folder_;
+  std::function<void(std::uint64_t)> expect_room_;
   std::vector<std::byte> buffer_;
   std::uint64_t written_ = 0;
   std::uint32_t checksum_ = 0;

@@ -106,4 +106,10 @@ struct large_value {
 [[nodiscard]] std::optional<clock_reading> decode_clock_reading(bytes_view in) noexcept;
 [[nodiscard]] std::optional<large_value> decode_large_value(bytes_view in) noexcept;
 
+/// Whether a full disk or engine refuses writes of this key. Sessions, the clock and the log's bounds do not count:
+/// erasing, holding a lock and trimming need them.
+[[nodiscard]] inline bool is_data(std::string_view key) noexcept {
+  return !is_reserved(key) || is_reserved(key, reserved_kind::piece) || is_reserved(key, reserved_kind::batch);
+}
+
 }  // namespace artillery::replication

@@ -5,7 +5,9 @@
 #include <iterator>
 #include <utility>
 
+#include "replication/model/reserved.hpp"
 #include "replication/store/key_list.hpp"
+#include "replication/store/store_failure.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -158,6 +160,20 @@ void engine_buffer::clear() {
   is_without_log_ = false;
 }
 
+// --- space ---
+
+void engine_buffer::expect_room(std::string_view key, const bytes& value) const {
+  const std::uint64_t held = limited_bytes();
+  if (held == 0 || held + key.size() + value.size() <= bytes_max_ || !is_data(key)) return;
+  const std::optional<bytes> before = fetch(key).value;
+  if (before && (value.size() <= before->size() || held + value.size() - before->size() <= bytes_max_)) return;
+  throw store_failure{store_failure::kind::full, "the engine has reached store_bytes_max"};
+}
+
+void engine_buffer::count_objects() noexcept {
+  limited_bytes_ = bytes_max_ == 0 ? 0 : engine_->report_space().value_or(engine_space{}).objects;
+}
+
 // --- after a restart ---
 
 engine_fit engine_buffer::resume(const restored& found) {
@@ -168,6 +184,7 @@ engine_fit engine_buffer::resume(const restored& found) {
   is_without_log_ = fit == engine_fit::without_log;
   if (fit != engine_fit::continues) return fit;
   resumed_at_ = has.seq;
+  count_objects();
   cleared_in_ = life_.load();
   return fit;
 }
@@ -228,7 +245,9 @@ void engine_buffer::write(const batch& what) {
     changes.reserve(what.changes.size());
     for (const auto& [key, written] : what.changes) changes.push_back({bytes{key}, written});
     engine_->write(changes, what.newest);
+    count_objects();
     if (what.syncs) engine_->sync();
+    if (what.syncs && reclaims_.exchange(false)) engine_->reclaim_space();
     for (const auto& [key, written] : what.changes) {
       if (!forget(key, written, life)) break;
     }

@@ -52,6 +52,16 @@ public:
   void commit(std::string_view key, std::uint64_t seq);
   void clear();
 
+  // --- space ---
+  /// Limits the size of all keys and values (0: no limit), if the engine reports it.
+  void limit(std::uint64_t bytes_max) noexcept { bytes_max_ = bytes_max; }
+  /// Throws `store_failure` if this write would exceed the limit. Writes count once the engine has them.
+  void expect_room(std::string_view key, const bytes& value) const;
+  /// Returns the size that counts against the limit; 0 without a limit.
+  [[nodiscard]] std::uint64_t limited_bytes() const noexcept { return hides_engine() ? 0 : limited_bytes_.load(); }
+  /// Makes the engine reclaim its space after the next sync.
+  void reclaim_after_sync() noexcept { reclaims_ = true; }
+
   // --- after a restart ---
   /// Continues from what the engine has, if the result is `continues`. Otherwise this store is empty, and the engine is
   /// cleared before something is written to it. Write nothing after `damaged` or `foreign`.
@@ -116,11 +126,15 @@ private:
   [[nodiscard]] std::optional<stored> held(std::string_view key, std::uint64_t watermark) const;
   [[nodiscard]] bool forget(std::string_view key, const stored& written, std::uint64_t life);
   void end_batch(const version& newest);
+  void count_objects() noexcept;
 
   std::shared_ptr<engine> engine_;
   std::array<stripe, 64> stripes_;
   std::atomic<std::size_t> waiting_{0};
   std::atomic<std::size_t> row_count_{0};
+  std::atomic<std::uint64_t> bytes_max_{0};
+  std::atomic<std::uint64_t> limited_bytes_{0};
+  std::atomic<bool> reclaims_{false};
   std::atomic<std::uint64_t> life_{1};        // increases with each call of `clear`
   std::atomic<std::uint64_t> cleared_in_{0};  // the life for which the engine was cleared last; others are hidden
 

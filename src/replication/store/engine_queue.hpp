@@ -48,7 +48,6 @@ public:
 
   /// Whether the last attempt to write a batch failed for want of space.
   [[nodiscard]] bool is_disk_full() const noexcept { return is_full_; }
-  [[nodiscard]] bool is_writing() const noexcept { return writing_ != nullptr && !again_at_; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
 
 private:

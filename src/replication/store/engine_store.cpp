@@ -85,6 +85,7 @@ stored engine_store::fetch_at(std::string_view key, std::uint64_t watermark) con
 }
 
 std::error_code engine_store::admits(std::string_view key, const bytes& value) const {
+  buffer_->expect_room(key, value);
   return buffer_->behind().admits(key, value);
 }
 

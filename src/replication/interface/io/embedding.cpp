@@ -40,6 +40,14 @@ std::weak_ptr<net::driver_base> share_port(const replica& own, const endpoint& a
   return detail::replica_access::of(own);
 }
 
+void prioritise_writes(const replica& own) {
+  detail::replica_access::of(own)->prioritise_writes();
+}
+
+void close_in_background(const replica& own, detail::completion<run_signature> done) {
+  detail::replica_access::of(own)->close_in_background(std::move(done));
+}
+
 void read(const client& through, bytes key, consistency level, const read_options& options,
           detail::completion<read_signature> done) {
   client_driver::of(through)->read(std::move(key), level, options, std::move(done));

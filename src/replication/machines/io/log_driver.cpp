@@ -66,7 +66,12 @@ std::error_code log_driver::on_start() {
   } else if (!port_->claim(inputs_)) {
     end_with(errc::already_running, "this replica has a replicated_log already: use that one, or destroy it first");
   } else {
-    threads_ = std::make_unique<machines::log_threads>(machine_, folder_, config_, inputs_);
+    threads_ = std::make_unique<machines::log_threads>(machine_, folder_, config_, inputs_, space_);
+    space_->account().on_news([this] {
+      asio::post(executor(), detail::task::of([this, weak = weak_from_this()] {
+                   if (const auto alive = weak.lock()) wake();
+                 }));
+    });
   }
   return ending_ ? ending_->error : std::error_code{};
 }
@@ -130,7 +135,9 @@ void log_driver::take_step(time_point now) {
   for (machines::log_call& each : taken_calls_) begin(each, at);
   taken_calls_.clear();
   if (!running() || ending_) return;
+  core_.measured(space_->usage());
   core_.flush(at);
+  space_->claim(core_.claim());
   ending_ = core_.ending();
   applied_.publish(core_.applied_position());
   chain_->set_copy(core_.facts());

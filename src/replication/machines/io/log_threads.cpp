@@ -3,6 +3,7 @@
 #include <optional>
 #include <system_error>
 #include <utility>
+#include <variant>
 
 #include "artillery/error.hpp"
 #include "net/file/locked_directory.hpp"
@@ -20,6 +21,7 @@ struct log_threads::workers {
   /// The folder has a lock of its own, since a job may outlast the replica and its lock.
   [[nodiscard]] disk_result run(const disk_job& job) {
     const std::error_code error = path.empty() || lock.is_open() ? std::error_code{} : lock.open(path);
+    if (!error && std::holds_alternative<disk::open>(job)) space->open(path);
     if (!error) return on_disk.run(job);
     if (error == std::errc::device_or_resource_busy)
       return {errc::directory_in_use,
@@ -41,12 +43,17 @@ struct log_threads::workers {
   disk_worker on_disk;
   std::optional<machine_worker> on_machine;
   const std::shared_ptr<log_inbox> results;
+  std::shared_ptr<machine_space> space;
 };
 
 log_threads::log_threads(state_machine* machine, const std::string& folder, const log_config& config,
-                         std::shared_ptr<log_inbox> results)
+                         std::shared_ptr<log_inbox> results, const std::shared_ptr<machine_space>& space)
     : workers_{std::make_shared<workers>(folder, config, std::move(results))} {
-  if (machine != nullptr) workers_->on_machine.emplace(*machine, *workers_->content);
+  workers_->space = space;
+  if (machine == nullptr) return;
+  workers_->on_machine.emplace(*machine, *workers_->content);
+  workers_->on_machine->limit_snapshots(
+      [space, folder](std::uint64_t written) { space->expect_room(folder, written); });
 }
 
 log_threads::~log_threads() {
@@ -81,6 +88,7 @@ void log_threads::run(machine_job job) {
 }
 
 void log_threads::stop() noexcept {
+  if (workers_ != nullptr) workers_->space->account().close();
   if (workers_ != nullptr && workers_->on_machine) workers_->on_machine->stop();
   disk_.stop();
   machine_.stop();

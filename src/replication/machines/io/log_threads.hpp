@@ -6,6 +6,7 @@
 
 #include "net/serial_worker.hpp"
 #include "replication/machines/io/log_inbox.hpp"
+#include "replication/machines/io/machine_space.hpp"
 #include "replication/machines/log_effects.hpp"
 
 namespace artillery::replication::machines {
@@ -16,7 +17,7 @@ class log_threads {
 public:
   /// `machine` may be null. Without `folder`, the files are temporary.
   log_threads(state_machine* machine, const std::string& folder, const log_config& config,
-              std::shared_ptr<log_inbox> results);
+              std::shared_ptr<log_inbox> results, const std::shared_ptr<machine_space>& space);
   log_threads(const log_threads&) = delete;
   log_threads& operator=(const log_threads&) = delete;
   /// Waits for the jobs that have begun.

@@ -89,6 +89,13 @@ void log_queue::answer_usage() {
   on_.measured();
 }
 
+/// Measures after the last file, since other logs on this disk may wait for its space.
+bool log_queue::remove_unneeded(std::uint64_t written) {
+  if (writer_->remove_unneeded(written)) return true;
+  if (space_ && space_->end_freeing()) answer_usage();
+  return false;
+}
+
 /// Takes all that waits, up to the limit of a group.
 bool log_queue::take_group() {
   const std::lock_guard guard{mutex_};
@@ -131,7 +138,7 @@ log_queue::next log_queue::write_next() {
   if (is_usage_asked_) answer_usage();
   if (!current_ && !take_group()) {
     writer_->prove();
-    return writer_->remove_unneeded() ? next::step : next::wait;
+    return remove_unneeded(0) ? next::step : next::wait;
   }
   log_writer::result written = save();
   if (!written.error) written = writer_->write(current_->items, current_->summary);
@@ -149,7 +156,7 @@ log_queue::next log_queue::write_next() {
   if (is_full_ && on_.free_again) on_.free_again();
   is_full_ = false;
   if (on_.synced) on_.synced(synced_);
-  writer_->remove_unneeded(size);  // also if there is always something to write
+  remove_unneeded(size);  // also if there is always something to write
   return next::step;
 }
 

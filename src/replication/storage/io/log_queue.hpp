@@ -68,6 +68,7 @@ private:
   [[nodiscard]] next wait_for_room(std::error_code error);
   void publish(const disk_usage& usage);
   void answer_usage();
+  bool remove_unneeded(std::uint64_t written);
   [[nodiscard]] bool take_group();
   [[nodiscard]] log_writer::result save();
   [[nodiscard]] log_group new_group();

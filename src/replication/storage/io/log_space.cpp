@@ -9,6 +9,8 @@ namespace artillery::replication {
 
 disk_usage log_space::measure(const needed_segments& log) {
   unmeasured_ = 0;
+  const time_point now = clock::now();
+  freeing_ = std::max(freeing_, log.unneeded_bytes());
   last_ = {.log = log.bytes(),
            .copy = log.copy_bytes(),
            .free = std::min(files_.free_space().value_or(disk_usage::unlimited), disk_usage::unlimited),
@@ -16,6 +18,8 @@ disk_usage log_space::measure(const needed_segments& log) {
   adjust_reserve();
   last_.free = (is_exhausted_ ? 0 : last_.free + last_.reserve - reserve_) + log.unneeded_bytes();
   last_.reserve = reserve_;
+  last_.freeing = freeing_;
+  if (!is_exhausted_) last_.taken_at = now;
   return last_;
 }
 

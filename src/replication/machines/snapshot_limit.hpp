@@ -1,0 +1,44 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "replication/chain/disk_usage.hpp"
+
+namespace artillery::replication::machines {
+
+/// Returns the space that stays free for a state machine with files of its own. It must still apply the accepted
+/// entries when a disk of this size becomes full.
+[[nodiscard]] constexpr std::uint64_t machine_margin(std::uint64_t disk_size) noexcept {
+  return std::min(disk_size / 8, std::uint64_t{256} << 20U);
+}
+
+/// Stops a snapshot before it takes the space that the state machine and the replica need. The size of a snapshot is
+/// known only at its end.
+class snapshot_limit {
+public:
+  /// After a snapshot did not fit, this many are refused at their start, unless there is more space.
+  static constexpr std::uint32_t refusals_max = 12;
+
+  /// Returns whether a snapshot that has `written` bytes may grow. `replaces_journal`: it frees space, so it may use
+  /// the room that is kept for compactions.
+  [[nodiscard]] bool admits(std::uint64_t written, bool replaces_journal, const disk_usage& disk) noexcept {
+    const std::uint64_t margin = disk.margin_with(written + disk.others.used);
+    const std::uint64_t kept =
+        replaces_journal ? disk.others.ahead + margin / 2 : disk.others.largest_copy + 3 * margin;
+    const std::uint64_t room = excess_of(disk.free, disk.others.unwritten + kept);
+    if (written != 0) {
+      too_little_ = room == 0 ? written + margin : 0;
+      return room != 0;
+    }
+    if (room == 0 || (room <= too_little_ && refusals_++ < refusals_max)) return false;
+    refusals_ = 0;
+    return true;
+  }
+
+private:
+  std::uint64_t too_little_ = 0;  // about the room of the last snapshot, if that did not fit
+  std::uint32_t refusals_ = 0;
+};
+
+}  // namespace artillery::replication::machines
