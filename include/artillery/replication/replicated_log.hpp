@@ -68,7 +68,9 @@ public:
   /// Runs the log, beside `async_run` of its node or replica. Call it only once.
   /// Completes: with `asio::error::operation_aborted` when it is cancelled, or its node or replica has ended; with
   /// `errc::foreign_data` (the machine has entries that the chain lacks); with `errc::invalid_configuration`; with
-  /// `errc::already_running` (also if the replica has another log); with an error of its files.
+  /// `errc::already_running` (also if the replica has another log); with an error of its files; with
+  /// `errc::machine_failed` if the machines of all replicas have failed, and this one has thrown `std::system_error` or
+  /// `std::bad_alloc` and cannot recover. Then restart the program, or give a newly constructed machine to a new log.
   /// `log_status::problem` then names cause and remedy.
   /// Signature: void(std::error_code). Cancellation: all types.
   template <class Token>

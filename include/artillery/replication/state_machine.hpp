@@ -65,8 +65,8 @@ protected:
 /// Threads: the log calls one function at a time, on threads of its own. The functions may block. Your own reads of the
 /// state run at the same time, so protect it, for example with a mutex.
 ///
-/// Exceptions: a machine that throws receives no more entries until it has loaded a snapshot of another node. Only
-/// `write_snapshot` is simply tried again.
+/// Exceptions: a machine that throws receives no more entries until `recover_after_exception` has returned true, or it
+/// has loaded a snapshot. `write_snapshot` and `load_snapshot` are simply tried again.
 class state_machine {
 public:
   virtual ~state_machine() = default;
@@ -100,6 +100,14 @@ public:
   /// later entry must keep the id. Leave the id out of digests and snapshots. Called between entries when the chain
   /// has changed, and after `load_snapshot`.
   virtual void store_history_id(const std::string& /*id*/) {}
+
+  /// Called after another function has thrown. Discards all half-done work, for example by a rollback or by reopening
+  /// the database, and returns true. The state must then be exactly that after the entry `last_applied`, and the log
+  /// continues there. Throw if that is not possible yet: the call is retried after a pause. Return false if only a
+  /// snapshot or a restart can repair the state.
+  ///
+  /// The state may go back as far as in a power cut. Reads whose barrier passed before this call must then fail.
+  [[nodiscard]] virtual bool recover_after_exception() { return false; }
 
 protected:
   state_machine() = default;

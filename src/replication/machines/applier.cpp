@@ -37,16 +37,13 @@ void applier::run(machine_job job, const log_step& step) {
 }
 
 void applier::begin_next(local_log& log, const digest_demand& demand, const log_step& step) {
+  if (is_retrying() && !is_history_checked_) return;
   if (phase_ == phase::starting && log.stored().outvoted_at != 0 && !mutant(log_mutation::forgets_verdict))
     note_verdict(log.stored().outvoted_at, log);
   if (should_load(log)) {
     if (is_writing_ || !log.is_settled()) return;
     if (synced_ && !log.stored().must_load) return log.change(disk::mark_loaded{false});  // L6, for its own snapshot
-    worked_before_load_ = works();
-    phase_ = phase::loading;
-    is_state_known_ = true;
-    ready_.clear();
-    return run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at}, step);
+    return load(log, step);
   }
   if (phase_ == phase::starting && (!log.stored().must_load || mutant(log_mutation::forgets_partial_load)))
     return sync(step);
@@ -56,15 +53,40 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
     phase_ = phase::lacking;
     failure_ = "this node's state machine was outvoted, and waits for a snapshot of another node";
   }
-  if (phase_ == phase::starting || (works() && applied_ + 1 < log.stored().first)) {
+  if (phase_ == phase::starting || (takes_calls() && applied_ + 1 < log.stored().first)) {
+    retry_.end();
     phase_ = phase::lacking;
     stall_.clear();
   }
-  if (!works()) return;
+  if (!takes_calls()) return;
   // The machine has loaded the snapshot, or has passed it.
   if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{});
+  if (is_retrying()) return continue_retry(log, step);
   if (wants_digest(log, demand, step)) return run({machine_job::kind::digest}, step);
   apply_next(log, demand.applies_to, step);
+}
+
+void applier::load(const local_log& log, const log_step& step) {
+  worked_before_load_ = takes_calls();
+  phase_ = phase::loading;
+  is_state_known_ = true;
+  ready_.clear();
+  run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at}, step);
+}
+
+void applier::retry(local_log& log, const log_step& step) {
+  if (phase_ != phase::failed || outvoted_at_ != 0 || running_ || uses_snapshot(log) || !log.is_settled()) return;
+  if ((half_loaded_ && half_loaded_ != log.stored().snapshot) || !retry_.is_due(step)) return;
+  retry_.begin(step.now);
+  if (!half_loaded_) return run({machine_job::kind::recover}, step);
+  log.trust_snapshot();
+  load(log, step);
+}
+
+/// The digest is the last call of an attempt.
+void applier::continue_retry(const local_log& log, const log_step& step) {
+  if (applied_ < retry_.goal()) return apply_next(log, retry_.goal(), step);
+  run({machine_job::kind::digest}, step);
 }
 
 std::optional<position> applier::unchecked_position() const noexcept {
@@ -95,7 +117,7 @@ bool applier::should_load(const local_log& log) const noexcept {
   const std::optional<snapshot_info> snapshot = log.usable_snapshot();
   if (!snapshot || has_wrong_state()) return false;
   if (phase_ == phase::starting) return log.stored().must_load && !mutant(log_mutation::forgets_partial_load);
-  if (!works()) return log.stored().must_load && snapshot->at.index >= std::max(applied_, failed_at_);
+  if (!takes_calls()) return log.stored().must_load && snapshot->at.index >= std::max(applied_, failed_at_);
   return snapshot->at.index > applied_ && (!synced_ || applied_ + 1 < log.stored().first || log.stored().must_load);
 }
 
@@ -153,9 +175,9 @@ void applier::on_read(ticket which, const disk_result& result, const local_log& 
   if (which != reading_) return;
   reading_ = 0;
   // Writers must not wait for a machine whose entries cannot be read. Damage leads to a snapshot instead.
-  if (!running_) stall_ = works() && result.error && result.error != errc::damaged_data ? result.problem : "";
+  if (!running_) stall_ = takes_calls() && result.error && result.error != errc::damaged_data ? result.problem : "";
   if (result.batches.empty()) reads_at_ = now + machine_pause_min;
-  if (works() && ready_.empty() && running_ != machine_job::kind::apply) prepare(result.batches, log);
+  if (takes_calls() && ready_.empty() && running_ != machine_job::kind::apply) prepare(result.batches, log);
 }
 
 void applier::write_snapshot(const local_log& log, const log_step& step) {
@@ -188,9 +210,10 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
   // A digest may need what the first entries create.
   if (result.error && result.of == machine_job::kind::digest && applied_ == 0) return note_digest({});
   if (result.error) return fail(result, log, step.now);
+  if (result.of == machine_job::kind::recover && !result.has_recovered) return retry_.refuse();
   const duration took = step.now - began_at_;
   if (result.of == machine_job::kind::apply) {
-    credit_.note(applied_, applied_ + result.results.size(), took);
+    if (works()) credit_.note(applied_, applied_ + result.results.size(), took);
     applied_ += result.results.size();
     epoch_ = ready_epoch_;
     digests_at_ = std::max(digests_at_, step.now + machine_pause_min);
@@ -205,7 +228,19 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
   if (works() && result.last_applied != applied_)
     return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
   if (result.of == machine_job::kind::load_snapshot) note_load(result.last_applied, log, step);
-  if (phase_ == phase::starting && result.history) epoch_ = result.history->position_at(result.last_applied).epoch;
+  note_state(result);
+}
+
+/// A machine that has recovered is checked like one that starts. It may have reopened any file.
+void applier::note_state(const machine_result& result) {
+  if (result.has_recovered) {
+    is_history_checked_ = false;
+    digests_.clear();
+    digested_at_.reset();
+    if (result.last_applied != applied_) epoch_ = 0;
+  }
+  if ((phase_ == phase::starting || result.has_recovered) && result.history)
+    epoch_ = result.history->position_at(result.last_applied).epoch;
   history_ = result.history;
   is_state_known_ = true;
   phase_ = phase::working;
@@ -214,6 +249,8 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
 }
 
 void applier::note_digest(const machine_result& result) {
+  if (is_retrying()) failure_.clear();
+  retry_.end();
   digested_at_ = applied_;
   has_digests_ = result.digest || applied_ == 0;  // an empty machine may have none yet
   if (std::exchange(digest_version_, result.digest_version) != result.digest_version || !result.digest)
@@ -225,7 +262,8 @@ void applier::note_digest(const machine_result& result) {
 void applier::note_load(std::uint64_t index, local_log& log, const log_step& step) {
   ++snapshots_loaded_;
   epoch_ = log.stored().snapshot.value_or(snapshot_info{}).at.epoch;
-  failure_.clear();
+  half_loaded_.reset();
+  if (!is_retrying()) failure_.clear();
   digests_.clear();
   digested_at_.reset();
   if (std::exchange(outvoted_at_, 0) != 0) log.change(disk::set_verdict{});
@@ -233,11 +271,19 @@ void applier::note_load(std::uint64_t index, local_log& log, const log_step& ste
 }
 
 void applier::fail(const machine_result& result, local_log& log, time_point now) {
+  // Failed attempts do not delay the request for a snapshot.
+  if (!is_retrying()) {
+    const bool repeats = now < returns_at_ + machine_pause_max;
+    pause_ = repeats ? std::min(2 * pause_, machine_pause_max) : machine_pause_min;
+    returns_at_ = now + pause_;
+  }
+  const bool applies = result.of == machine_job::kind::apply;
+  retry_.note_failure(applies || !ready_.empty() ? applied_ + std::max<std::size_t>(given_, 1) : 0, now);
   ready_.clear();
-  if (result.of == machine_job::kind::load_snapshot) log.distrust_snapshot();
-  const bool repeats = now < returns_at_ + machine_pause_max;
-  pause_ = repeats ? std::min(2 * pause_, machine_pause_max) : machine_pause_min;
-  returns_at_ = now + pause_;
+  if (result.of == machine_job::kind::load_snapshot) {
+    half_loaded_ = log.stored().snapshot.value_or(snapshot_info{});
+    log.distrust_snapshot();
+  }
   if (result.error == errc::damaged_data) {
     phase_ = phase::lacking;
     failure_ = result.problem;
@@ -245,16 +291,20 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
   }
   phase_ = phase::failed;
   if (has_wrong_state()) return;
-  const bool applies = result.of == machine_job::kind::apply;
-  if (applies) failed_at_ = applied_ + 1 + std::min(result.results.size(), given_ - 1);
-  const std::string where =
-      applies ? "at entry " + std::to_string(failed_at_) : "after entry " + std::to_string(applied_);
-  failure_ = "the machine has failed " + where + ": " + result.problem + ". It waits for a snapshot of another node. " +
-             "If all machines have failed, correct the program and restart the nodes: the entries are kept";
+  const std::uint64_t entry = applies ? applied_ + 1 + std::min(result.results.size(), given_ - 1) : applied_;
+  if (applies) failed_at_ = std::max(failed_at_, entry);
+  const bool recovers = result.of == machine_job::kind::recover;
+  if (!recovers) {
+    is_system_error_ = result.is_system_error;
+    cause_ = std::string{"the machine has failed "} + (applies ? "at" : "after") + " entry " + std::to_string(entry) + ": " + result.problem;
+  }
+  failure_ = cause_ + (recovers ? "; then " + result.problem : "") +
+             ". It continues if recover_after_exception succeeds, or with a snapshot of another node. If all machines "
+             "keep failing, remove the cause or correct the program, and restart the nodes: the entries are kept";
 }
 
 std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {
-  const bool lacks = (phase_ == phase::lacking || has_failed()) && step.is_due(returns_at_);
+  const bool lacks = (phase_ == phase::lacking || has_failed()) && !is_retrying() && step.is_due(returns_at_);
   return lacks ? std::max<std::uint64_t>({applied_, failed_at_, 1}) : 0;
 }
 

@@ -8,6 +8,7 @@
 
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
+#include "replication/machines/machine_retry.hpp"
 #include "replication/machines/peer_message.hpp"
 #include "replication/machines/write_credit.hpp"
 
@@ -19,11 +20,13 @@ struct digest_demand {
   bool wants_digest = false;  ///< of its present state
 };
 
-/// Makes all calls of the machine (L2, L6), and knows its state.
+/// Makes all calls of the machine (L2, L6, L10), and knows its state.
 class applier {
 public:
   /// Starts the machine, loads a snapshot, or applies the next entries.
   void flush(local_log& log, const log_step& step, const digest_demand& demand = {});
+  /// Begins an attempt to continue a failed machine without another node, if one is due.
+  void retry(local_log& log, const log_step& step);
   void finished(const machine_result& result, local_log& log, const log_step& step);
   void on_read(ticket which, const disk_result& result, const local_log& log, time_point now);
   // These two need `is_idle()`.
@@ -39,8 +42,13 @@ public:
 
   /// Whether `applied()` is known, or does not matter since the state will be replaced.
   [[nodiscard]] bool has_started() const noexcept { return phase_ != phase::starting; }
-  [[nodiscard]] bool works() const noexcept { return phase_ == phase::working && outvoted_at_ == 0; }
-  [[nodiscard]] bool has_failed() const noexcept { return phase_ == phase::failed; }
+  [[nodiscard]] bool works() const noexcept { return takes_calls() && !is_retrying(); }
+  [[nodiscard]] bool has_failed() const noexcept { return phase_ == phase::failed || is_retrying(); }
+  [[nodiscard]] bool is_retrying() const noexcept { return retry_.is_active(); }
+  /// Whether it cannot recover from an error that a new process may not have.
+  [[nodiscard]] bool needs_restart() const noexcept { return has_failed() && retry_.is_refused() && is_system_error_; }
+  /// Returns where it has failed, and why.
+  [[nodiscard]] const std::string& cause() const noexcept { return cause_; }
   /// Whether it has thrown before it named its index. It may then have entries that L7 could not check.
   [[nodiscard]] bool has_unknown_state() const noexcept { return has_failed() && !is_state_known_; }
   [[nodiscard]] std::uint64_t outvoted_at() const noexcept { return outvoted_at_; }
@@ -76,8 +84,12 @@ public:
 private:
   enum class phase : std::uint8_t { starting, loading, working, lacking, failed };
 
+  [[nodiscard]] bool takes_calls() const noexcept { return phase_ == phase::working && outvoted_at_ == 0; }
   void run(machine_job job, const log_step& step);
   void begin_next(local_log& log, const digest_demand& demand, const log_step& step);
+  void continue_retry(const local_log& log, const log_step& step);
+  void load(const local_log& log, const log_step& step);
+  void note_state(const machine_result& result);
   void note_verdict(std::uint64_t index, local_log& log);
   [[nodiscard]] bool should_load(const local_log& log) const noexcept;
   [[nodiscard]] bool wants_digest(const local_log& log, const digest_demand& demand,
@@ -118,6 +130,10 @@ private:
   std::vector<state_digest> digests_;
   time_point digests_at_{};  // if nothing else is to be done
 
+  machine_retry retry_;
+  std::optional<snapshot_info> half_loaded_;  // only a load can repair the machine
+  bool is_system_error_ = false;
+  std::string cause_;
   std::string failure_;
   std::string stall_;
   std::uint64_t failed_at_ = 0;

@@ -70,6 +70,13 @@ std::uint64_t digest_check::flush(const applier& machine, const follower& window
   return find_outvoted(machine, window.checked_in(), peers, step.chain);
 }
 
+void digest_check::start_over() {
+  std::erase_if(comparisons_, [](const auto& each) { return !each.second.is_contest; });
+  has_passed_ = false;
+  began_at_.reset();
+  demand_ = {};
+}
+
 void digest_check::compare(const machine_report& other, const applier& machine, std::uint64_t checked_in,
                            comparison& with) const {
   if (other.checked_in != checked_in) return with.awaited.reset();

@@ -19,6 +19,8 @@ public:
   /// Returns the index at which a majority of the replicas has another state; otherwise 0.
   [[nodiscard]] std::uint64_t flush(const applier& machine, const follower& window, const peer_reports& peers,
                                     const log_step& step);
+  /// Requires a first comparison again. Undecided differences remain.
+  void start_over();
 
   /// Whether the machine may serve: it has passed its first comparison, or there is nothing to compare.
   [[nodiscard]] bool is_confirmed() const noexcept { return has_passed_ && !is_refused_; }

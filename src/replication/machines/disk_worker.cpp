@@ -27,6 +27,7 @@ struct note_file {
 
 constexpr note_file verdict_file{"diverged", "artillery wrong\n"};
 constexpr note_file initial_file{"initial", "artillery start\n"};
+constexpr note_file reached_file{"reached", "artillery epoch\n"};
 
 }  // namespace
 
@@ -53,7 +54,7 @@ disk_result disk_worker::run(const disk_job& job) {
   }
   if (is_open_)
     result.stored = {journal_.first(), journal_.last(),  journal_.synced(), journal_.size(), snapshot_,
-                     must_load_,       journal_.holes(), outvoted_at_,      initial_};
+                     must_load_,       journal_.holes(), outvoted_at_,      initial_, reached_};
   return result;
 }
 
@@ -66,6 +67,7 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
       has_file(folder_, verdict_file.name) ? verdict.value_or(position{.index = 1}).index : 0;  // also if it is empty
   if (const auto found = read_header_if_intact(folder_, initial_file.name, initial_file.magic))
     initial_ = {found->log, found->epoch};
+  reached_ = read_header_if_intact(folder_, reached_file.name, reached_file.magic).value_or(position{});
   result.problem = journal_.open();
   folder_.remove(snapshot_names::writing);
   const auto report_damage = [&](const char* name) {
@@ -116,6 +118,11 @@ void disk_worker::perform(const disk::patch& job, disk_result& /*result*/) {
 void disk_worker::perform(const disk::set_initial& job, disk_result& /*result*/) {
   initial_file.write(folder_, {job.digest.version, job.digest.value});
   initial_ = job.digest;
+}
+
+void disk_worker::perform(const disk::set_reached& job, disk_result& /*result*/) {
+  reached_file.write(folder_, job.at);
+  reached_ = job.at;
 }
 
 void disk_worker::perform(const disk::set_verdict& job, disk_result& /*result*/) {

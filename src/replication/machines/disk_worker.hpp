@@ -33,6 +33,7 @@ private:
   void perform(const disk::patch& job, disk_result& result);
   void perform(const disk::set_initial& job, disk_result& result);
   void perform(const disk::set_verdict& job, disk_result& result);
+  void perform(const disk::set_reached& job, disk_result& result);
 
   void receive(const disk::write_piece& piece);
   void finish_accepting(const snapshot_info& accepted);
@@ -43,6 +44,7 @@ private:
   bool is_open_ = false;
   std::uint64_t outvoted_at_ = 0;
   std::optional<versioned_digest> initial_;
+  position reached_;
   std::optional<snapshot_info> snapshot_;
   bool must_load_ = false;
   bool is_unsettled_ = false;             // an error has interrupted a change of the snapshots' names

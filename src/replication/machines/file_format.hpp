@@ -27,7 +27,7 @@ inline constexpr std::size_t file_chunk_size = std::size_t{64} << 10U;
 inline constexpr std::size_t unsynced_bytes_max = std::size_t{4} << 20U;
 
 /// Ends a job. Its text is complete, with cause and remedy.
-class job_failure final : public detail::failure {
+class job_failure : public detail::failure {
 public:
   job_failure(std::error_code error, std::string problem) : failure{error}, problem_{std::move(problem)} {}
   [[nodiscard]] const char* what() const noexcept override { return problem_.c_str(); }

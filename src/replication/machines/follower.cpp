@@ -25,7 +25,7 @@ position follower::answered(ticket which, std::error_code error, const window_pa
     return asked;
   }
   polling_ = 0;
-  if (error || page.epoch < polled_in_) {
+  if (std::exchange(is_poll_outdated_, false) || error || page.epoch < polled_in_) {
     polls_at_ = step.now + follower_pause;
     doubt();
     return asked;
@@ -34,6 +34,7 @@ position follower::answered(ticket which, std::error_code error, const window_pa
     machine_checked_in_ = polled_in_;
     return asked;
   }
+  is_checking_again_ = false;
   if (hinted_ == hinted_at_poll_) hinted_ = 0;
   if (std::exchange(checked_in_, polled_in_) != polled_in_) bounds_ = page.bounds;  // a forced chain may have less
   if (page.bounds.last.index < bounds_.last.index && page.batches.empty()) polls_at_ = step.now + follower_pause;
@@ -50,7 +51,7 @@ void follower::note(const window_bounds& bounds) noexcept {
 void follower::poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
                            const log_step& step) {
   if (polling_ != 0 || step.chain.epoch == 0) return;
-  const bool is_wanted = is_doubted_ || checked_in_ != step.chain.epoch || has_missed(from, step);
+  const bool is_wanted = is_doubted_ || is_checking_again_ || checked_in_ != step.chain.epoch || has_missed(from, step);
   if (!is_wanted || !step.is_due(polls_at_)) return;
   if (std::exchange(is_doubted_, false)) polls_at_ = step.now + follower_pause;
   polled_in_ = step.chain.epoch;

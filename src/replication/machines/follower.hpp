@@ -29,6 +29,13 @@ public:
   void hint(std::uint64_t index) noexcept { hinted_ = std::max(hinted_, index); }
   /// Makes the next query due.
   void doubt() noexcept { is_doubted_ = true; }
+  /// The machine has another position. Only a later query can check it.
+  void check_again() noexcept {
+    is_checking_again_ = true;
+    is_poll_outdated_ = polling_ != 0;
+    machine_checked_in_ = 0;
+  }
+  [[nodiscard]] bool is_checking_again() const noexcept { return is_checking_again_; }
 
   [[nodiscard]] const window_bounds& bounds() const noexcept { return bounds_; }
   [[nodiscard]] std::uint64_t newest() const noexcept { return std::max(hinted_, bounds_.last.index); }
@@ -48,6 +55,8 @@ private:
   time_point polls_at_ = time_point::min();
   std::uint64_t checked_in_ = 0;
   bool is_doubted_ = false;
+  bool is_checking_again_ = false;
+  bool is_poll_outdated_ = false;
   std::uint64_t machine_checked_in_ = 0;
   bool checks_machine_ = false;  // the open poll does
   window_bounds bounds_;

@@ -54,6 +54,7 @@ struct stored_state {
   std::vector<entry_range> holes{};  ///< entries of the journal that were found damaged, in order
   std::uint64_t outvoted_at = 0;     ///< see `disk::set_verdict`
   std::optional<versioned_digest> initial{};
+  position reached{};  ///< see `disk::set_reached`
 
   /// Returns the entry from which on no damage is known.
   [[nodiscard]] std::uint64_t intact_from() const noexcept { return holes.empty() ? first : holes.back().last + 1; }
@@ -115,6 +116,10 @@ struct erase_snapshot {};
 struct set_initial {
   versioned_digest digest;
 };
+/// L7: records a synced position of the journal's newest epoch. It shows if the journal later loses that epoch.
+struct set_reached {
+  position at;
+};
 /// L8: records that the state after this entry differed from that of a majority. 0 removes the record.
 struct set_verdict {
   std::uint64_t outvoted_at = 0;
@@ -123,7 +128,7 @@ struct set_verdict {
 
 using disk_job = std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece,
                               disk::write_piece, disk::accept_received, disk::mark_loaded, disk::accept_written,
-                              disk::erase_snapshot, disk::patch, disk::set_initial, disk::set_verdict>;
+                              disk::erase_snapshot, disk::patch, disk::set_initial, disk::set_verdict, disk::set_reached>;
 
 struct disk_result {
   std::error_code error{};
@@ -141,6 +146,7 @@ struct machine_job {
     digest,         ///< `digest` and `digest_version`
     store_history,  ///< `history`
     load_snapshot,  ///< checks the stored snapshot, loads it, and continues like `sync`; checks the index
+    recover,        ///< `recover_after_exception`; if that returns true, continues like `sync`
     write_snapshot  ///< `at`; writes and syncs a new file, on a thread of its own
   };
 
@@ -161,6 +167,8 @@ struct machine_result {
   std::optional<std::uint64_t> digest{};
   std::uint64_t digest_version = 0;
   std::optional<history_id> history{};  ///< nothing if the machine stores none
+  bool has_recovered = false;
+  bool is_system_error = false;  ///< the machine has thrown an error that a restart may end, such as a full disk
 };
 
 }  // namespace artillery::replication::machines

@@ -29,6 +29,7 @@ void local_log::flush(std::uint64_t applied, const log_step& step) {
     weight_ -= recent_.front().weight();
     recent_.pop_front();
   }
+  record_epoch(step);
   if (running_ == 0 && step.is_due(retries_at_)) {
     auto job = changes_.empty() ? next_append(step) : changes_.front();
     if (job) running_ = step.run(*std::move(job));
@@ -44,6 +45,20 @@ void local_log::flush(std::uint64_t applied, const log_step& step) {
   problem_ = erases
                  ? "this node stores no entries until its old snapshot is erased. If that does not end, check the disk"
                  : "a write of the log's files has lasted longer than apply_timeout. Check the disk";
+}
+
+/// Nothing waits for the record, and an error is not retried. Without it, L7 refuses more, never less.
+void local_log::record_epoch(const log_step& step) {
+  if (!step.setup.has_machine || !step.setup.has_directory || !problem_.empty()) return;
+  if (stored_.synced < stored_.last.index || stored_.last.epoch <= std::max(recorded_epoch_, stored_.reached.epoch)) return;
+  recorded_epoch_ = stored_.last.epoch;
+  step.run(disk::set_reached{stored_.last});
+}
+
+std::optional<position> local_log::lost_epoch() const noexcept {
+  const position& reached = stored_.reached;
+  const bool is_lost = end_.epoch != 0 && reached.log == end_.log && reached.epoch > end_.epoch && reached.index > end_.index;
+  return is_lost ? std::optional{reached} : std::nullopt;
 }
 
 /// The chain has made the entries durable. So they are written in large pieces, and synced only for L4 and L7.

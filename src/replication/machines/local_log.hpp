@@ -40,12 +40,15 @@ public:
   [[nodiscard]] const position& end() const noexcept { return end_; }
   /// L7: returns the newest entry whose epoch is on disk.
   [[nodiscard]] std::uint64_t applicable() const noexcept { return held_from_ == 0 ? end_.index : held_from_ - 1; }
+  /// Returns a position of a later epoch that the journal had before it was cut short.
+  [[nodiscard]] std::optional<position> lost_epoch() const noexcept;
   /// Like `disk::read`.
   [[nodiscard]] std::vector<batch> in_memory(std::uint64_t from, std::size_t bytes_max) const;
 
   /// Returns the snapshot if it is sound, and the journal continues it.
   [[nodiscard]] std::optional<snapshot_info> usable_snapshot() const noexcept;
   void distrust_snapshot() noexcept { is_snapshot_damaged_ = true; }
+  void trust_snapshot() noexcept { is_snapshot_damaged_ = false; }
   /// Whether the disk refuses new entries. A slow one does not.
   [[nodiscard]] bool may_be_full() const noexcept { return has_failed_append_ && !problem_.empty(); }
   /// Not empty while the disk fails or hangs.
@@ -53,6 +56,7 @@ public:
 
 private:
   [[nodiscard]] std::optional<disk_job> next_append(const log_step& step);
+  void record_epoch(const log_step& step);
   void end_change(bool has_succeeded);
 
   bool is_open_ = false;
@@ -66,6 +70,7 @@ private:
   time_point syncs_at_{};
   std::uint64_t held_from_ = 0;  // first entry whose epoch may not be on disk; 0: none
   std::uint64_t epoch_begins_ = 0;
+  std::uint64_t recorded_epoch_ = 0;
 
   std::deque<disk_job> changes_{disk::open{}};
   ticket running_ = 0;

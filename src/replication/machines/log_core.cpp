@@ -152,8 +152,9 @@ void log_core::check_kind(const window_bounds& bounds) {
 void log_core::take(const batch& next, const log_step& step) {
   submissions_.recognise(next, step);
   if (!takes_entries() || !next.holds(log_.end().index + 1)) return;
-  // What the machine has beyond the journal is of the journal's last epoch.
-  const bool fits_machine = own_position() == log_.end() || next.last.epoch == log_.end().epoch;
+  // What the machine has beyond the journal is of no later epoch than the checked position.
+  const position own = own_position();
+  const bool fits_machine = own == log_.end() || next.last.epoch <= own.epoch;
   if ((!next.continues(log_.end()) || !fits_machine) && !mutant(log_mutation::ignores_lost_position))
     return follower_.doubt();
   log_.take(next, step);
@@ -216,6 +217,10 @@ void log_core::finished(machine_result result, const log_context& given) {
   if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
   if (result.of == machine_job::kind::apply && !result.error)
     submissions_.note_results(next, std::move(result.results));
+  if (result.has_recovered && !result.error) {
+    follower_.check_again();
+    digests_.start_over();
+  }
   if (result.of != machine_job::kind::load_snapshot || result.error) return;
   if (!digests_.is_confirmed()) submissions_.skip_to(applied(), {}, step);
   digests_ = {};
@@ -225,11 +230,12 @@ void log_core::finished(machine_result result, const log_context& given) {
 
 void log_core::flush(const log_context& given) {
   wakes_at_ = time_point::max();
+  const log_step step = make_step(given);
+  if (!ending_) tend_failure(step);
   if (ending_) {
     facts_ = {.has_entries = facts_.has_entries};
     return;
   }
-  const log_step step = make_step(given);
   peers_.follow_view(step);
   if (log_.is_open()) tend_copy(step);
   const machine_report own = own_report();
@@ -260,7 +266,7 @@ void log_core::tend_copy(const log_step& step) {
     if (is_checked && !holds_files_) compaction_.trim({follower_.bounds().kept_from, 0}, log_, step);
     return;
   }
-  if (is_checked) applier_.accept_history();
+  if (is_checked && !follower_.is_checking_again()) applier_.accept_history();
   if (const std::uint64_t index = digests_.flush(applier_, follower_, peers_, step)) {
     applier_.outvote(index, log_);
     digests_ = {};
@@ -275,6 +281,25 @@ void log_core::tend_copy(const log_step& step) {
     compaction_.flush(demand, applier_, log_, step);
   applier_.flush(log_, step, digests_.demand());
   applier_.update_credit(state() == machine_state::complete, follower_.newest(), log_, step);
+}
+
+/// L10: a failed machine is retried. If it cannot be, and no node is left to supply a snapshot, the program must act.
+void log_core::tend_failure(const log_step& step) {
+  constexpr duration snapshot_wait = std::chrono::seconds{10};
+  if (!applier_.has_failed() || is_wrong() || repair_.download().is_active()) return all_failed_at_.reset();
+  applier_.retry(log_, step);
+  bool have_all_failed = applier_.needs_restart() && follower_.checked_in() != 0;
+  peers_.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {
+    // The log of another replica may have ended first.
+    const bool has_failed = other.state == machine_state::failed || (all_failed_at_ && other.state == machine_state::absent);
+    if (is_replica && !has_failed) have_all_failed = false;
+  });
+  if (!have_all_failed) return all_failed_at_.reset();
+  if (!all_failed_at_) all_failed_at_ = step.now;
+  // A restart does not help while the disk is still full.
+  if (!log_.problem().empty() || !step.is_due(*all_failed_at_ + snapshot_wait)) return;
+  ending_ = {errc::machine_failed, applier_.cause() + ". No replica can supply a snapshot. Restart this program: the entries are kept. "
+             "To continue without a restart, implement state_machine::recover_after_exception"};
 }
 
 /// L4: the window waits for this replica's journal. So the chain should continue without one that makes no progress.
@@ -296,7 +321,7 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
   if (const auto at = new_beginning()) {
     // Only a state that is not in doubt may take the place of the journal.
     const bool is_compared = applier_.has_tried_digest() && digests_.demand().applies_to > applied();
-    if (is_wrong() || (applier_.works() && !is_compared)) return;
+    if (is_wrong() || applier_.is_retrying() || (applier_.works() && !is_compared)) return;
     if (setup_.has_machine && setup_.has_directory && at->epoch == 0)
       step.out.report(log_level::warning, unchecked_state(at->index));
     return log_.change(disk::reset{*at});
@@ -321,9 +346,11 @@ std::optional<position> log_core::new_beginning() const noexcept {
   const window_bounds& window = follower_.bounds();
   const position own = own_position();
   const std::uint64_t next = log_.end().index + 1;
-  if (own.index >= next && (own.epoch == 0 || next < window.first))
-    return position{window.last.log, own.epoch == 0 && own.index == applied() ? applier_.epoch() : own.epoch,
-                    own.index};
+  if (own.index >= next && (own.epoch == 0 || next < window.first)) {
+    const std::uint64_t index = own_index();
+    const std::uint64_t epoch = index == own.index ? own.epoch : 0;
+    return position{window.last.log, epoch == 0 && index == applied() ? applier_.epoch() : epoch, index};
+  }
   if (next < window.kept_from) return position{window.last.log, 0, window.kept_from - 1};
   return std::nullopt;
 }
@@ -438,7 +465,7 @@ bool log_core::can_continue_journal() const noexcept {
 
 /// The writers wait for the machine of a replica, unless it has stopped. Every other journal needs a limit.
 bool log_core::takes_entries() const noexcept {
-  return !ending_ && follower_.checked_in() != 0 && log_.has_room(setup_) && can_continue_journal() &&
+  return !ending_ && follower_.checked_in() != 0 && !follower_.is_checking_again() && log_.has_room(setup_) && can_continue_journal() &&
          ((peers_.is_at_replica() && !has_stopped()) || !is_far_ahead_of_machine());
 }
 
@@ -457,11 +484,18 @@ std::uint64_t log_core::applied() const noexcept {
 }
 
 /// After a crash, the machine or its snapshot may be ahead of the journal.
-position log_core::own_position() const noexcept {
-  position own = log_.end();
+std::uint64_t log_core::own_index() const noexcept {
   // A snapshot that is still being accepted is not of the journal's epoch.
   const auto snapshot = log_.is_being_replaced() ? std::nullopt : log_.usable_snapshot();
-  own.index = std::max({own.index, applied(), snapshot.value_or(snapshot_info{}).at.index});
+  return std::max({log_.end().index, applied(), snapshot.value_or(snapshot_info{}).at.index});
+}
+
+/// L7: returns a position that the chain has only if it has all entries of this node.
+position log_core::own_position() const noexcept {
+  const std::uint64_t index = own_index();
+  if (index == log_.end().index) return log_.end();
+  position own = log_.lost_epoch().value_or(log_.end());
+  own.index = std::max(own.index, index);
   return own;
 }
 

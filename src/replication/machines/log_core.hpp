@@ -104,6 +104,7 @@ private:
   void take(const batch& next, const log_step& step);
   [[nodiscard]] std::optional<peer_message> receive(const bytes& encoded, const machine_report& own, time_point now);
   void tend_copy(const log_step& step);
+  void tend_failure(const log_step& step);
   void watch_blockage(const log_step& step);
   void catch_up(const machine_report& own, const log_step& step);
   [[nodiscard]] std::optional<position> new_beginning() const noexcept;
@@ -128,6 +129,7 @@ private:
   [[nodiscard]] bool takes_entries() const noexcept;
   [[nodiscard]] std::uint64_t first() const noexcept;
   [[nodiscard]] std::uint64_t applied() const noexcept;
+  [[nodiscard]] std::uint64_t own_index() const noexcept;
   [[nodiscard]] position own_position() const noexcept;
   [[nodiscard]] machine_state state() const noexcept;
   [[nodiscard]] const std::string& problem() const noexcept;
@@ -142,6 +144,7 @@ private:
   ticket shrinking_ = 0;
   copy_facts facts_;
   std::optional<time_point> halted_since_;  // the journal cannot be continued
+  std::optional<time_point> all_failed_at_;
   std::optional<log_ending> ending_;
   std::string older_release_;  // why the chain refuses the log; kept until the next view or append
   std::string reported_;       // the last problem

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <new>
 #include <optional>
 #include <span>
 #include <string>
@@ -9,21 +10,35 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "replication/machines/mutant.hpp"
 #include "replication/machines/snapshot_file.hpp"
 
 namespace artillery::replication::machines {
 
 namespace {
 
-/// Turns any exception into `errc::machine_failed`.
+/// Turns any exception into `errc::machine_failed`, with the original one nested in it.
 template <class Call>
 auto call_machine(const char* function, const Call& call) {
   try {
     return call();
   } catch (const std::exception& error) {
-    throw job_failure{errc::machine_failed, std::string{function} + " threw an exception: " + error.what()};
+    std::throw_with_nested(job_failure{errc::machine_failed, std::string{function} + " threw an exception: " + error.what()});
   } catch (...) {
     throw job_failure{errc::machine_failed, std::string{function} + " threw an exception of an unknown type"};
+  }
+}
+
+bool wraps_system_error(const std::exception& error) noexcept {
+  try {
+    std::rethrow_if_nested(error);
+    return false;
+  } catch (const std::system_error&) {
+    return true;
+  } catch (const std::bad_alloc&) {
+    return true;
+  } catch (...) {
+    return false;
   }
 }
 
@@ -140,10 +155,16 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
         break;
       case machine_job::kind::store_history: store_history(job.history); break;
       case machine_job::kind::load_snapshot: load_snapshot(result); break;
+      case machine_job::kind::recover:
+        result.has_recovered = call_machine("recover_after_exception", [this] { return machine_.recover_after_exception(); }) ||
+                               mutant(log_mutation::continues_unrecovered);
+        if (result.has_recovered) sync(result);
+        break;
       case machine_job::kind::write_snapshot: write_snapshot(job.at, resume_applying); break;
     }
-  } catch (const std::exception&) {
+  } catch (const std::exception& error) {
     const job_failure failed = current_file_failure();
+    result.is_system_error = wraps_system_error(error);
     result.error = failed.code();
     result.problem = failed.what();
   }

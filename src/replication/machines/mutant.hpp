@@ -22,6 +22,7 @@ enum class log_mutation : std::uint8_t {
   forgets_partial_load,    ///< L6: a load that a crash interrupted is not repeated
   ignores_lost_position,   ///< L7: a node continues with entries that the chain lacks
   window_skips_stalled,    ///< L4: the window waits only for complete replicas
+  continues_unrecovered,   ///< L10: a machine that has thrown continues although it cannot recover
   ignores_history_id,      ///< L7: only the index of a machine is checked
   skips_first_comparison,  ///< L8: a machine serves before its digest was compared
   outvoted_serves,         ///< L8: barriers pass at an outvoted machine

@@ -5,6 +5,7 @@
 #include <span>
 #include <stdexcept>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "artillery/replication/state_machine.hpp"
@@ -17,6 +18,7 @@ class hashing_machine final : public replication::state_machine {
 public:
   explicit hashing_machine(machine& on) : on_{on}, state_{on.directory.entries.written} {
     if (!on.log.stores_history) state_.history.clear();
+    sound_ = state_;
   }
 
   [[nodiscard]] const hashed_state& state() const noexcept { return state_; }
@@ -28,8 +30,9 @@ public:
 
   void apply(std::span<const replication::committed_entry> entries, std::vector<bytes>& results) override {
     for (const replication::committed_entry& each : entries) {
-      if (on_.ailments.throws || on_.ailments.throws_at == each.index) {
+      if (on_.ailments.throws || on_.ailments.lacks_space || on_.ailments.throws_at == each.index) {
         state_.hash = 0;  // only its disk is still sound
+        throw_if_ill();
         throw std::runtime_error{"simulated fault"};
       }
       if (on_.ailments.diverges) state_.flaw = on_.index + 1;
@@ -64,18 +67,30 @@ public:
     return on_.log.stores_history ? std::optional{state_.history} : std::nullopt;
   }
   void store_history_id(const std::string& id) override { store({state_.index, state_.hash, state_.flaw, id}); }
+  bool recover_after_exception() override {
+    ++recoveries_;
+    if (on_.log.recovery == recovery_kind::none) return false;
+    throw_if_ill();
+    const bool goes_back = on_.log.recovery == recovery_kind::last_sync && on_.has_directory();
+    store(goes_back ? on_.directory.entries.synced : sound_);
+    return true;
+  }
+  [[nodiscard]] std::uint64_t recoveries() const noexcept { return recoveries_; }
 
 private:
   void throw_if_ill() const {
+    if (on_.ailments.lacks_space) throw std::system_error{std::make_error_code(std::errc::no_space_on_device)};
     if (on_.ailments.throws) throw std::runtime_error{"simulated fault"};
   }
   void store(const hashed_state& next) {
-    state_ = next;
+    sound_ = state_ = next;
     if (on_.log.kind == log_kind::on_disk) on_.directory.entries.written = next;
   }
 
   machine& on_;
   hashed_state state_;
+  hashed_state sound_;  // before the entry that has failed
+  std::uint64_t recoveries_ = 0;
 };
 
 }  // namespace artillery::sim

@@ -51,6 +51,8 @@ public:
   [[nodiscard]] copy_checks& copies() noexcept { return copies_; }
   [[nodiscard]] outage_checks& outages() noexcept { return outages_; }
   void finish();
+  /// For a scenario that has made up a position which the chain lacks.
+  void forget_suspects() noexcept { suspects_.clear(); }
   void fail(const machine& at, const std::string& what) { of_nodes_.fail("the log of " + at.config.name + " " + what); }
 
 private:

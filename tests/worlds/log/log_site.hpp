@@ -47,6 +47,9 @@ inline constexpr std::uint64_t foreign_epoch = 1;
 
 enum class log_kind : std::uint8_t { none, alone, in_memory, on_disk };
 
+/// To which state `recover_after_exception` returns.
+enum class recovery_kind : std::uint8_t { none, last_entry, last_sync };
+
 struct log_settings {
   log_kind kind = log_kind::none;
   replication::log_config config{.memory_bytes = 1024,
@@ -59,6 +62,7 @@ struct log_settings {
   bool has_digest = true;
   std::uint64_t digest_version = 0;
   bool stores_history = false;
+  recovery_kind recovery = recovery_kind::none;
 };
 
 /// The present faults of a node's log. They may change at any time.
@@ -70,6 +74,7 @@ struct log_ailments {
   bool throws = false;          ///< in all functions that may block
   std::uint64_t throws_at = 0;  ///< at this entry
   bool diverges = false;        ///< each entry leaves a flaw
+  bool lacks_space = false;     ///< like `throws`, but with a `std::system_error`
 };
 
 }  // namespace artillery::sim

@@ -30,6 +30,7 @@ public:
   void end(bool loses_power);
 
   [[nodiscard]] const hashed_state& state() const noexcept { return state_machine_.state(); }
+  [[nodiscard]] std::uint64_t recoveries() const noexcept { return state_machine_.recoveries(); }
   [[nodiscard]] bool is_loading() const noexcept { return loading_.has_value(); }
 
 private:

@@ -39,6 +39,8 @@ void log_year::begin() {
     if (each.log.kind != log_kind::none) machines_.push_back(&each);
   }
   if (machines_.empty()) return;
+  detail::random of_recovery{world_.seed_for("recovery")};
+  for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
   next_burst();
   if (random_.chance(3, 4)) within(10s, [this] { next_fault(); });
   if (random_.chance(1, 2) && options_.has(fault_family::crash)) interrupt_loads();
@@ -111,6 +113,12 @@ void log_year::next_fault() {
       each->ailments.hangs = each != &at;
       within(12s, [each] { cure(*each); });
     }
+  }
+  if (kind == 6 && at.index % 2 == 0) {  // the databases of all nodes are full, too
+    for (machine* each : machines_) each->ailments.lacks_space = true;
+    world_.schedule(world_.now() + 4s, [this] {
+      for (machine* each : machines_) each->ailments.lacks_space = false;
+    });
   }
   within(12s, [&at] { cure(at); });
 }
