@@ -17,7 +17,7 @@ artillery_library(replication
     machines/journal_repair.cpp
     machines/disk_worker.cpp machines/file_format.cpp machines/journal.cpp machines/journal_segment.cpp
     machines/machine_worker.cpp machines/snapshot_file.cpp machines/state_machine.cpp
-    machines/io/check_state_machine.cpp machines/io/folder_files.cpp machines/io/temporary_files.cpp
+    machines/files.cpp machines/io/check_state_machine.cpp
     machines/io/stored_files.cpp machines/io/user_files.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
     model/evaluation.cpp model/key_range.cpp model/lifetimes.cpp model/lock_holder.cpp model/lock_waiter.cpp
@@ -63,10 +63,10 @@ artillery_library(replication
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 artillery_optional_parts(replication
   PARTS
-    "^machines/(disk_worker|journal[.]|journal_patch|journal_segment|io/folder_files)"  # the files of a replicated log, which backups need, too
+    "^machines/(disk_worker|journal[.]|journal_patch|journal_segment)"  # the files of a replicated log, which backups need, too
     "^(interface/io/backups|machines/io/stored_files|storage/io/(backup_reader|backup_restore|record_spool|stored_log))"
     "^machines/"
     "^(client/io/(download|lock|session|upload|watch)|model/(lock_|session_keeper))"
     "^store/check_"
   # Every replica passes on the entries of a log, and makes backups.
-  EXCEPT "^machines/(file_format|io/log_port|log_backup|snapshot_file)")
+  EXCEPT "^machines/(file_format|files|io/log_port|log_backup|snapshot_file)")

@@ -27,7 +27,7 @@ set(sources
   text.cpp
   "${PROJECT_SOURCE_DIR}/src/admin/http/syntax.cpp"
   "${PROJECT_SOURCE_DIR}/src/admin/text/notation.cpp"
-  "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_files.cpp"
+  "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_disk.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 
 # In the preset fuzz, libFuzzer makes the inputs (./dev fuzz). In all others, a test repeats the stored ones.

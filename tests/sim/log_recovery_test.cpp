@@ -141,7 +141,8 @@ TEST_CASE("a machine that recovers to a wrong state serves nothing", "[log][sim]
   sim::hashed_state& reopened = scene.disk(2).synced = scene.disk(2).written;
   const bool is_foreign = GENERATE(false, true);
   if (is_foreign)
-    reopened.history = sim::logs::history_id{sim::logs::history_id::from_text(reopened.history).log, sim::foreign_epoch, 1}.text();
+    reopened.history =
+        sim::logs::history_id{sim::logs::history_id::from_text(reopened.history).log, sim::foreign_epoch, 1}.text();
   else
     reopened.flaw = 1;
   for (int left = 3000; left > 0 && scene.status(2).state != machine_state::complete; --left) scene.world.run_for(1ms);

@@ -44,7 +44,7 @@ artillery_world(chain
     history/session_checks.cpp ${adapters}/plain_authority.cpp ${adapters}/simulated_authority.cpp
     history/version_witness.cpp views/view_checks.cpp views/view_forcing.cpp views/view_histories.cpp
     views/staged_faults.cpp views/view_rest.cpp views/view_swarm.cpp views/view_world.cpp authority/voted_authority.cpp
-    views/view_users.cpp history/lifetime_checks.cpp history/objects_history.cpp ${adapters}/simulated_files.cpp
+    views/view_users.cpp history/lifetime_checks.cpp history/objects_history.cpp ${adapters}/simulated_disk.cpp
     history/objects_model.cpp history/watch_checks.cpp objects/objects_calls.cpp objects/objects_load.cpp
     objects/objects_swarm.cpp objects/objects_watchers.cpp objects/objects_world.cpp objects/piece_checks.cpp
   LINKS artillery_sim artillery_sim_register artillery_replication)

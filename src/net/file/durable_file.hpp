@@ -43,6 +43,9 @@ namespace artillery::net {
 /// that relies on it: a file that can be read may still be in memory only.
 [[nodiscard]] std::error_code sync_file(const std::string& path);
 
+/// Removes a file durably, if it exists.
+[[nodiscard]] std::error_code remove_file(const std::string& path);
+
 /// Waits for an exclusive lock on the file `path`, and calls `work` while it holds it. That excludes other threads and
 /// processes. The file is created empty if it does not exist. It need not survive a power failure.
 [[nodiscard]] std::error_code with_file_lock(const std::string& path, const std::function<std::error_code()>& work);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "artillery/fail_point.hpp"
+#include "net/file/atomic_file.hpp"
 #include "net/file/durable_file.hpp"
 #include "net/file/linux_file.hpp"
 
@@ -23,16 +24,6 @@ constexpr mode_t own_directory_mode = 0700;
 
 /// What a new file takes over from the one that it replaces.
 enum class inherits : bool { owner, owner_and_mode };
-
-std::error_code write_all(int file, bytes_view contents) noexcept {
-  while (!contents.empty()) {
-    const ssize_t written = ::write(file, contents.data(), contents.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return last_file_error();
-    contents = contents.subspan(static_cast<std::size_t>(written));
-  }
-  return {};
-}
 
 /// Some file systems, such as those shared with a virtual machine's host, cannot sync a directory. That is no error.
 std::error_code sync(int file) {
@@ -56,25 +47,6 @@ void keep_readers(int file, int directory, const std::string& replaced, inherits
   if (keeps_mode) static_cast<void>(::fchmod(file, before.st_mode & (is_shared ? 0740U : 0700U)));
 }
 
-/// Always creates a new file: after a failed sync, another sync of the same file may succeed although the data is not
-/// on the disk.
-std::error_code write_new_file(int directory, const std::string& name, const std::string& replaced,
-                               std::span<const bytes> slices, inherits what) {
-  ::unlinkat(directory, name.c_str(), 0);
-  ARTILLERY_FAIL_POINT("file.create", return last_file_error());
-  const open_file file{::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file_mode)};
-  if (file.handle() < 0) return last_file_error();
-  keep_readers(file.handle(), directory, replaced, what);
-  ARTILLERY_FAIL_POINT("file.write", return last_file_error());
-  for (const bytes& slice : slices) {
-    ARTILLERY_TORN_WRITE("file.append", slice.size(),
-                         [&](std::size_t part) { (void)write_all(file.handle(), slice.view().first(part)); });
-    if (const auto error = write_all(file.handle(), slice.view())) return error;
-  }
-  ARTILLERY_FAIL_POINT("file.sync", return last_file_error());
-  return sync(file.handle());
-}
-
 /// Returns the current directory for a path without a slash.
 std::string directory_of(const std::string& path) {
   const std::size_t end = path.find_last_not_of('/');
@@ -83,18 +55,22 @@ std::string directory_of(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
+std::error_code sync_parent(const std::string& path) {
+  const open_file directory{::open(directory_of(path).c_str(), O_RDONLY | O_CLOEXEC)};
+  // If this process may enter the directory but not read it, the directory existed before, and its owner is responsible
+  // for it.
+  if (directory.handle() < 0) return errno == EACCES ? std::error_code{} : last_file_error();
+  return sync(directory.handle());
+}
+
 std::error_code replace(int directory, const std::string& name, std::span<const bytes> slices, inherits what) {
-  const std::string fresh = name + ".new";
-  std::error_code error = write_new_file(directory, fresh, name, slices, what);
-  ARTILLERY_FAIL_POINT("file.rename");
-  if (!error && ::renameat(directory, fresh.c_str(), directory, name.c_str()) != 0) error = last_file_error();
-  if (error) {
-    ::unlinkat(directory, fresh.c_str(), 0);  // it may fill the disk
-    return error;
+  atomic_file file{name, name + ".new", directory};
+  if (const auto error = file.create()) return error;
+  keep_readers(file.handle(), directory, name, what);
+  for (const bytes& slice : slices) {
+    if (const auto error = file.write(slice.view())) return error;
   }
-  // The directory entry must be on the disk, too.
-  ARTILLERY_FAIL_POINT("file.sync_directory", return last_file_error());
-  return sync(directory);
+  return file.commit();
 }
 
 std::error_code replace(const std::string& path, std::string_view contents, inherits what) {
@@ -135,6 +111,41 @@ bool replace_by_reserve(int directory, const std::string& reserve, const std::st
 }
 
 }  // namespace
+
+atomic_file::~atomic_file() {
+  if (file_) ::unlinkat(directory_, temporary_.c_str(), 0);  // it may fill the disk
+}
+
+/// Always creates a new file: after a failed sync, another sync of the same file may succeed although the data is not
+/// on the disk.
+std::error_code atomic_file::create() {
+  ::unlinkat(directory_, temporary_.c_str(), 0);
+  ARTILLERY_FAIL_POINT("file.create", return last_file_error());
+  file_ = file_descriptor{::openat(directory_, temporary_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file_mode)};
+  return file_ ? std::error_code{} : last_file_error();
+}
+
+std::error_code atomic_file::write(bytes_view data) const {
+  ARTILLERY_FAIL_POINT("file.write", return last_file_error());
+  ARTILLERY_TORN_WRITE("file.append", data.size(),
+                       [&](std::size_t part) { static_cast<void>(write_all(handle(), data.first(part))); });
+  return write_all(handle(), data);
+}
+
+std::error_code atomic_file::flush() const {
+  ARTILLERY_FAIL_POINT("file.sync", return last_file_error());
+  return sync(handle());
+}
+
+std::error_code atomic_file::commit() {
+  if (const auto error = flush()) return error;
+  ARTILLERY_FAIL_POINT("file.rename", return last_file_error());
+  if (::renameat(directory_, temporary_.c_str(), directory_, name_.c_str()) != 0) return last_file_error();
+  file_.reset();
+  // The directory entry must be on the disk, too.
+  ARTILLERY_FAIL_POINT("file.sync_directory", return last_file_error());
+  return directory_ == AT_FDCWD ? sync_parent(name_) : sync(directory_);
+}
 
 std::error_code replace_file_with_reserve(int directory, const std::string& name, std::span<const bytes> slices) {
   const std::string reserve = name + ".reserve";
@@ -183,11 +194,12 @@ std::error_code sync_file(const std::string& path) {
   const open_file file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   if (file.handle() < 0) return last_file_error();
   if (const auto error = sync(file.handle())) return error;
-  const open_file directory{::open(directory_of(path).c_str(), O_RDONLY | O_CLOEXEC)};
-  // If this process may enter the directory but not read it, the directory existed before, and its owner is responsible
-  // for it.
-  if (directory.handle() < 0) return errno == EACCES ? std::error_code{} : last_file_error();
-  return sync(directory.handle());
+  return sync_parent(path);
+}
+
+std::error_code remove_file(const std::string& path) {
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return last_file_error();
+  return sync_parent(path);
 }
 
 std::error_code with_file_lock(const std::string& path, const std::function<std::error_code()>& work) {

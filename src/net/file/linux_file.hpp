@@ -3,7 +3,12 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <span>
 #include <system_error>
+
+#include "artillery/bytes.hpp"
 
 namespace artillery::net {
 
@@ -19,6 +24,14 @@ template <class Call>
   }
   return {};
 }
+
+/// Writes at the descriptor's position.
+[[nodiscard]] std::error_code write_all(int file, bytes_view contents) noexcept;
+/// Writes the pieces one after another, and advances `offset`.
+[[nodiscard]] std::error_code write_at(int file, std::uint64_t& offset, std::span<const bytes_view> pieces) noexcept;
+/// Reads until `into` is full or the file ends. Sets `count` to the number of bytes read.
+[[nodiscard]] std::error_code read_at(int file, std::uint64_t offset, std::span<std::byte> into,
+                                      std::size_t& count) noexcept;
 
 /// A file descriptor that is closed at the end of its scope; negative: none.
 class open_file {

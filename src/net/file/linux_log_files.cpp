@@ -1,9 +1,7 @@
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/uio.h>
 
 #include <algorithm>
 #include <array>
@@ -12,6 +10,7 @@
 
 #include "artillery/fail_point.hpp"
 #include "net/file/durable_file.hpp"
+#include "net/file/linux_directory.hpp"
 #include "net/file/linux_file.hpp"
 #include "net/file/locked_directory.hpp"
 #include "net/file/log_files.hpp"
@@ -24,7 +23,6 @@ constexpr mode_t reserve_mode = 0600;
 constexpr const char* reserve_name = "reserve";
 /// An empty file. It holds an inode for the file with which a compaction begins.
 constexpr const char* spare_name = "reserve-inode";
-constexpr std::size_t pieces_at_once_max = 64;
 
 /// Small writes go into space that was filled with zeroes before. The system then need not sync the size and the layout
 /// of the file with each of them, which takes longer than the data. For larger writes, the zeroes would cost more.
@@ -34,9 +32,10 @@ constexpr std::size_t small_write_max = std::size_t{32} << 10U;
 /// A file of up to this size is freed at once.
 constexpr std::uint64_t small_file_max = std::uint64_t{512} << 10U;
 
-class linux_log_files final : public log_files {
+class linux_log_files final : public log_files, public linux_directory {
 public:
-  explicit linux_log_files(locked_directory directory) noexcept : directory_{std::move(directory)} {}
+  explicit linux_log_files(locked_directory locked)
+      : linux_directory{locked.path(), locked.handle()}, directory_{std::move(locked)} {}
   linux_log_files(const linux_log_files&) = delete;
   linux_log_files& operator=(const linux_log_files&) = delete;
   ~linux_log_files() override { close(); }
@@ -45,8 +44,6 @@ public:
   [[nodiscard]] std::error_code check_rights();
 
   std::error_code list(std::vector<file>& into) override;
-  std::error_code read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
-                       std::size_t& count) override;
   std::error_code create(const std::string& name, std::span<const bytes> contents) override;
   std::error_code use(const std::string& name) override;
   std::error_code write(std::uint64_t offset, std::span<const bytes_view> pieces) override;
@@ -103,29 +100,17 @@ private:
 
 std::error_code linux_log_files::list(std::vector<file>& into) {
   into.clear();
-  ARTILLERY_FAIL_POINT("log.list", return last_file_error());
-  // The directory's own descriptor stays open, and keeps its place.
-  const int handle = ::openat(directory_.handle(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (handle < 0) return last_file_error();
-  DIR* const entries = ::fdopendir(handle);
-  if (entries == nullptr) {
-    const std::error_code error = last_file_error();
-    ::close(handle);
-    return error;
-  }
-  std::error_code error;
-  for (errno = 0; const dirent* const entry = ::readdir(entries); errno = 0) {
+  std::vector<std::string> names;
+  if (const auto error = list_names(names)) return error;
+  for (std::string& name : names) {
     struct stat about{};
-    if (::fstatat(handle, entry->d_name, &about, AT_SYMLINK_NOFOLLOW) != 0) {
+    if (::fstatat(directory_.handle(), name.c_str(), &about, AT_SYMLINK_NOFOLLOW) != 0) {
       if (errno == ENOENT) continue;  // an operator has just removed saved data
-      error = last_file_error();
-      break;
+      return last_file_error();
     }
-    if (S_ISREG(about.st_mode)) into.push_back({entry->d_name, static_cast<std::uint64_t>(about.st_size)});
+    if (S_ISREG(about.st_mode)) into.push_back({std::move(name), static_cast<std::uint64_t>(about.st_size)});
   }
-  if (errno != 0 && !error) error = last_file_error();
-  ::closedir(entries);
-  return error;
+  return {};
 }
 
 std::error_code linux_log_files::check_rights() {
@@ -136,26 +121,6 @@ std::error_code linux_log_files::check_rights() {
     if (::faccessat(directory_.handle(), each.name.c_str(), W_OK, AT_EACCESS) != 0) return last_file_error();
   }
   return {};
-}
-
-std::error_code linux_log_files::read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
-                                      std::size_t& count) {
-  count = 0;
-  ARTILLERY_FAIL_POINT("log.read", return last_file_error());
-  const open_file from{::openat(directory_.handle(), name.c_str(), O_RDONLY | O_CLOEXEC)};
-  if (from.handle() < 0) return last_file_error();
-  while (count < into.size()) {
-    const ssize_t read =
-        ::pread(from.handle(), into.data() + count, into.size() - count, static_cast<off_t>(offset + count));
-    if (read < 0 && errno == EINTR) continue;
-    if (read < 0) return last_file_error();
-    if (read == 0) break;
-    count += static_cast<std::size_t>(read);
-  }
-  // A file that was removed meanwhile may have been shortened: see `remove_gradually`.
-  struct stat about{};
-  const bool is_removed = count < into.size() && ::fstat(from.handle(), &about) == 0 && about.st_nlink == 0;
-  return is_removed ? std::make_error_code(std::errc::no_such_file_or_directory) : std::error_code{};
 }
 
 std::error_code linux_log_files::create(const std::string& name, std::span<const bytes> contents) {
@@ -188,30 +153,13 @@ void linux_log_files::prepare() {
 
 std::error_code linux_log_files::write(std::uint64_t offset, std::span<const bytes_view> pieces) {
   const std::uint64_t began = offset;
-  std::array<iovec, pieces_at_once_max> vector{};
-  std::size_t done = 0;  // of the first piece
   ARTILLERY_FAIL_POINT("log.write", return last_file_error());
   if (!pieces.empty()) {
     ARTILLERY_TORN_WRITE("log.append", pieces.front().size(), [&](std::size_t part) {
       static_cast<void>(::pwrite(file_, pieces.front().data(), part, static_cast<off_t>(offset)));
     });
   }
-  while (!pieces.empty()) {
-    const std::size_t count = std::min(pieces.size(), vector.size());
-    for (std::size_t i = 0; i < count; ++i) {
-      const bytes_view rest = pieces[i].subspan(i == 0 ? done : 0);
-      vector[i] = {const_cast<std::byte*>(rest.data()), rest.size()};  // NOLINT: the call only reads it
-    }
-    const ssize_t written = ::pwritev(file_, vector.data(), static_cast<int>(count), static_cast<off_t>(offset));
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return last_file_error();
-    offset += static_cast<std::uint64_t>(written);
-    done += static_cast<std::size_t>(written);
-    while (!pieces.empty() && done >= pieces.front().size()) {
-      done -= pieces.front().size();
-      pieces = pieces.subspan(1);
-    }
-  }
+  if (const auto error = write_at(file_, offset, pieces)) return error;
   written_ = offset;
   if (written_ > prepared_ && written_ - began <= small_write_max) prepare();
   return {};

@@ -296,7 +296,8 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
   const bool recovers = result.of == machine_job::kind::recover;
   if (!recovers) {
     is_system_error_ = result.is_system_error;
-    cause_ = std::string{"the machine has failed "} + (applies ? "at" : "after") + " entry " + std::to_string(entry) + ": " + result.problem;
+    cause_ = std::string{"the machine has failed "} + (applies ? "at" : "after") + " entry " + std::to_string(entry) +
+             ": " + result.problem;
   }
   failure_ = cause_ + (recovers ? "; then " + result.problem : "") +
              ". It continues if recover_after_exception succeeds, or with a snapshot of another node. If all machines "

@@ -54,7 +54,7 @@ disk_result disk_worker::run(const disk_job& job) {
   }
   if (is_open_)
     result.stored = {journal_.first(), journal_.last(),  journal_.synced(), journal_.size(), snapshot_,
-                     must_load_,       journal_.holes(), outvoted_at_,      initial_, reached_};
+                     must_load_,       journal_.holes(), outvoted_at_,      initial_,        reached_};
   return result;
 }
 

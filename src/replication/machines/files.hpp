@@ -2,39 +2,44 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
+#include <system_error>
+#include <utility>
 #include <vector>
 
-#include "artillery/bytes.hpp"
+#include "base/directory.hpp"
 
 namespace artillery::replication::machines {
 
-/// The folder of a node's log, real or simulated. Functions block, and throw `std::system_error`. Several threads may
-/// call them, but never change a file that another one uses.
+/// Throws `std::system_error` if there is an error.
+void throw_file_error(std::error_code error, const char* action, const std::string& path);
+
+/// The folder of a node's log. It has the calls of `detail::directory`, but throws their errors, with the file's path.
 class files {
 public:
-  virtual ~files() = default;
+  explicit files(std::unique_ptr<artillery::detail::directory> folder) noexcept : folder_{std::move(folder)} {}
 
-  [[nodiscard]] virtual std::vector<std::string> names() = 0;
-  [[nodiscard]] virtual std::uint64_t size(const std::string& name) = 0;
-  /// Returns fewer bytes only at the end of the file.
-  [[nodiscard]] virtual std::size_t read(const std::string& name, std::uint64_t offset, std::span<std::byte> into) = 0;
-  /// Creates the file if necessary. After an error, a part may be written.
-  virtual void append(const std::string& name, bytes_view data) = 0;
-  virtual void truncate(const std::string& name, std::uint64_t size) = 0;
-  /// Makes the file and its name durable.
-  virtual void sync(const std::string& name) = 0;
-  // These two are atomic and durable. After an error, they may have taken effect. `remove` accepts a missing file.
-  virtual void rename(const std::string& from, const std::string& to) = 0;
-  virtual void remove(const std::string& name) = 0;
-  /// Returns the file's path, for messages.
-  [[nodiscard]] virtual std::string path_of(const std::string& name) const = 0;
+  /// Lets a `disk_worker` read the folder of a stopped node. Leftovers and torn ends stay, and repairs fail.
+  void set_read_only() noexcept { is_read_only_ = true; }
 
-protected:
-  files() = default;
-  files(const files&) = default;
-  files& operator=(const files&) = default;
+  [[nodiscard]] std::vector<std::string> names();
+  [[nodiscard]] std::uint64_t size(const std::string& name);
+  [[nodiscard]] std::size_t read(const std::string& name, std::uint64_t offset, std::span<std::byte> into);
+  void append(const std::string& name, bytes_view data);
+  void truncate(const std::string& name, std::uint64_t length);
+  void sync(const std::string& name);
+  void rename(const std::string& from, const std::string& to);
+  void remove(const std::string& name);
+  [[nodiscard]] std::string path_of(const std::string& name) const { return folder_->path_of(name); }
+
+private:
+  void check(std::error_code error, const char* action, const std::string& name) const;
+  void check_writable() const;
+
+  std::unique_ptr<artillery::detail::directory> folder_;
+  bool is_read_only_ = false;
 };
 
 }  // namespace artillery::replication::machines

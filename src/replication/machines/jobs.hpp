@@ -126,9 +126,10 @@ struct set_verdict {
 };
 }  // namespace disk
 
-using disk_job = std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece,
-                              disk::write_piece, disk::accept_received, disk::mark_loaded, disk::accept_written,
-                              disk::erase_snapshot, disk::patch, disk::set_initial, disk::set_verdict, disk::set_reached>;
+using disk_job =
+    std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece, disk::write_piece,
+                 disk::accept_received, disk::mark_loaded, disk::accept_written, disk::erase_snapshot, disk::patch,
+                 disk::set_initial, disk::set_verdict, disk::set_reached>;
 
 struct disk_result {
   std::error_code error{};

@@ -291,15 +291,18 @@ void log_core::tend_failure(const log_step& step) {
   bool have_all_failed = applier_.needs_restart() && follower_.checked_in() != 0;
   peers_.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {
     // The log of another replica may have ended first.
-    const bool has_failed = other.state == machine_state::failed || (all_failed_at_ && other.state == machine_state::absent);
+    const bool has_failed =
+        other.state == machine_state::failed || (all_failed_at_ && other.state == machine_state::absent);
     if (is_replica && !has_failed) have_all_failed = false;
   });
   if (!have_all_failed) return all_failed_at_.reset();
   if (!all_failed_at_) all_failed_at_ = step.now;
   // A restart does not help while the disk is still full.
   if (!log_.problem().empty() || !step.is_due(*all_failed_at_ + snapshot_wait)) return;
-  ending_ = {errc::machine_failed, applier_.cause() + ". No replica can supply a snapshot. Restart this program: the entries are kept. "
-             "To continue without a restart, implement state_machine::recover_after_exception"};
+  ending_ = {errc::machine_failed,
+             applier_.cause() +
+                 ". No replica can supply a snapshot. Restart this program: the entries are kept. "
+                 "To continue without a restart, implement state_machine::recover_after_exception"};
 }
 
 /// L4: the window waits for this replica's journal. So the chain should continue without one that makes no progress.
@@ -465,8 +468,8 @@ bool log_core::can_continue_journal() const noexcept {
 
 /// The writers wait for the machine of a replica, unless it has stopped. Every other journal needs a limit.
 bool log_core::takes_entries() const noexcept {
-  return !ending_ && follower_.checked_in() != 0 && !follower_.is_checking_again() && log_.has_room(setup_) && can_continue_journal() &&
-         ((peers_.is_at_replica() && !has_stopped()) || !is_far_ahead_of_machine());
+  return !ending_ && follower_.checked_in() != 0 && !follower_.is_checking_again() && log_.has_room(setup_) &&
+         can_continue_journal() && ((peers_.is_at_replica() && !has_stopped()) || !is_far_ahead_of_machine());
 }
 
 /// Beside a machine, damage is not repaired in entries that could be trimmed.

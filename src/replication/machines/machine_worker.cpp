@@ -23,7 +23,8 @@ auto call_machine(const char* function, const Call& call) {
   try {
     return call();
   } catch (const std::exception& error) {
-    std::throw_with_nested(job_failure{errc::machine_failed, std::string{function} + " threw an exception: " + error.what()});
+    std::throw_with_nested(
+        job_failure{errc::machine_failed, std::string{function} + " threw an exception: " + error.what()});
   } catch (...) {
     throw job_failure{errc::machine_failed, std::string{function} + " threw an exception of an unknown type"};
   }
@@ -156,8 +157,9 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
       case machine_job::kind::store_history: store_history(job.history); break;
       case machine_job::kind::load_snapshot: load_snapshot(result); break;
       case machine_job::kind::recover:
-        result.has_recovered = call_machine("recover_after_exception", [this] { return machine_.recover_after_exception(); }) ||
-                               mutant(log_mutation::continues_unrecovered);
+        result.has_recovered =
+            call_machine("recover_after_exception", [this] { return machine_.recover_after_exception(); }) ||
+            mutant(log_mutation::continues_unrecovered);
         if (result.has_recovered) sync(result);
         break;
       case machine_job::kind::write_snapshot: write_snapshot(job.at, resume_applying); break;

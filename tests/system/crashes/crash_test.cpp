@@ -35,6 +35,8 @@ using counts = std::map<std::string, std::uint64_t>;
 /// More writes than the victim takes to copy its data and to remove its former log.
 constexpr std::size_t many = 160;
 constexpr std::size_t few = 8;
+/// Enough entries for several snapshots and a trim.
+constexpr std::size_t own_writes = 40;
 
 /// A victim in its life after life, and the only client of its chain.
 class ordeal {
@@ -47,11 +49,12 @@ public:
   ordeal& operator=(const ordeal&) = delete;
   ~ordeal() { output_.reset(); }
 
-  void start(const std::string& fail_points) {
+  void start(const std::string& fail_points, const std::vector<std::string>& work = {}) {
     std::vector<std::string> words{"/usr/bin/env", "ARTILLERY_FAIL_POINTS=" + fail_points};
     for (const std::string& each : folder_.environment()) words.push_back(each);
     for (const std::string& each : {std::string{CRASH_VICTIM}, folder_.path(), std::to_string(port_)})
       words.push_back(each);
+    words.insert(words.end(), work.begin(), work.end());
     victim_.emplace(words, scratch_.file("remarks"), demo::child::input::lines);
     output_.emplace(io_, ::dup(victim_->output()));
     read_lines();
@@ -74,6 +77,15 @@ public:
     start("");
     write(few);
     cut_power();
+  }
+  /// A life in which the victim makes its own writes. It ends with a power cut. Returns the exit code.
+  int live_alone(const std::string& work, std::size_t writes, const std::string& fail_points) {
+    start(fail_points, {work, std::to_string(writes)});
+    REQUIRE(net::runs_until(io_, [&] { return !is_running(); }));
+    const int code = victim_->wait();
+    if (code != 0) UNSCOPED_INFO(remarks());
+    folder_.lose_unsynced(random_);
+    return code;
   }
   /// Ends the victim in good order.
   void stop() {
@@ -106,6 +118,7 @@ public:
     }
   }
 
+  [[nodiscard]] const counts& kept() const noexcept { return kept_; }
   [[nodiscard]] const counts& hits() const noexcept { return hits_; }
   [[nodiscard]] std::string remarks() const {
     std::ifstream in{scratch_.file("remarks")};
@@ -218,13 +231,42 @@ std::map<std::string, std::string> fail_points() {
   return found;
 }
 
+/// Returns the setting with which a victim counts its hits.
+std::string counting() {
+  std::string all;
+  for (const auto& [name, actions] : fail_points()) all += name + "=off;";
+  return all;
+}
+
+/// Returns a setting that ends the victim at one of about `expected` hits.
+std::string draw_crash(const std::string& name, const std::string& actions, std::uint64_t expected, dice& random) {
+  // Threads do not always come to a point as often as before.
+  constexpr std::uint64_t most = 30;
+  const std::uint64_t before = random.below(std::clamp<std::uint64_t>(expected / 2, 1, most));
+  const bool is_torn = actions.find("torn") != std::string::npos && random.chance(1, 2);
+  return name + "=" + std::to_string(before) + "*off->" + (is_torn ? "torn" : "crash");
+}
+
+dice seeded_dice() {
+  const std::uint64_t seed = std::getenv("SEED") != nullptr ? std::stoull(std::getenv("SEED")) : detail::entropy();
+  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
+  return dice{seed};
+}
+
+/// Returns the hits of a victim that makes its own writes, on a new disk.
+counts hits_of_work(const std::string& work, std::uint16_t port, const dice& random) {
+  ordeal calm{port, random};
+  REQUIRE(calm.live_alone(work, own_writes, counting()) == 0);
+  if (work != "map") CHECK(calm.kept().at("trimmed") > 0);
+  if (work == "machine-in-memory") CHECK(calm.kept().at("snapshots") > 0);
+  return calm.hits();
+}
+
 /// Returns how often a victim comes to each fail point, in its first life or in its second one.
 counts hits_in_life(bool is_second, std::uint16_t port, const dice& random) {
-  std::string counting;
-  for (const auto& [name, actions] : fail_points()) counting += name + "=off;";
   ordeal calm{port, random};
   if (is_second) calm.live_before();
-  calm.start(counting);
+  calm.start(counting());
   calm.write(many);
   calm.stop();
   return calm.hits();
@@ -232,21 +274,34 @@ counts hits_in_life(bool is_second, std::uint16_t port, const dice& random) {
 
 }  // namespace
 
+TEST_CASE("a crash at any fail point of a state machine or of shared state loses nothing, and repeats nothing") {
+  const std::string work = GENERATE("machine-in-memory", "machine-on-disk", "map");
+  dice random = seeded_dice();
+  const std::uint16_t port = tests::own_port();
+  counts hits = hits_of_work(work, port, random);
+  for (const auto& [name, actions] : fail_points()) {
+    if (hits[name] == 0) continue;
+    ordeal hard{port, random.fork(name)};
+    const std::string first = draw_crash(name, actions, hits[name], random);
+    const std::string second = draw_crash(name, actions, std::min<std::uint64_t>(hits[name], 2 * few), random);
+    CAPTURE(work, first, second);
+    REQUIRE(hard.live_alone(work, 10 * own_writes, first) == 128 + SIGKILL);
+    const int code = hard.live_alone(work, few, second);  // it may crash again while it recovers
+    REQUIRE((code == 0 || code == 128 + SIGKILL));
+    REQUIRE(hard.live_alone(work, 1, "") == 0);
+  }
+}
+
 TEST_CASE("a crash at any fail point loses nothing that was acknowledged, and repeats nothing") {
-  const std::uint64_t seed = std::getenv("SEED") != nullptr ? std::stoull(std::getenv("SEED")) : detail::entropy();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  dice random{seed};
+  dice random = seeded_dice();
   const std::uint16_t port = tests::own_port();
   counts first = hits_in_life(false, port, random);
   counts second = hits_in_life(true, port, random);
+  counts of_machine = hits_of_work("machine-in-memory", port, random);
   for (const auto& [name, actions] : fail_points()) {
+    if (first[name] == 0 && second[name] == 0 && of_machine[name] != 0) continue;  // the test above crashes there
     const bool is_second = first[name] == 0 || (second[name] != 0 && random.chance(1, 2));
-    // Threads do not always come to a point as often as before.
-    constexpr std::uint64_t most = 30;
-    const std::uint64_t expected = is_second ? second[name] : first[name];
-    const std::uint64_t before = random.below(std::clamp<std::uint64_t>(expected / 2, 1, most));
-    const bool is_torn = actions.find("torn") != std::string::npos && random.chance(1, 2);
-    const std::string setting = name + "=" + std::to_string(before) + "*off->" + (is_torn ? "torn" : "crash");
+    const std::string setting = draw_crash(name, actions, is_second ? second[name] : first[name], random);
     INFO((is_second ? "second life, " : "first life, ") + setting);
     ordeal hard{port, random.fork(name)};
     if (is_second) hard.live_before();

@@ -2,11 +2,15 @@
 //   crash_victim FOLDER PORT
 // Prints `NAME NUMBER` when the number is durable, and `found NAME NUMBER` after the start. Numbers only grow. Then it
 // runs a replica at the port until its standard input ends, and prints `hits NAME COUNT` for each fail point.
+//   crash_victim FOLDER PORT map|machine-in-memory|machine-on-disk COUNT
+// Makes so many writes of shared state, or entries of a replicated log, and prints the same kinds of lines.
 #include <unistd.h>
 
 #include <array>
 #include <asio/io_context.hpp>
 #include <asio/posix/stream_descriptor.hpp>
+#include <asio/thread_pool.hpp>
+#include <asio/use_future.hpp>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -14,10 +18,13 @@
 #include <string_view>
 
 #include "artillery/fail_point.hpp"
+#include "artillery/membership.hpp"
 #include "artillery/replication.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "artillery/replication/quorum_authority.hpp"
+#include "artillery/replication/replicated_log.hpp"
 #include "base/entropy.hpp"
+#include "listing_machine.hpp"
 #include "membership/io/member_snapshot.hpp"
 #include "node/io/node_directory.hpp"
 #include "replication/register/io/voter_directory.hpp"
@@ -147,9 +154,36 @@ void save_logs(const std::string& folder) {
   }
 }
 
-/// Serves a chain of one replica.
-void serve(const std::string& folder, std::uint16_t port) {
-  asio::io_context context;
+/// Returns a completion handler for `async_run`.
+auto must_not_fail(const char* what) {
+  return [what](std::error_code error) {
+    if (error != asio::error::operation_aborted) require_done(error, what);
+  };
+}
+
+/// Each write changes two keys, which must stay equal.
+void share_state(const std::string& file, std::uint64_t count) {
+  asio::thread_pool pool{1};
+  membership::config config = membership::config::local();
+  config.bind = endpoint::v4(127, 0, 0, 1, 0);
+  config.map_file = file;
+  membership::cluster member{pool.get_executor(), config};
+  member.async_run(must_not_fail("the member"));
+  member.async_ready(asio::use_future).get();
+  const std::optional<bytes> value = member.shared_state().get(member.id(), "a");
+  require(value == member.shared_state().get(member.id(), "b"), "the map has half of a write");
+  require(!std::filesystem::exists(file + ".damaged"), "the map's file was damaged");
+  const std::uint64_t found = value ? std::stoull(std::string{value->text()}) : 0;
+  print("found map", found);
+  for (std::uint64_t next = found + 1; next <= found + count; ++next) {
+    const bytes text{std::to_string(next)};
+    member.shared_state().async_write({{"a", text}, {"b", text}}, asio::use_future).get();
+    print("map", next);
+  }
+}
+
+/// Starts a chain of one replica.
+replication::replica start_chain(const asio::any_io_executor& executor, const std::string& folder, std::uint16_t port) {
   replication::replica_config config;
   config.cluster = "test";
   config.self = {self, 1};
@@ -159,32 +193,69 @@ void serve(const std::string& folder, std::uint16_t port) {
   options.log = [](log_level, std::string_view, std::string_view text) {
     std::fprintf(stderr, "%s\n", std::string{text}.c_str());
   };
-  replication::replica replica{context.get_executor(), config, options};
-  replica.async_run([](std::error_code error) {
-    if (error != asio::error::operation_aborted) require_done(error, "the replica");
-  });
+  replication::replica replica{executor, config, options};
+  replica.async_run(must_not_fail("the replica"));
   replication::view alone;
   alone.chain = config.chain;
   alone.epoch = 1;
   alone.replicas = {{config.self, options.listen}};
   replica.async_adopt(alone, [](std::error_code error) { require_done(error, "the chain"); });
+  return replica;
+}
 
+/// The limits are small, so that a few entries cause new segments, snapshots and trims.
+void apply_entries(const std::string& folder, std::uint16_t port, bool is_on_disk, std::uint64_t count) {
+  listing_machine machine{is_on_disk ? folder + "/database" : ""};
+  asio::thread_pool pool{1};
+  replication::replica replica = start_chain(pool.get_executor(), folder + "/chain", port);
+  replication::replicated_log log{replica, machine, {.memory_bytes = 1024, .kept_bytes = 1024}};
+  log.async_run(must_not_fail("the log"));
+  const std::chrono::seconds timeout{20};
+  const std::uint64_t found = log.async_barrier(timeout, asio::use_future).get();
+  print("found entries", found);
+  std::string expected;
+  for (std::uint64_t index = 1; index <= found + count; ++index) {
+    std::string entry = std::to_string(index) + ',';
+    expected += entry;
+    if (index <= found) continue;
+    entry.resize(200, ' ');
+    const replication::submit_result result = log.async_submit(entry, timeout, asio::use_future).get();
+    require(result.value && result.value->text() == expected, "an entry was lost or repeated. " + result.problem);
+    print("entries", index);
+  }
+  print("snapshots", log.status().snapshots_written);
+  print("trimmed", log.status().first - 1);
+}
+
+void serve(const std::string& folder, std::uint16_t port) {
+  asio::io_context context;
+  const replication::replica replica = start_chain(context.get_executor(), folder, port);
   asio::posix::stream_descriptor input{context, STDIN_FILENO};
   char byte = 0;
   input.async_read_some(asio::buffer(&byte, 1), [&](std::error_code, std::size_t) { context.stop(); });
   context.run();
 }
 
-}  // namespace
-
-int main(int count, char** words) {
-  require(count == 3, "usage: crash_victim FOLDER PORT");
-  const std::string folder = words[1];
+void keep_objects(const std::string& folder, std::uint16_t port) {
   keep_id(folder + "/home/a");
   keep_members(folder + "/home/a/members");
   vote(folder + "/vote");
   set_aside(folder + "/spare");
   save_logs(folder + "/saved");
-  serve(folder + "/chain", static_cast<std::uint16_t>(std::atoi(words[2])));
+  serve(folder + "/chain", port);
+}
+
+}  // namespace
+
+int main(int count, char** words) {
+  require(count == 3 || count == 5, "usage: crash_victim FOLDER PORT [WORK COUNT]");
+  const std::string folder = words[1];
+  const auto port = static_cast<std::uint16_t>(std::atoi(words[2]));
+  if (count == 3)
+    keep_objects(folder, port);
+  else if (const std::string_view work = words[3]; work == "map")
+    share_state(folder + "/map", std::stoull(words[4]));
+  else
+    apply_entries(folder, port, work == "machine-on-disk", std::stoull(words[4]));
   for (const std::string_view name : fail_points::names()) print("hits " + std::string{name}, fail_points::hits(name));
 }

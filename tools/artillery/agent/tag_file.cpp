@@ -4,12 +4,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
-#include <string_view>
 
 #include "byte_json.hpp"
+#include "net/file/durable_file.hpp"
 #include "support/file_descriptor.hpp"
 
 namespace tool::agent {
@@ -39,19 +38,6 @@ artillery::membership::tag_map tags_from_pairs(const nlohmann::json& pairs) {
   return tags;
 }
 
-/// Writes a new file that only this user can read. Returns false with `errno`.
-bool write_synced(int directory, const char* name, std::string_view text) {
-  ::unlinkat(directory, name, 0);
-  const support::file_descriptor file{::openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-  if (!file) return false;
-  while (!text.empty()) {
-    const ssize_t written = ::write(file.number(), text.data(), text.size());
-    if (written < 0 && errno != EINTR) return false;
-    if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return ::fsync(file.number()) == 0;
-}
-
 }  // namespace
 
 std::optional<tag_record> read_tag_file(const std::string& directory) {
@@ -72,19 +58,12 @@ std::optional<tag_record> read_tag_file(const std::string& directory) {
 }
 
 std::error_code write_tag_file(const std::string& directory, const tag_record& record) {
+  if (record.current == record.configured) return artillery::net::remove_file(directory + "/tags");
   const std::string text = to_line({{"format", tag_file_format},
                                     {"configured", tags_to_pairs(record.configured)},
                                     {"current", tags_to_pairs(record.current)}}) +
                            '\n';
-  const support::file_descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (!opened) return {errno, std::generic_category()};
-  const int at = opened.number();
-  const bool is_replaced = record.current == record.configured
-                               ? ::unlinkat(at, "tags", 0) == 0 || errno == ENOENT
-                               : write_synced(at, "tags.new", text) && ::renameat(at, "tags.new", at, "tags") == 0;
-  // Some file systems cannot sync a directory.
-  if (is_replaced && (::fsync(at) == 0 || errno == EINVAL)) return {};
-  return {errno, std::generic_category()};
+  return artillery::net::replace_file(directory + "/tags", text);
 }
 
 }  // namespace tool::agent

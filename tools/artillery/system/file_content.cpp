@@ -14,14 +14,14 @@
 #include <utility>
 
 #include "exit_code.hpp"
+#include "net/file/linux_file.hpp"
 #include "system/caught_signals.hpp"
 
 namespace tool {
 
 namespace {
 
-[[noreturn]] void fail(const std::string& doing, const std::string& file) {
-  const int number = errno;
+[[noreturn]] void fail(const std::string& doing, const std::string& file, int number = errno) {
   throw failure{exit_code::failed, "cannot " + doing + ' ' + file + ": " + std::generic_category().message(number)};
 }
 
@@ -60,7 +60,7 @@ std::string read_content(const std::string& file, std::size_t size_max) {
   return input_file{file}.read_all(size_max);
 }
 
-output_file::output_file(const std::string& file) : shown_{file}, target_{file} {
+output_file::output_file(const std::string& file) : shown_{file} {
   struct stat facts{};
   const bool exists = ::stat(file.c_str(), &facts) == 0;
   const bool is_descriptor = file.starts_with("/dev/std") || file.starts_with("/dev/fd/") || file.starts_with("/proc/");
@@ -70,37 +70,29 @@ output_file::output_file(const std::string& file) : shown_{file}, target_{file} 
     return;
   }
   if (exists && ::access(file.c_str(), W_OK) != 0) fail("open", shown_);
-  if (exists) target_ = std::filesystem::canonical(file).string();  // keeps a symbolic link
+  std::string target = exists ? std::filesystem::canonical(file).string() : file;  // keeps a symbolic link
   interrupts_ = catch_signals({SIGINT, SIGTERM, SIGHUP});
   std::signal(SIGXFSZ, SIG_IGN);
-  std::string name = std::filesystem::path{target_}.replace_filename(".artillery-partial-XXXXXX").string();
+  std::string name = std::filesystem::path{target}.replace_filename(".artillery-partial-XXXXXX").string();
   opened_ = support::file_descriptor{::mkostemp(name.data(), O_CLOEXEC)};
   if (!opened_) fail("create a file beside", shown_);
-  partial_ = std::move(name);
   const mode_t mask = ::umask(0);
   ::umask(mask);
   // Only root may keep another user as the owner, and some file systems have no modes.
   if (exists) std::ignore = ::fchown(opened_.number(), facts.st_uid, facts.st_gid);
   ::fchmod(opened_.number(), exists ? facts.st_mode & 0777U : 0666U & ~mask);
-}
-
-output_file::~output_file() {
-  if (!partial_.empty()) ::unlink(partial_.c_str());
+  partial_.emplace(std::move(target), std::move(name), std::move(opened_));
 }
 
 void output_file::write(std::string_view content) {
-  while (!content.empty()) {
-    const ssize_t size = ::write(opened_.number(), content.data(), content.size());
-    if (size < 0 && errno != EINTR) fail("write", shown_);
-    if (size > 0) content.remove_prefix(static_cast<std::size_t>(size));
-  }
+  const artillery::bytes_view data = artillery::as_bytes(content);
+  if (const auto error = partial_ ? partial_->write(data) : artillery::net::write_all(opened_.number(), data))
+    fail("write", shown_, error.value());
 }
 
 void output_file::finish() {
-  if (!partial_.empty() && ::fdatasync(opened_.number()) != 0) fail("write", shown_);
-  if (::close(opened_.release()) != 0) fail("write", shown_);
-  if (!partial_.empty() && ::rename(partial_.c_str(), target_.c_str()) != 0) fail("write", shown_);
-  partial_.clear();
+  if (opened_ && ::close(opened_.release()) != 0) fail("write", shown_);
+  if (const auto error = partial_ ? partial_->commit() : std::error_code{}) fail("write", shown_, error.value());
 }
 
 }  // namespace tool

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "net/file/atomic_file.hpp"
 #include "support/file_descriptor.hpp"
 
 // All functions throw `failure` if a file cannot be read or written.
@@ -40,7 +41,7 @@ public:
   output_file(const output_file&) = delete;
   output_file& operator=(const output_file&) = delete;
   /// Removes what was written, unless `finish` has succeeded.
-  ~output_file();
+  ~output_file() = default;
 
   /// Becomes readable at a signal that would end the process before the destructor has run. -1 if that needs no care.
   [[nodiscard]] int interrupts() const noexcept { return interrupts_.number(); }
@@ -49,10 +50,9 @@ public:
 
 private:
   std::string shown_;
-  std::string target_;
-  std::string partial_;  ///< empty: there is none
   support::file_descriptor interrupts_;
-  support::file_descriptor opened_;
+  support::file_descriptor opened_;  ///< a device or pipe
+  std::optional<artillery::net::atomic_file> partial_;
 };
 
 }  // namespace tool

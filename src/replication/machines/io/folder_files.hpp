@@ -4,7 +4,9 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <utility>
 
+#include "net/file/linux_directory.hpp"
 #include "replication/machines/files.hpp"
 
 // Real files. The objects touch the disk at their first use, which reports the errors.
@@ -27,10 +29,13 @@ namespace artillery::replication::machines {
 }
 
 /// Returns the files of a folder, which the first use creates. The caller keeps other processes out of it.
-[[nodiscard]] std::unique_ptr<files> folder_files(std::string path);
+[[nodiscard]] inline std::unique_ptr<files> folder_files(std::string path) {
+  return std::make_unique<files>(std::make_unique<net::linux_directory>(std::move(path)));
+}
 
-/// Returns files for a node without a directory. They are never synced, and end with the object or the process. All
-/// share one unnamed file in `parent`. The default is $TMPDIR, or else /var/tmp or /tmp.
-[[nodiscard]] std::unique_ptr<files> temporary_files(std::string parent = {});
+/// Returns files for a node without a directory: see `net::temporary_directory`.
+[[nodiscard]] inline std::unique_ptr<files> temporary_files(std::string parent = {}) {
+  return std::make_unique<files>(net::temporary_directory(std::move(parent)));
+}
 
 }  // namespace artillery::replication::machines

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "replication/machines/io/folder_files.hpp"
-#include "replication/machines/read_only_files.hpp"
 
 namespace artillery::replication::machines {
 
@@ -47,8 +46,8 @@ backup_group export_stored_files(const std::string& path, const backup_window& w
                                  const std::function<bool(const bytes&)>& take) {
   const std::string folder = machine_folder_of_log(path);
   const auto content = folder_files(folder);
-  read_only_files unchanged{*content};
-  disk_worker worker{unchanged, {}};
+  content->set_read_only();
+  disk_worker worker{*content, {}};
   disk_result opened;
   if (!window.is_whole()) {
     std::error_code ignored;

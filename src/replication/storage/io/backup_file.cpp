@@ -4,12 +4,12 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
+#include <utility>
 
 #include "artillery/error.hpp"
 #include "artillery/replication/backup.hpp"
-#include "net/file/durable_file.hpp"
+#include "net/file/atomic_file.hpp"
 #include "net/file/linux_file.hpp"
 
 namespace artillery::replication {
@@ -90,12 +90,7 @@ std::error_code backup_file::append(bytes_view piece) {
   if (file_ < 0) {
     if (const auto error = open()) return error;
   }
-  while (!piece.empty()) {
-    const ssize_t count = ::write(file_, piece.data(), piece.size());
-    if (count < 0 && errno != EINTR) return net::last_file_error();
-    if (count > 0) piece = piece.subspan(static_cast<std::size_t>(count));
-  }
-  return {};
+  return net::write_all(file_, piece);
 }
 
 std::error_code backup_file::write(bytes_view piece) {
@@ -108,16 +103,8 @@ std::error_code backup_file::write(bytes_view piece) {
 /// After an error, another sync of the file could succeed although the data is not on the disk.
 std::error_code backup_file::finish() {
   if (file_ < 0) return std::make_error_code(std::errc::bad_file_descriptor);
-  std::error_code error = net::call_whole([this] { return ::fsync(file_); });
-  if (!error && std::rename(part_.c_str(), path_.c_str()) != 0) error = net::last_file_error();
-  if (error) {
-    give_up();
-    return error;
-  }
-  ::close(file_);
-  file_ = -1;
   is_over_ = true;
-  return net::sync_file(path_);
+  return net::atomic_file{path_, part_, net::file_descriptor{std::exchange(file_, -1)}}.commit();
 }
 
 }  // namespace artillery::replication

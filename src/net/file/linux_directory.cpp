@@ -1,0 +1,119 @@
+#include "net/file/linux_directory.hpp"
+
+#include <dirent.h>
+#include <sys/stat.h>
+
+#include <cstdio>
+#include <string_view>
+
+#include "artillery/fail_point.hpp"
+#include "net/file/durable_file.hpp"
+#include "net/file/linux_file.hpp"
+
+namespace artillery::net {
+
+std::error_code linux_directory::list_names(std::vector<std::string>& into) {
+  into.clear();
+  if (const auto error = create_directory()) return error;
+  ARTILLERY_FAIL_POINT("directory.list", return last_file_error());
+  const int handle = open(".", O_RDONLY | O_DIRECTORY);  // has a position of its own
+  if (handle < 0) return last_file_error();
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries{::fdopendir(handle), ::closedir};
+  if (entries == nullptr) {
+    const open_file closes{handle};
+    return last_file_error();
+  }
+  for (errno = 0; const dirent* const entry = ::readdir(entries.get()); errno = 0) {
+    if (const std::string_view name = entry->d_name; name != "." && name != "..") into.emplace_back(name);
+  }
+  return errno == 0 ? std::error_code{} : last_file_error();
+}
+
+std::error_code linux_directory::size_of(const std::string& name, std::uint64_t& size) {
+  struct stat about{};
+  if (::fstatat(handle_, relative(name).c_str(), &about, 0) != 0) return last_file_error();
+  size = static_cast<std::uint64_t>(about.st_size);
+  return {};
+}
+
+std::error_code linux_directory::read(const std::string& name, std::uint64_t offset, std::span<std::byte> into,
+                                      std::size_t& count) {
+  count = 0;
+  ARTILLERY_FAIL_POINT("directory.read", return last_file_error());
+  const open_file file{open(name, O_RDONLY)};
+  if (file.handle() < 0) return last_file_error();
+  if (const auto error = read_at(file.handle(), offset, into, count)) return error;
+  // A file that was removed meanwhile may have been shortened: see `log_files::remove_gradually`.
+  struct stat about{};
+  const bool is_removed = count < into.size() && ::fstat(file.handle(), &about) == 0 && about.st_nlink == 0;
+  return is_removed ? std::make_error_code(std::errc::no_such_file_or_directory) : std::error_code{};
+}
+
+std::error_code linux_directory::append(const std::string& name, bytes_view data) {
+  if (const auto error = create_directory()) return error;
+  ARTILLERY_FAIL_POINT("directory.write", return last_file_error());
+  const open_file file{open(name, O_WRONLY | O_CREAT)};
+  const off_t end = file.handle() < 0 ? -1 : ::lseek(file.handle(), 0, SEEK_END);
+  if (end < 0) return last_file_error();
+  if (end == 0) ++name_changes_;
+  ARTILLERY_TORN_WRITE("directory.append", data.size(),
+                       [&](std::size_t part) { static_cast<void>(write_all(file.handle(), data.first(part))); });
+  return write_all(file.handle(), data);
+}
+
+std::error_code linux_directory::truncate(const std::string& name, std::uint64_t size) {
+  ARTILLERY_FAIL_POINT("directory.truncate", return last_file_error());
+  std::uint64_t before = 0;
+  if (const auto error = size_of(name, before); error || before <= size) return error;
+  const open_file file{open(name, O_WRONLY)};
+  if (file.handle() < 0) return last_file_error();
+  return call_whole([&] { return ::ftruncate(file.handle(), static_cast<off_t>(size)); });
+}
+
+std::error_code linux_directory::make_durable(const std::string& name) {
+  ARTILLERY_FAIL_POINT("directory.sync_file", return last_file_error());
+  const open_file file{open(name, O_RDONLY)};
+  if (file.handle() < 0) return last_file_error();
+  if (const auto error = call_whole([&] { return ::fdatasync(file.handle()); })) return error;
+  return sync_names();
+}
+
+std::error_code linux_directory::rename(const std::string& from, const std::string& to) {
+  ARTILLERY_FAIL_POINT("directory.rename", return last_file_error());
+  if (::renameat(handle_, relative(from).c_str(), handle_, relative(to).c_str()) != 0) return last_file_error();
+  ++name_changes_;
+  return sync_names();
+}
+
+std::error_code linux_directory::remove_durably(const std::string& name) {
+  if (const auto error = create_directory()) return error;
+  ARTILLERY_FAIL_POINT("directory.remove", return last_file_error());
+  if (::unlinkat(handle_, relative(name).c_str(), 0) == 0)
+    ++name_changes_;
+  else if (errno != ENOENT)
+    return last_file_error();
+  return sync_names();
+}
+
+int linux_directory::open(const std::string& name, int flags) const {
+  return ::openat(handle_, relative(name).c_str(), flags | O_CLOEXEC, 0600);
+}
+
+std::error_code linux_directory::create_directory() {
+  if (exists_) return {};
+  if (const auto error = make_directories(path_)) return error;
+  exists_ = true;
+  return {};
+}
+
+/// If two threads overtake each other, that costs only another sync.
+std::error_code linux_directory::sync_names() {
+  const std::uint64_t changes = name_changes_;
+  if (synced_changes_ >= changes) return {};
+  ARTILLERY_FAIL_POINT("directory.sync_names", return last_file_error());
+  if (const auto error = sync_file(path_)) return error;
+  synced_changes_ = changes;
+  return {};
+}
+
+}  // namespace artillery::net
