@@ -100,6 +100,7 @@ void log_year::next_fault() {
   if (kind == 2) at.ailments.hangs = true;
   if (kind == 3) at.ailments.throws = true;
   if (kind == 4) at.ailments.throws_at = log_status_at(&at).applied + 3;
+  if ((kind == 3 || kind == 4) && random_.chance(1, 2)) within(2s, [&at] { cure(at); });  // before a snapshot arrives
   if (kind == 5) at.ailments.disk_takes = std::chrono::milliseconds{random_.below(3000)};
   if (kind == 6) files.set_capacity(files.used() + random_.below(500));
   if (kind == 7) files.fail_after(random_.below(30), std::errc::io_error);
