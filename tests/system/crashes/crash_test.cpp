@@ -238,11 +238,14 @@ std::string counting() {
   return all;
 }
 
-/// Returns a setting that ends the victim at one of about `expected` hits.
-std::string draw_crash(const std::string& name, const std::string& actions, std::uint64_t expected, dice& random) {
-  // Threads do not always come to a point as often as before.
-  constexpr std::uint64_t most = 30;
-  const std::uint64_t before = random.below(std::clamp<std::uint64_t>(expected / 2, 1, most));
+/// Returns how many hits are certain. Threads do not always come to a point as often as before.
+std::uint64_t certain_hits(std::uint64_t counted) {
+  return std::clamp<std::uint64_t>(counted / 2, 1, 30);
+}
+
+/// Returns a setting that ends the victim at one of its first `hits`.
+std::string draw_crash(const std::string& name, const std::string& actions, std::uint64_t hits, dice& random) {
+  const std::uint64_t before = random.below(hits);
   const bool is_torn = actions.find("torn") != std::string::npos && random.chance(1, 2);
   return name + "=" + std::to_string(before) + "*off->" + (is_torn ? "torn" : "crash");
 }
@@ -280,13 +283,13 @@ TEST_CASE("a crash at any fail point of a state machine or of shared state loses
   const std::uint16_t port = tests::own_port();
   counts hits = hits_of_work(work, port, random);
   for (const auto& [name, actions] : fail_points()) {
-    if (hits[name] == 0) continue;
+    if (hits[name] == 0 || name.starts_with("log.")) continue;  // the next test covers the replica's own log
     ordeal hard{port, random.fork(name)};
-    const std::string first = draw_crash(name, actions, hits[name], random);
-    const std::string second = draw_crash(name, actions, std::min<std::uint64_t>(hits[name], 2 * few), random);
+    const std::string first = draw_crash(name, actions, certain_hits(hits[name]), random);
+    const std::string second = draw_crash(name, actions, hits[name], random);
     CAPTURE(work, first, second);
     REQUIRE(hard.live_alone(work, 10 * own_writes, first) == 128 + SIGKILL);
-    const int code = hard.live_alone(work, few, second);  // it may crash again while it recovers
+    const int code = hard.live_alone(work, own_writes, second);  // it may crash again, up to its last trim
     REQUIRE((code == 0 || code == 128 + SIGKILL));
     REQUIRE(hard.live_alone(work, 1, "") == 0);
   }
@@ -299,9 +302,10 @@ TEST_CASE("a crash at any fail point loses nothing that was acknowledged, and re
   counts second = hits_in_life(true, port, random);
   counts of_machine = hits_of_work("machine-in-memory", port, random);
   for (const auto& [name, actions] : fail_points()) {
-    if (first[name] == 0 && second[name] == 0 && of_machine[name] != 0) continue;  // the test above crashes there
+    const bool is_tested_above = of_machine[name] != 0 && !name.starts_with("log.");
+    if (first[name] == 0 && second[name] == 0 && is_tested_above) continue;
     const bool is_second = first[name] == 0 || (second[name] != 0 && random.chance(1, 2));
-    const std::string setting = draw_crash(name, actions, is_second ? second[name] : first[name], random);
+    const std::string setting = draw_crash(name, actions, certain_hits(is_second ? second[name] : first[name]), random);
     INFO((is_second ? "second life, " : "first life, ") + setting);
     ordeal hard{port, random.fork(name)};
     if (is_second) hard.live_before();

@@ -213,8 +213,9 @@ void apply_entries(const std::string& folder, std::uint16_t port, bool is_on_dis
   const std::chrono::seconds timeout{20};
   const std::uint64_t found = log.async_barrier(timeout, asio::use_future).get();
   print("found entries", found);
+  const auto awaits_trim = [&] { return count > 1 && log.status().first == 1; };  // trims have a pause between them
   std::string expected;
-  for (std::uint64_t index = 1; index <= found + count; ++index) {
+  for (std::uint64_t index = 1; index <= found + count || awaits_trim(); ++index) {
     std::string entry = std::to_string(index) + ',';
     expected += entry;
     if (index <= found) continue;
