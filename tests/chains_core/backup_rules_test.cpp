@@ -97,9 +97,9 @@ TEST_CASE("a backup that breaks off is not continued by another replica, and fre
   CHECK(both.sent.events.back() == backup_sender::event::closed);
 }
 
-TEST_CASE("the certificate of a client does not allow a backup") {
+TEST_CASE("only the certificate of a replica allows a backup") {
   transfer both;
-  both.accepted.certified.role = GENERATE(certified_role::client, certified_role::observer);
+  both.accepted.certified.role = GENERATE(certified_role::member, certified_role::client, certified_role::observer);
   both.exchange();
   CHECK(both.sent.events == std::deque{backup_sender::event::closed});
 }

@@ -32,7 +32,8 @@ nlohmann::json backup_refusal(std::error_code error, const served_node& node) {
     return control::error_reply(
         "not_serving",
         "no replica of the chain has sent a whole backup" + (remark.empty() ? std::string{} : ": " + remark) +
-            ". See `artillery chain status`. If its nodes run a release before 0.4, run the command at one of them");
+            ". See `artillery chain status`. If its nodes run a release before 0.4, or this node's certificate has "
+            "the role `member`, run the command at one of them");
   }
   return control::error_reply("not_serving", "this agent has no replica of the chain in force" +
                                                  (remark.empty() ? std::string{} : ": " + remark) +

@@ -64,8 +64,7 @@ void backup_sender::receive(const connection& from, const bytes& frame, time_poi
   deadline_ = now + backup_progress_timeout;
   if (!std::exchange(peer_, from)) {
     // A backup also contains the sessions of other clients.
-    const bool is_node = may_be_replica(from) || from.certified.role == certified_role::member;
-    return is_node ? out.deliver(event::requested) : close(out);
+    return may_be_replica(from) ? out.deliver(event::requested) : close(out);
   }
   if (in_flight_ == 0 || !std::ranges::equal(frame.view(), stored_frame)) return close(out);
   --in_flight_;

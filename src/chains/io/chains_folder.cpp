@@ -140,6 +140,11 @@ std::error_code chains_folder::replace(std::size_t chain, const std::string& res
     if (!error) former = saved;
   }
   if (!error) fs::rename(restored, path_of(chain), error);
+  if (error && !former.empty()) {  // or the replica would start without its older copy
+    std::error_code stays_saved;
+    fs::rename(former, path_of(chain), stays_saved);
+    if (!stays_saved) former.clear();
+  }
   return error ? error : net::sync_file(path_of(chain));
 }
 
