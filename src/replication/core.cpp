@@ -547,7 +547,7 @@ void core::expire(const step_context& given) {
 }
 
 bool core::may_join() const noexcept {
-  return space_.may_join(persistence_, place_, config_) && attached_.may_join(place_, config_);
+  return memory_.may_join() && space_.may_join(persistence_, place_, config_) && attached_.may_join(place_, config_);
 }
 
 void core::poll_space(const replica_step& step) {
@@ -945,6 +945,10 @@ void core::reach_learners(const replica_step& step) {
 void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step) {
   auto part = decode_checkpoint(frame, value_size_in_log_max(config_));
   if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, step);
+  if (!ledger_.is_whole() && memory_.abandons_copy(step)) {
+    catch_up_.give_up_copy(ledger_, persistence_, step);
+    return drop(from, step);
+  }
   act_on(catch_up_.on_checkpoint(*part, settings_.disks(), ledger_, persistence_, step), from, step);
 }
 
@@ -1420,6 +1424,7 @@ replica_status core::status() const {
   now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;
   watches_.describe(now);
   feeds_.describe(now, ledger_);
+  memory_.describe(now, config_);
   for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);
   if (!ledger_.is_whole()) catch_up_.describe(now);
   return now;

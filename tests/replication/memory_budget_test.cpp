@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "catch.hpp"
 #include "replication/io/memory_share.hpp"
@@ -39,6 +40,28 @@ TEST_CASE("a chain refuses only growth while other chains fill the memory of any
   budget->update(1000, 999);
   chain.world.run_for(300ms);
   chain.put("d", "1");
+}
+
+TEST_CASE("a node takes over a lost replica only when the copy fits its memory", "[replication][memory]") {
+  const auto budget = std::make_shared<memory_budget>(memory_limits{.objects_bytes_max = 1000});
+  constexpr std::size_t spare = 3;
+  simulated_healing_chain chain{{.spares = 1, .adapt = [&](std::size_t node, replica_config& config, auto& driving) {
+                                   driving.is_always_direct = true;
+                                   config.backlog_bytes_max = std::size_t{1} << 20U;
+                                   if (node == spare) config.memory = budget;
+                                 }}};
+  const std::string value(60'000, 'v');
+  for (int i = 0; i < 8; ++i) chain.put(std::to_string(i), value);  // more than the tail keeps as records
+  budget->update(0, 2000);
+  chain.crash(2);
+  REQUIRE(chain.world.run_until([&] { return !chain.replica(spare).core().status().memory_remark.empty(); }, 30s));
+  chain.world.run_for(2s);
+  CHECK(chain.order().size() == 2);
+  chain.put("a", "1");
+
+  budget->update(2000, 1100);
+  REQUIRE(chain.becomes({0, 1, spare}));
+  CHECK(chain.read("0", spare) == value);
 }
 
 TEST_CASE("the stores of a node count together, with their index, until they end", "[replication][memory]") {

@@ -20,7 +20,8 @@ struct memory_limits {
 };
 
 /// Memory that the replicas of one process share: see `node_config::memory`. While it is full, their chains refuse
-/// writes that add data, with `errc::store_full`. A replica still loads and copies all data that its chain has.
+/// writes that add data, with `errc::store_full`. A replica still loads all its data. A new replica abandons a copy
+/// that takes the objects far above the limit, and retries later.
 ///
 /// Thread safety: all functions may be called on any thread.
 class memory_budget {

@@ -703,7 +703,7 @@ struct replica_status {
   bool is_redundant = false;
   /// Describes an exception that the store has thrown in the last 10 s, with its text. Empty if there was none.
   std::string store_remark = {};
-  /// Use and limit of `replica_config::memory`, in words. Empty while less than 90 % of it is used.
+  /// Use and limit of `replica_config::memory`, in words. Empty while less than 90 % of it is used, and copies fit.
   std::string memory_remark = {};
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a

@@ -1,12 +1,23 @@
 #include "replication/chain/memory_policy.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 #include "replication/model/reserved.hpp"
 
 namespace artillery::replication {
+
+namespace {
+
+/// A copy may exceed the budget, since the writes in flight let a full chain do so.
+std::size_t copy_allowance(std::size_t budget) noexcept {
+  return std::max(budget / 8, std::min(budget / 2, std::size_t{64} << 20U));
+}
+
+}  // namespace
 
 space_report memory_policy::poll(space_report of_disk, const replica_step& step) noexcept {
   constexpr duration interval = std::chrono::milliseconds{200};
@@ -16,7 +27,27 @@ space_report memory_policy::poll(space_report of_disk, const replica_step& step)
   } else if (!polls_at_ || *polls_at_ <= step.now) {
     polls_at_ = step.now + interval;
   }
+  if (step.place.is_replica()) pause_ = {};
+  if (joins_at_ && (*joins_at_ <= step.now || step.place.is_replica())) joins_at_.reset();
   return of_disk;
+}
+
+bool memory_policy::abandons_copy(const replica_step& step) noexcept {
+  const memory_budget* const budget = step.config.memory.get();
+  if (budget == nullptr || step.direct == nullptr || !budget->is_full()) return false;
+  const std::size_t most = budget->limits().objects_bytes_max;
+  if (budget->used() <= most + copy_allowance(most)) return false;
+  pause_ = std::clamp<duration>(2 * pause_, std::chrono::seconds{5}, std::chrono::seconds{150});
+  // The chains retry at different times, since one copy may fit where several do not.
+  joins_at_ = step.now + pause_ + pause_ * static_cast<int>(step.config.chain % 17) / 17;
+  return true;
+}
+
+void memory_policy::describe(replica_status& into, const replica_config& config) const {
+  if (may_join()) return;
+  into.memory_remark = "a copy of the chain does not fit within this node's memory limit (" +
+                       config.memory->limits().source +
+                       "). The node stays out of the chain, and retries within 5 minutes";
 }
 
 bool memory_policy::grows(const record& next, const store& objects) {
@@ -25,8 +56,7 @@ bool memory_policy::grows(const record& next, const store& objects) {
   for (const object_effect& each : next.effects) {
     const std::string_view key = each.key.text();
     // Erasing, holding a lock and trimming a log need the other reserved objects.
-    if (is_reserved(key) && !is_reserved(key, reserved_kind::piece) && !is_reserved(key, reserved_kind::batch))
-      continue;
+    if (!is_data(key)) continue;
     if (each.what == object_effect::kind::put) needed += key.size() + each.value.size();
     if (const auto before = objects.fetch(key).value) freed += key.size() + before->size();
   }

@@ -77,7 +77,7 @@ void store_session::count_memory(std::size_t expiring_objects) {
 }
 
 void store_session::add_to(replica_status& status) const {
-  status.memory_remark = share_.remark();
+  if (status.memory_remark.empty()) status.memory_remark = share_.remark();
   if (own_ != nullptr) status.memory_bytes = own_->bytes_held();
   if (const engine_buffer* const buffer = is_detached() ? nullptr : find_engine())
     status.memory_bytes = static_cast<std::size_t>(buffer->limited_bytes());
