@@ -37,6 +37,7 @@ nav:
       - guides/upgrade.md
       - guides/replace-a-machine.md
       - guides/restore-a-backup.md
+      - guides/recover-a-cluster.md
       - guides/rescue-data.md
       - guides/guarantees.md
       - guides/tuning.md

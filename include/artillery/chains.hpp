@@ -47,11 +47,13 @@ namespace call_detail {
 
 using survey_signature = void(std::error_code, status);
 using drain_signature = void(std::error_code, std::string);
+using rebuild_signature = void(std::error_code, rebuild_report);
 using chains_at = std::shared_ptr<detail::chains_module>;
 
 [[nodiscard]] chains_at chains_of(const node& at);
 void start_survey(const chains_at& at, detail::completion<survey_signature> done);
 void start_drain(const chains_at& at, const node_id& which, bool drains, detail::completion<drain_signature> done);
+void start_rebuild(const chains_at& at, const rebuild_options& how, detail::completion<rebuild_signature> done);
 void start_restart(const chains_at& at, std::size_t chain, detail::completion<void(std::error_code)> done);
 
 template <class Signature, class Token, class Start, class... Arguments>
@@ -100,6 +102,21 @@ template <class Token>
 auto async_restart(const node& at, std::size_t chain, Token&& token) {
   return call_detail::initiate<void(std::error_code)>(at, std::forward<Token>(token), call_detail::start_restart,
                                                       chain);
+}
+
+/// Rebuilds a lost table of views from the directories of the running nodes. A lost root is restarted or forced first.
+/// Each chain continues from its most complete copy, in a new history. Nodes that return later set aside the writes
+/// that their chains lack. So start all nodes that you can, and check the report before you confirm.
+/// Completes: when all chains have views, and the running nodes use the new table. After an error or a crash, retry.
+/// Signature: void(std::error_code, rebuild_report).
+/// Errors: `errc::chain_in_use` (the table is intact), `errc::already_running` (another rebuild),
+/// `errc::table_mismatch` (the nodes use different tables, or another cluster's), `errc::unsupported_version` (a node
+/// runs 0.3), `errc::last_copy` (a copy is unreadable, or only in memory), `errc::unknown_key`, `errc::not_serving`,
+/// `errc::invalid_argument`, `errc::timed_out`, and `errc::outcome_unknown` (the rebuild may still finish).
+template <class Token>
+auto async_rebuild(const node& at, const rebuild_options& how, Token&& token) {
+  return call_detail::initiate<call_detail::rebuild_signature>(at, std::forward<Token>(token),
+                                                               call_detail::start_rebuild, how);
 }
 
 /// Configuration of a `chains::client`.

@@ -32,8 +32,8 @@ struct config {
 ///
 /// Errors of calls: `errc::timed_out`, `errc::outcome_unknown` (a write was sent), `errc::would_overflow` (256 calls
 /// are open), `std::errc::io_error` (all members have failed), and `errc::table_mismatch` (etcd's revision has fallen;
-/// all later calls fail, too). Throws `std::invalid_argument` for an invalid configuration, and `std::system_error` if
-/// resources are lacking.
+/// all open calls fail with it). Throws `std::invalid_argument` for an invalid configuration, and `std::system_error`
+/// if resources are lacking.
 [[nodiscard]] std::shared_ptr<chains::table> open_table(const config& settings);
 
 }  // namespace artillery::etcd

@@ -4,9 +4,11 @@
 #include <chrono>
 #include <variant>
 
+#include "artillery/error.hpp"
 #include "chains/mutant.hpp"
 #include "node/diagnosis/status_texts.hpp"
 #include "node/peer_hints.hpp"
+#include "node/root_tags.hpp"
 
 namespace artillery::chains {
 
@@ -15,6 +17,10 @@ namespace {
 /// A node without replicas learns of changes at this interval, and sooner while the chains are founded.
 constexpr duration idle_poll_interval = std::chrono::seconds{1};
 constexpr duration founding_poll_interval = std::chrono::milliseconds{100};
+/// A halted node looks for a rebuilt table at this interval.
+constexpr duration halted_poll_interval = std::chrono::milliseconds{250};
+/// A rebuild must not overlook the members that a node has not met yet after its start.
+constexpr duration members_known_after = std::chrono::seconds{3};
 constexpr duration own_tag_interval = std::chrono::milliseconds{100};
 constexpr duration retry_interval = std::chrono::seconds{1};
 constexpr duration report_interval = std::chrono::seconds{3};
@@ -40,7 +46,8 @@ core::core(const settings& own, stored_layout stored, detail::random random)
       guard_{stored.cluster, stored.backup},
       planner_{random.fork("planner")},
       replicas_{std::move(stored.chains), random.fork("replicas")},
-      is_cluster_stored_{stored.cluster != 0} {}
+      random_{random.fork("rebuild")},
+      stored_cluster_{stored.cluster} {}
 
 // --- inputs ---
 
@@ -65,7 +72,7 @@ void core::ask(replica_question next, std::uint64_t stored_epoch) {
 }
 
 void core::on_cluster_stored(std::string problem, time_point now) {
-  is_cluster_stored_ = problem.empty();
+  if (problem.empty()) stored_cluster_ = storing_cluster_;
   store_problem_ = std::move(problem);
   stores_at_ = now + retry_interval;
 }
@@ -89,10 +96,12 @@ void core::update(const facts& now, output& out) {
   step at{settings_, now, out, next_request_};
   const std::size_t first_action = out.actions.size();
   const std::size_t first_result = out.results.size();
+  started_at_ = std::min(started_at_, now.now);
   const bool has_new_copy = take_replies(at);
   const bool has_news = std::exchange(has_new_members_, false) || has_new_copy;
   take_questions(at);
   if (!queries_.empty()) answer_surveys(at);
+  update_rebuild(at);
   const bool plans = halt_.empty() && planner::is_in_charge(hosts_, at);
   if (halt_.empty() && has_news) publish_routes(at);
   if (halt_.empty() && settings_.hosts_replicas) host_replicas(at);
@@ -109,6 +118,8 @@ void core::update(const facts& now, output& out) {
     authority_.flush(is_founding ? founding_poll_interval : idle_poll_interval, at);
     using interest = table_copy::interest;
     copy_.flush(plans ? interest::planner : is_formed() ? interest::bystander : interest::founder, at);
+  } else {
+    authority_.flush(halted_poll_interval, at);
   }
   if (is_formed() && table_writes_.take_due_probe(hosts_.all().size(), at))
     at.probe(table_writes::probe(), table_writes::probe_timeout);
@@ -121,15 +132,58 @@ void core::update(const facts& now, output& out) {
     add_own_problems(result.surveyed, now.now);
     if (!result.error) result.text = detail::stop_remark_in(result.surveyed.health);
   }
-  for (std::size_t i = first_action; i < out.actions.size(); ++i) count(out.actions[i]);
+  for (std::size_t i = first_action; i < out.actions.size(); ++i) {
+    count(out.actions[i]);
+    fence(out.actions[i]);
+  }
   deadline_ = at.wakes_at;
 }
 
 void core::answer_surveys(step& at) {
   node_report report = report_of(at.facts);
   for (const std::size_t chain : replicas_.stored()) report.push_back({.chain = chain, .is_reading = true});
-  for (membership::query& each : std::exchange(queries_, {}))
-    at.act(action::answer_query{std::move(each), encode_report(report)});
+  for (membership::query& each : std::exchange(queries_, {})) {
+    const auto asked = decode_question(each.payload);
+    bytes answer = asked ? encode_inventory(take_inventory(*asked, at)) : encode_report(report);
+    at.act(action::answer_query{std::move(each), std::move(answer)});
+  }
+}
+
+inventory core::take_inventory(const inventory_question& asked, step& at) {
+  const std::uint64_t own = guard_.cluster();
+  const bool is_meant = own == 0 || own == asked.halts_table || detail::is_rebuilt_from(asked.halts_table, own);
+  if (asked.halts_table != 0 && is_meant && halt_.empty())
+    halt(lost_table("a rebuild of the table of views has begun, and has not finished"), at);
+  replicas_.inspect(hosts_, at);
+  return {own,
+          seen_,
+          !halt_.empty(),
+          at.facts.root.is_divided,
+          settings_.stores_objects,
+          rebuild_ ? rebuild_->rank() : 0,
+          stored_copies(replicas_, at.facts)};
+}
+
+void core::update_rebuild(step& at) {
+  for (const auto& [call, how] : std::exchange(rebuilds_, {})) {
+    if (rebuild_) {
+      at.out.results.push_back({.call = call,
+                                .error = errc::already_running,
+                                .rebuilt = {.problem = "another rebuild runs at this node. Wait for it"}});
+    } else {
+      rebuild_.emplace(call, how, random_.next(), at.now(), started_at_ + members_known_after);
+    }
+  }
+  if (!rebuild_) return;
+  rebuild_->update(take_inventory(rebuild_->question(), at), table(), hosts_, at);
+  if (rebuild_->has_ended()) rebuild_.reset();
+}
+
+/// An emptied etcd uses its versions again. So the conditions of a late write could hold in the rebuilt table.
+void core::fence(any_action& what) const {
+  auto* const write = std::get_if<action::write_table>(&what);
+  if (write != nullptr && !settings_.has_root && halt_.empty())
+    write->what.conditions.push_back({replaced_key(guard_.cluster())});
 }
 
 void core::count(const any_action& what) {
@@ -146,6 +200,7 @@ bool core::take_replies(step& at) {
   bool has_new_copy = false;
   for (const auto& [request, reply] : std::exchange(replies_, {})) {
     if (reply.error) ++counters_.table_errors;
+    if (rebuild_) rebuild_->on_reply(request, reply);
     if (writes_.erase(request) == 0) {
       has_new_copy = take_rows(request, reply, at) || has_new_copy;
       continue;
@@ -159,32 +214,63 @@ bool core::take_replies(step& at) {
 }
 
 bool core::take_rows(request_id request, const table_reply& reply, step& at) {
+  if (request < reads_count_from_) return false;
   const table_rows rows = decode_rows(reply.rows, settings_.id);
+  seen_ = reply.error ? std::nullopt : std::optional{seen_table{rows.cluster.id, reply.source}};
+  if (!reply.error && guard_.adopt_rebuilt(rows, reply.source, !halt_.empty(), at)) {
+    resume(at);
+    return false;
+  }
   if (halt_.empty()) {
-    halt_ = reply.error ? table_guard::check_error(reply) : guard_.check(request, rows, reply.source, at);
-    if (halt_.empty() && copy_.awaits(request)) halt_ = guard_.check_whole(request, rows, replicas_.stored());
-    if (!halt_.empty()) at.act(action::halt{});
-    if (!halt_.empty()) at.log(log_level::error, halt_);
+    std::string problem = reply.error ? table_guard::check_error(reply) : guard_.check(request, rows, reply.source, at);
+    if (problem.empty() && copy_.awaits(request)) problem = guard_.check_whole(request, rows, replicas_.stored());
+    if (!problem.empty()) halt(std::move(problem), at);
   }
   const table_rows* const usable = reply.error || !halt_.empty() ? nullptr : &rows;
   authority_.on_read(request, usable, at);
   return copy_.on_read(request, reply, usable, at);
 }
 
+void core::halt(std::string why, step& at) {
+  halt_ = std::move(why);
+  at.log(log_level::error, halt_);
+  at.act(action::halt{});
+  authority_.reset(at);
+  replicas_.close_all(at);
+  routes_.clear();
+  local_ = {};
+}
+
+/// Replicas and clients begin in a rebuilt table as after a restart of the node.
+void core::resume(step& at) {
+  if (halt_.empty()) halt("the table of views was lost", at);
+  halt_.clear();
+  authority_.reset(at);
+  copy_ = {};
+  reads_count_from_ = at.next_request;
+  at.act(action::resume{});
+  at.log(log_level::warning, "the table of views was rebuilt, and this node starts its chains again");
+}
+
 void core::take_questions(step& at) {
   for (auto& [next, stored_epoch] : std::exchange(questions_, {})) {
     guard_.note_epoch(next.chain, stored_epoch, at);
-    halt_.empty() ? authority_.ask(std::move(next), at) : at.act(action::answer_replica{next.call});
+    const bool follows_table = replicas_.on_question(next.chain) && halt_.empty();
+    follows_table ? authority_.ask(std::move(next), at) : at.act(action::answer_replica{next.call});
   }
 }
 
 /// No replica starts before the directory names its cluster. Otherwise an emptied table could not be noticed.
 void core::host_replicas(step& at) {
   if (table().cluster.id == 0) return;
-  restored_.update(table(), hosts_, at);
-  if (is_cluster_stored_) return replicas_.update(copy_, hosts_, departure_.is_leaving(), at);
+  if (!table().cluster.is_rebuilt()) restored_.update(table(), hosts_, at);
+  if (stored_cluster_ == table().cluster.id) {
+    rebuilt_.update(table(), hosts_, replicas_, at);
+    return replicas_.update(copy_, hosts_, departure_.is_leaving(), at);
+  }
   if (!at.is_due(stores_at_)) return;
   stores_at_ = time_point::max();
+  storing_cluster_ = table().cluster.id;
   at.act(action::store_cluster{table().cluster.id});
 }
 
@@ -254,7 +340,8 @@ std::size_t core::fewest_copies() const noexcept {
 }
 
 detail::data_chains_health core::health(time_point now) const {
-  detail::data_chains_health known{chain_state::formed, status(now).health.findings, guard_.cluster()};
+  detail::data_chains_health known{chain_state::formed, status(now).health.findings, guard_.cluster(),
+                                   table().cluster.is_rebuilt()};
   if (!is_formed()) known.state = halt_.empty() ? chain_state::waiting : chain_state::conflict;
   detail::finding_sink{known.findings, settings_.id}.add(finding_code::leaving, departure_.remark());
   if (mutant(chains_mutation::health_ignores_table))

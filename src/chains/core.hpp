@@ -17,6 +17,8 @@
 #include "chains/placement/planner.hpp"
 #include "chains/placement/replica_host.hpp"
 #include "chains/placement/restored_chains.hpp"
+#include "chains/rebuild/rebuild_call.hpp"
+#include "chains/rebuild/rebuilt_chains.hpp"
 #include "chains/table/table_authority.hpp"
 #include "chains/table/table_guard.hpp"
 #include "chains/table/table_writes.hpp"
@@ -57,11 +59,13 @@ public:
   void on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {
     calls_.on_answers(call, error, answers);
     replicas_.on_answers(call, answers);
+    if (rebuild_) rebuild_->on_answers(call, answers);
   }
 
   // --- the user; a `call_result` follows for each call ---
   void leave(call_id call, const leave_options& how, time_point now) { departure_.begin(call, how, now); }
   void swap_replica(call_id call, const replica_swaps::request& asked) { swaps_.begin(call, asked); }
+  void rebuild(call_id call, const rebuild_options& how) { rebuilds_.emplace_back(call, how); }
   /// The node could not leave its root, and goes on. No result follows.
   void stay() { departure_.undo(); }
   void begin(call_id call, const operator_calls::request& asked) { calls_.begin(call, asked); }
@@ -89,9 +93,14 @@ public:
 private:
   [[nodiscard]] bool take_replies(step& at);
   [[nodiscard]] bool take_rows(request_id request, const table_reply& reply, step& at);
+  void halt(std::string why, step& at);
+  void resume(step& at);
+  void update_rebuild(step& at);
+  [[nodiscard]] inventory take_inventory(const inventory_question& asked, step& at);
   void take_questions(step& at);
   void answer_surveys(step& at);
   void count(const any_action& what);
+  void fence(any_action& what) const;
   void host_replicas(step& at);
   void publish_routes(step& at);
   void publish_tag(step& at);
@@ -113,16 +122,24 @@ private:
   operator_calls calls_;
   table_writes table_writes_;
   local_health local_;
+  rebuilt_chains rebuilt_;
+  std::optional<rebuild_call> rebuild_;
+  detail::random random_;
 
   // inputs since the last update
   std::vector<std::pair<request_id, table_reply>> replies_;
   std::vector<std::pair<replica_question, std::uint64_t>> questions_;
   std::vector<membership::query> queries_;
+  std::vector<std::pair<call_id, rebuild_options>> rebuilds_;
   bool has_old_members_ = true;
   bool has_new_members_ = false;
   bool doubts_routes_ = false;
 
-  bool is_cluster_stored_;
+  time_point started_at_ = time_point::max();
+  std::optional<seen_table> seen_;
+  request_id reads_count_from_ = 0;  // earlier ones may show the table before its rebuild
+  std::uint64_t stored_cluster_;
+  std::uint64_t storing_cluster_ = 0;
   time_point stores_at_ = time_point::min();  // `max` while the id is written
   std::string halt_;                          // why this node has stopped its chains
   std::string store_problem_;

@@ -11,6 +11,7 @@
 #include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/rebuild/rebuild_checks.hpp"
 #include "node/diagnosis/replica_findings.hpp"
 
 namespace artillery::chains {
@@ -119,6 +120,17 @@ std::string explain_restoring(const status& known) {
          ". Restore each part of the backup at one node, and start these nodes";
 }
 
+std::string explain_rebuilding(const table_rows& table, const host_list& hosts, const status& known) {
+  std::set<node_id> holders;
+  for (std::size_t chain = 0; chain < table.sources.size(); ++chain) {
+    if (!table.views.contains(chain)) holders.insert(table.sources[chain].nodes.front());
+  }
+  return "the table of views was rebuilt, and waits for the data of " +
+         name_chains(known, [](const chain_status& each) { return each.view.epoch == 0; }) + " at " +
+         name_nodes(holders, hosts) +
+         ". Start these nodes. Only if their data is lost, run `artillery chain rebuild` again";
+}
+
 void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_point now, status& into) {
   constexpr duration joining_time = std::chrono::seconds{5};
   std::string names;
@@ -132,20 +144,58 @@ void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_poi
       "See their status, and give them the same authority");
 }
 
+/// A remedy lists at most this many commands of a kind. The next status lists the rest.
+constexpr std::size_t advised_commands_max = 8;
+
+/// Returns the commands that drain the absent nodes for which `is_meant` is true. They do not wait, since the replicas
+/// may move only after the last one.
+template <class Predicate>
+std::string drain_commands(const status& known, Predicate is_meant) {
+  std::string commands;
+  std::size_t count = 0;
+  for (const host_status& each : known.hosts) {
+    if (each.is_present || each.is_draining || each.replicas == 0 || !is_meant(each.id) ||
+        ++count > advised_commands_max)
+      continue;
+    commands += (count == 1 ? "`artillery drain " : ", `artillery drain ") + to_string(each.id) + " --no-wait`";
+  }
+  return commands;
+}
+
+std::string drain_commands(const status& known) {
+  return drain_commands(known, [](const node_id&) { return true; });
+}
+
 /// Follows the advice to start more nodes. Empty unless a drain would give some chain another replica.
 std::string advise_drain(const status& known) {
-  const auto holds_place = [](const host_status& each) {
-    return !each.is_present && !each.is_draining && each.replicas != 0;
-  };
   const auto has_room = [&known](const host_status& each) {
     return each.is_present && !each.is_draining && each.replicas < known.chains.size();
   };
-  if (std::ranges::none_of(known.hosts, holds_place) || std::ranges::none_of(known.hosts, has_room)) return {};
-  return ". `artillery drain NODE` for each absent node moves its replicas to the present ones";
+  const std::string commands = drain_commands(known);
+  if (commands.empty() || std::ranges::none_of(known.hosts, has_room)) return {};
+  return ". To move the replicas of the absent nodes to the present ones, run " + commands;
+}
+
+/// A chain can be restarted only at a node that has a replica of it. A drain gives it one.
+std::string advise_restart(const status& known, const host_list& hosts) {
+  std::set<node_id> lost;
+  std::string restarts;
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < known.chains.size(); ++i) {
+    if (known.chains[i].copies != 0 || ++count > advised_commands_max) continue;
+    const std::vector<node_id>& wanted = known.chains[i].wanted;
+    if (std::ranges::none_of(wanted, [&](const node_id& each) { return hosts.is_present(each); }))
+      lost.insert(wanted.begin(), wanted.end());
+    restarts += (count == 1 ? "`" : ", `") + ("artillery chain restart --chain " + std::to_string(i)) + '`';
+  }
+  const std::string drains = drain_commands(known, [&lost](const node_id& each) { return lost.contains(each); });
+  return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +
+         (drains.empty() ? "" : drains + ", and then ") + restarts +
+         " at the node with the most complete copy; other nodes refuse. Without a copy, a chain begins empty";
 }
 
 /// Each affected chain gets a finding. The text names all of them, so that a status shows it once.
-void examine_copies(const settings& own, status& into) {
+void examine_copies(const settings& own, const host_list& hosts, status& into) {
   const auto add = [&](finding_code code, const std::string& before, const std::string& after,
                        const std::string& remedy) {
     const auto is_affected = [&](const chain_status& each) {
@@ -156,10 +206,7 @@ void examine_copies(const settings& own, status& into) {
       if (is_affected(into.chains[i])) detail::finding_sink{into.health.findings, {}, i}.add(code, cause, remedy);
     }
   };
-  add(finding_code::chain_unavailable, "no replica serves ", "",
-      "Start the nodes that held the data, and wait for them. Only if it is lost for good, `artillery chain restart "
-      "--chain N` begins a chain again with the copy of one node, or empty. If no node that runs has a replica of it, "
-      "first drain the lost nodes");
+  add(finding_code::chain_unavailable, "no replica serves ", "", advise_restart(into, hosts));
   add(finding_code::too_few_replicas, "writes to ",
       " are refused, since `replicas_min` requires " + std::to_string(own.replicas_min) + " replicas",
       "start more nodes, or lower it (artillery agent --replicas-min)" + advise_drain(into));
@@ -189,6 +236,7 @@ void warn_of_placement(const settings& own, const placement& loads, status& into
   }
   const std::size_t needed = nodes_needed(own.count, into.copies);
   const detail::finding_sink found{into.health.findings};
+  const std::string drains = drain_commands(into);
   if (usable < needed) {
     found.add(finding_code::too_few_nodes,
               "too few nodes: all copies need " + std::to_string(needed) + ", and " + std::to_string(usable) +
@@ -196,10 +244,11 @@ void warn_of_placement(const settings& own, const placement& loads, status& into
               "Start more nodes" + advise_drain(into));
   } else if (loads.is_frozen()) {
     found.add(finding_code::nodes_absent, "a third of the nodes or more are absent, so no replica moves: " + absent,
-              "Start them, or give them up with `artillery drain NODE`");
+              "Start them, or give them up with " + drains);
   } else if (!absent.empty()) {
     found.add(finding_code::nodes_absent, "these nodes are absent, and are replaced if they stay away: " + absent,
-              "`artillery drain NODE` does that at once");
+              drains.empty() ? "They are drained: wait for their replicas to move"
+                             : "To replace them at once, run " + drains);
   }
   if (zones.size() > 1 && zones.contains("")) {
     found.add(finding_code::zones_insufficient, "some nodes lack the tag `zone`, and count as one more zone",
@@ -299,12 +348,13 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
               "Give the nodes without data the number of the others, and new directories");
   }
   if (table.views.size() < own.count) {
-    found.about(own.id).add(finding_code::chains_not_formed, table.cluster.backup == 0
-                                                                 ? explain_founding(own, table, hosts, known)
-                                                                 : explain_restoring(known));
+    found.about(own.id).add(finding_code::chains_not_formed,
+                            table.cluster.backup == 0    ? explain_founding(own, table, hosts, known)
+                            : table.cluster.is_rebuilt() ? explain_rebuilding(table, hosts, known)
+                                                         : explain_restoring(known));
     return known;
   }
-  examine_copies(own, known);
+  examine_copies(own, hosts, known);
   found.add(finding_code::stop_unsafe, why_not_to_stop(known, own.replicas_min));
   if (own.hosts_replicas && own.copies != known.copies)
     found.about(own.id).add(finding_code::settings_differ,

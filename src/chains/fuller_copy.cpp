@@ -1,7 +1,8 @@
 #include "chains/fuller_copy.hpp"
 
 #include <algorithm>
-#include <tuple>
+
+#include "chains/rebuild/inventory.hpp"
 
 namespace artillery::chains {
 
@@ -15,7 +16,6 @@ replica_report report_from(const node_id& node, std::size_t chain, const survey_
   return found == all->second.end() ? replica_report{} : *found;
 }
 
-/// The epoch counts first: a head that was dropped may have many records that were never committed.
 std::optional<held_copy> fuller_than(const replica_report& own, std::size_t chain, const node_id& self,
                                      const survey_answers& answers, const std::vector<host_status>& hosts) {
   replication::version newest = own.last.value_or(replication::version{});
@@ -23,7 +23,7 @@ std::optional<held_copy> fuller_than(const replica_report& own, std::size_t chai
   for (const host_status& each : hosts) {
     if (each.id == self || (!each.is_present && !each.has_answered)) continue;
     const replica_report other = report_from(each.id, chain, answers);
-    if (other.last && std::tie(other.last->epoch, other.last->seq) > std::tie(newest.epoch, newest.seq)) {
+    if (other.last && is_fuller(*other.last, newest)) {
       newest = *other.last;
       fuller = held_copy{each.id, newest.seq};
     }

@@ -25,6 +25,11 @@ enum class chains_mutation : std::uint8_t {
   hides_dropped_copy,    ///< a restart ignores the copies of nodes that the chain has dropped
   health_ignores_table,  ///< no finding shows that the table does not answer, or that the node has halted
   health_keeps_outage,   ///< a finding about stopped writes stays after they have resumed
+  rebuilds_from_any,     ///< a rebuild ignores which copy of a chain is the most complete
+  rebuilds_intact,       ///< a table is rebuilt although it is intact
+  rebuilds_unfenced,     ///< a rebuild chooses the copies while replicas still run under the lost table
+  rebuilds_unasked,      ///< a rebuild does not wait for the operator's consent
+  rebuilds_low_epochs,   ///< the epochs of a rebuilt table are not above those in the directories
   merges_past_page,      ///< a merged scan continues behind the last key of a chain that has more
 };
 

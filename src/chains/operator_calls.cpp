@@ -12,8 +12,6 @@ namespace artillery::chains {
 
 namespace {
 
-/// A query names its members only if their ids fit into a datagram.
-constexpr std::size_t named_members_max = 32;
 constexpr duration answer_time_min = std::chrono::milliseconds{100};
 constexpr duration answer_time_max = std::chrono::seconds{1};
 
@@ -55,7 +53,7 @@ std::optional<call_result> operator_calls::survey(call_id call, open_call& open,
       if (each.runs && id != at.settings.id) others.push_back(id);
     }
     if (others.empty()) open.answers.emplace();
-    if (others.size() > named_members_max) others.clear();
+    if (others.size() > action::ask_members::named_max) others.clear();
     const duration timeout = std::clamp(open.asked.deadline - at.now(), answer_time_min, answer_time_max);
     if (!open.answers) at.act(action::ask_members{call, std::move(others), timeout});
     // Stopping a node needs a write to the table.

@@ -14,6 +14,7 @@
 #include "artillery/logging.hpp"
 #include "artillery/membership/types.hpp"
 #include "artillery/replication/types.hpp"
+#include "node/root_state.hpp"
 #include "replication/views/view_authority.hpp"
 
 // What the core of many chains needs from its driver, and what it passes back.
@@ -59,6 +60,7 @@ struct facts {
   bool is_root_head = false;
   /// From `action::start_replica` until `action::erase_replica` has ended.
   std::map<std::size_t, hosted_facts> replicas{};
+  detail::root_state root{};
 };
 
 namespace action {
@@ -94,10 +96,13 @@ struct start_replica {
 /// Ends the replica, and then deletes its directory.
 struct erase_replica {
   std::size_t chain = 0;
-  bool deletes_folder = true;  ///< false for a replica in memory: it has not read a folder that an earlier run has left
+  bool deletes_folder = true;  ///< false in a halt; or for a replica in memory, which has not read an existing folder
 };
-/// Ends all replicas and fails all calls for good. Nothing is deleted.
+/// Ends all clients and forgets their routes. Calls fail until `resume`.
 struct halt {};
+struct resume {};
+/// See `node_core::revive_root`.
+struct revive_root {};
 struct retire {
   std::size_t chain = 0;
   bool retires = true;  ///< false undoes it
@@ -131,9 +136,13 @@ struct set_tag {
 };
 /// Sends a query on `survey_topic` to these members. `core::on_survey` follows.
 struct ask_members {
+  /// A query names its members only if their ids fit into a datagram.
+  static constexpr std::size_t named_max = 32;
+
   call_id call = 0;
   std::vector<node_id> members;  ///< none: all
   duration timeout{};
+  bytes payload{};  ///< empty for a survey
 };
 struct answer_query {
   membership::query asked;
@@ -142,10 +151,11 @@ struct answer_query {
 
 }  // namespace action
 
-using any_action = std::variant<action::read_table, action::write_table, action::answer_replica, action::store_cluster,
-                                action::start_replica, action::erase_replica, action::halt, action::retire,
-                                action::change_view, action::hint, action::move_replicas, action::set_route,
-                                action::set_tag, action::ask_members, action::answer_query>;
+using any_action =
+    std::variant<action::read_table, action::write_table, action::answer_replica, action::store_cluster,
+                 action::start_replica, action::erase_replica, action::halt, action::resume, action::revive_root,
+                 action::retire, action::change_view, action::hint, action::move_replicas, action::set_route,
+                 action::set_tag, action::ask_members, action::answer_query>;
 
 /// The end of a user's call.
 struct call_result {
@@ -153,6 +163,7 @@ struct call_result {
   std::error_code error{};
   std::string text{};         ///< the cause of the error; of a survey or stop check, why no node should be stopped
   chains::status surveyed{};  ///< of a survey
+  rebuild_report rebuilt{};
 };
 
 struct output {

@@ -76,6 +76,8 @@ time_point core::update(time_point now, output& out) {
     place = calls_.erase(place);
     next = now;  // its requests are yet to be cancelled
   }
+  // Later calls work again, since the table may be rebuilt in this etcd.
+  if (!std::exchange(rollback_, {}).empty()) newest_ = {};
   return next;
 }
 

@@ -103,7 +103,7 @@ private:
   version_check versions_;
   time_point reviews_at_ = time_point::min();
   revision_mark newest_;
-  std::string rollback_;  // why all calls fail
+  std::string rollback_;  // why the open calls fail
 };
 
 }  // namespace artillery::etcd

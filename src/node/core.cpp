@@ -37,6 +37,7 @@ node_core::node_core(node_settings settings, membership::tag_map tags, const joi
       formation_{formation_at_start(settings_, facts, joined)},
       contact_{draws},
       force_{facts.now},
+      root_{facts.now},
       user_tags_{std::move(tags)},
       own_address_{facts.self.at} {}
 
@@ -117,6 +118,11 @@ void node_core::set_chains_tag(std::string rest) {
   needs_update_ = true;
 }
 
+void node_core::revive_root() {
+  root_.revive();
+  needs_update_ = true;
+}
+
 // --- the user ---
 
 void node_core::set_tags(membership::tag_map tags) {
@@ -160,7 +166,8 @@ void node_core::update(node_facts facts, node_output& out) {
       !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;
   if (const auto moved = routes_.update(step)) formation_.move(*moved);
   keys_.update(step);
-  if (settings_.has_own_chain) update_chain(step);
+  if (settings_.chains != 0 && settings_.has_register()) recover_root(step);
+  if (settings_.has_own_chain && !root_.is_leaving()) update_chain(step);
   publish_tags(step);
   replace_.update(step, contact_.is_serving());
   leave_.update(step);
@@ -183,6 +190,13 @@ void node_core::check_stops(node_step& step) {
   known.remote.clear();
   step.facts.chains = {};
   stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark);
+}
+
+void node_core::recover_root(node_step& step) {
+  root_.update(step, formation_.bootstrap(), recovery_.conflict().has_value(), force_);
+  const auto next = root_.leave_if_replaced(step, formation_.bootstrap(), table_in_tag(chains_tag_));
+  if (next || root_.is_leaving()) contact_.leave_chain(step);
+  if (next) formation_.join_chain(step, *next);
 }
 
 void node_core::update_chain(node_step& step) {

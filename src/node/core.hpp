@@ -19,6 +19,7 @@
 #include "node/procedures/leave_procedure.hpp"
 #include "node/procedures/loss_recovery.hpp"
 #include "node/procedures/replace_procedure.hpp"
+#include "node/procedures/root_recovery.hpp"
 #include "node/procedures/route_keeper.hpp"
 #include "node/procedures/stop_check.hpp"
 
@@ -50,6 +51,9 @@ public:
 
   /// With many chains: sets what follows their number in `node_config::chains_tag`.
   void set_chains_tag(std::string rest);
+  /// See `root_recovery::revive`.
+  void revive_root();
+  [[nodiscard]] const root_state& root() const noexcept { return root_.state(); }
 
   // --- the user; a `call_result` follows for each call ---
   void set_tags(membership::tag_map tags);
@@ -72,6 +76,7 @@ private:
   void on_message(const membership::message& said, time_point now, node_output& out);
   void pass_hint(action::hint what, node_output& out) const;
   void update_chain(node_step& step);
+  void recover_root(node_step& step);
   void publish_tags(node_step& step);
   void answer_queries(node_step& step);
   void diagnose(node_step& step);
@@ -85,6 +90,7 @@ private:
   key_monitor keys_;
   leave_procedure leave_;
   force_procedure force_;
+  root_recovery root_;
   replace_procedure replace_;
   stop_check stop_check_;
   replica_survey survey_;

@@ -146,6 +146,8 @@ struct force_from_copy {
   ticket reply;
   replication::surviving_copy copy;
 };
+/// See `quorum_authority::leave_register`.
+struct leave_register {};
 /// Writes to the node's directory that it is part of the chain with this genesis.
 struct store_genesis {
   std::uint64_t genesis;
@@ -188,7 +190,8 @@ using node_action =
                  action::found_register, action::use_voters, action::follow_voters, action::pass_vote,
                  action::read_register, action::change_voter, action::force_register, action::force_from_copy,
                  action::store_genesis, action::start_client, action::move_client, action::bind_client,
-                 action::drop_client, action::probe_chain, action::serve_calls, action::refuse_calls>;
+                 action::drop_client, action::probe_chain, action::serve_calls, action::refuse_calls,
+                 action::leave_register>;
 
 /// Completes a call of the user.
 struct call_result {

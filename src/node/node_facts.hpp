@@ -43,6 +43,7 @@ struct data_chains_health {
   chain_state state = chain_state::formed;
   std::vector<finding> findings{};
   std::uint64_t table = 0;  ///< identity of the table of views; 0: none
+  bool is_table_rebuilt = false;
 };
 
 /// The state of a node's modules at one moment. A module that the node lacks leaves its members empty.

@@ -1,6 +1,7 @@
 #include "node/root_tags.hpp"
 
 #include <array>
+#include <charconv>
 #include <string>
 #include <utility>
 
@@ -39,6 +40,12 @@ void read_root_tags(std::vector<membership::member>& members, std::size_t chains
       if (!is_alike) rename_tag(each.tags, usual, of_root);
     }
   }
+}
+
+std::uint64_t table_in_tag(std::string_view rest) noexcept {
+  rest.remove_prefix(rest.find(' ') + 1);  // the port
+  std::uint64_t table = 0;
+  return std::from_chars(rest.data(), rest.data() + rest.size(), table).ec == std::errc{} ? table : 0;
 }
 
 }  // namespace artillery::detail

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -23,5 +24,14 @@ void publish_as_root(membership::tag_map& own, std::size_t chains, std::string_v
 /// The reverse, at all members with this number of chains. At the others, the tags of their chain get
 /// the names of a root, under which only `data_holders` reads them.
 void read_root_tags(std::vector<membership::member>& members, std::size_t chains);
+
+/// Returns the identity of the table of views in the `rest` of `publish_as_root`; 0 if there is none.
+[[nodiscard]] std::uint64_t table_in_tag(std::string_view rest) noexcept;
+/// Whether the table `later` was rebuilt from `earlier`, perhaps several times. A first identity has 63 random bits,
+/// and each rebuild adds a small number. So directories need no list of former identities.
+[[nodiscard]] constexpr bool is_rebuilt_from(std::uint64_t later, std::uint64_t earlier) noexcept {
+  constexpr std::uint64_t distance_max = std::uint64_t{1} << 32U;
+  return later != 0 && earlier != 0 && later != earlier && later - earlier <= distance_max;
+}
 
 }  // namespace artillery::detail

@@ -146,7 +146,7 @@ TEST_CASE("a write goes to another member only if it was not sent", "[etcd]") {
   CHECK(etcd.members() == "ABC");
 }
 
-TEST_CASE("a revision that falls fails all calls, unless the reads have overlapped", "[etcd]") {
+TEST_CASE("a revision that falls fails the open calls, unless the reads have overlapped", "[etcd]") {
   played_core etcd;
   etcd.start(1);
   etcd.start(2);
@@ -156,9 +156,10 @@ TEST_CASE("a revision that falls fails all calls, unless the reads have overlapp
   etcd.start(3);
   etcd.answer(2, 8);
   CHECK_THAT(problem_of(etcd.replies.at(3)), Contains("revision fell from 9 to 8"));
-  etcd.start(4, one_change());
-  CHECK(etcd.replies.at(4).error == errc::table_mismatch);
-  CHECK(etcd.sent.size() == 3);
+  CHECK(etcd.replies.at(3).error == errc::table_mismatch);
+  etcd.start(4);
+  etcd.answer(3, 8);
+  CHECK_FALSE(etcd.replies.at(4).error);
 }
 
 TEST_CASE("all pages are read at the revision of the first, and from one cluster", "[etcd]") {

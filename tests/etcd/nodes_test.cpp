@@ -101,7 +101,8 @@ TEST_CASE("chains stop while etcd is unreachable, and go on when it answers", "[
   CHECK(nodes.read("b", key_in(0, 2)) == "precious");
 }
 
-TEST_CASE("nodes stop their chains when etcd is emptied, also after their restart", "[etcd]") {
+TEST_CASE("nodes stop their chains when etcd is emptied, also after their restart, until the table is rebuilt",
+          "[etcd]") {
   if (lacks_etcd()) return;
   etcd_cluster servers{1};
   servers.start();
@@ -109,11 +110,16 @@ TEST_CASE("nodes stop their chains when etcd is emptied, also after their restar
   nodes.wait_for_objects({"a", "b", "c"});
   servers.empty();
   servers.start();
-  for (const char* name : {"a", "b", "c"}) nodes.check_halt(name, "emptied");
+  for (const char* name : {"a", "b", "c"}) nodes.check_halt(name, "empt");
   for (const char* name : {"a", "b", "c"}) nodes.kill(name);
   nodes.chains.table = servers.connect();
   for (const char* name : {"a", "b", "c"}) nodes.start(name);
   for (const char* name : {"a", "b", "c"}) nodes.check_halt(name, "is empty");
+
+  nodes.must<artillery::chains::rebuild_report>(
+      [&](auto done) { artillery::chains::async_rebuild(nodes["a"], {.is_confirmed = true}, done); });
+  nodes.wait_until_whole("b");
+  for (std::size_t i = 0; i < 2; ++i) CHECK(nodes.read("b", key_in(i, 2)) == "precious");
 }
 
 TEST_CASE("a node keeps the replicas that a restored etcd does not know of, also after its restart", "[etcd]") {
@@ -135,7 +141,7 @@ TEST_CASE("a node keeps the replicas that a restored etcd does not know of, also
 
   servers.restore("old");
   servers.start();
-  for (const char* name : {"b", "c", "d"}) nodes.check_halt(name, "restored from an older snapshot");
+  for (const char* name : {"b", "c", "d"}) nodes.check_halt(name, "went back in time");
   for (const char* name : {"a", "b", "c", "d"}) nodes.kill(name);
   nodes.chains.table = servers.connect();
   for (const char* name : {"b", "c", "d"}) nodes.start(name);

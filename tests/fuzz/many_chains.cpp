@@ -8,6 +8,7 @@
 #include "chains/backup/transfer.hpp"
 #include "chains/diagnosis.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/rebuild/inventory.hpp"
 #include "fuzz/targets.hpp"
 #include "node/diagnosis/finding_codec.hpp"
 
@@ -83,7 +84,16 @@ std::vector<input> example_tables() {
 
 // --- reports ---
 
+void check_inventory(bytes_view data) {
+  static_cast<void>(chains::decode_question(data));
+  const auto found = chains::decode_inventory(data);
+  if (!found) return;
+  const auto again = chains::decode_inventory(chains::encode_inventory(*found));
+  check(again && chains::encode_inventory(*again) == chains::encode_inventory(*found), "the encoding stays the same");
+}
+
 void run_chains_report(bytes_view data) {
+  check_inventory(data);
   const auto encode = [](const chains::node_report& report) { return copy_of(chains::encode_report(report)); };
   const auto report = chains::decode_report(data);
   if (!report) return;
@@ -97,6 +107,7 @@ void run_chains_report(bytes_view data) {
 
 std::vector<input> example_reports() {
   return {copy_of(chains::encode_report({})),
+          copy_of(chains::encode_inventory({.cluster = 7, .copies = {{1, {true, false, {3, 9}, 4}}}})),
           copy_of(chains::encode_report({{0, 17, {1000, 64'000, 1'000'000}, false}, {1, 0, {}, true}}))};
 }
 

@@ -347,12 +347,12 @@ TEST_CASE("a replica is advised as the voter in place of a spare node that has l
   CHECK_THAT(health.find(vote_lost)->remedy, Catch::StartsWith("Let d ("));
 }
 
-TEST_CASE("the advice for a lost root names the guide, and no restart", "[health]") {
+TEST_CASE("the advice for a lost root is a rebuild, and no restart", "[health]") {
   known_node node;
   node.settings.chains = 4;
   detail::node_output out;
   CHECK_THAT(detail::explain_lost_data({}, {}, {node.settings, node.facts, out}),
-             Catch::Contains("If the table is lost") && !Catch::Contains("chain restart"));
+             Catch::Contains("`artillery chain rebuild`") && !Catch::Contains("chain restart"));
 }
 
 }  // namespace

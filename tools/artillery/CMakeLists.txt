@@ -20,6 +20,7 @@ add_library(artillery_command STATIC
   commands/bench.cpp
   commands/can_stop.cpp
   commands/chain.cpp
+  commands/chain_rebuild.cpp
   commands/changes.cpp
   commands/config.cpp
   commands/discover.cpp

@@ -99,4 +99,28 @@ struct status {
   health_report health{};               ///< the findings from which `remark` and `warnings` are rendered
 };
 
+/// Options of `async_rebuild`.
+struct rebuild_options {
+  /// The operator's consent. Without it (default), the call only reports what a rebuild would do.
+  bool is_confirmed = false;
+  bool ignores_other_keys = false;  ///< for a lost root: see `force_options::ignore_other_keys`
+  /// Must be positive. It includes the time in which the nodes read their directories.
+  duration timeout = std::chrono::minutes{10};
+};
+
+/// The copy from which one chain continues after a rebuild.
+struct rebuilt_chain {
+  node_id holder;               ///< the node with that copy
+  std::string holder_name{};    ///< its name, or the start of its id
+  replication::version last{};  ///< newest record of the copy; none if the chain begins empty
+  std::size_t copies = 0;       ///< number of running nodes that have a replica of the chain
+};
+
+/// Result of `async_rebuild`.
+struct rebuild_report {
+  std::vector<rebuilt_chain> chains{};  ///< by their index; empty after an error
+  std::vector<std::string> warnings{};  ///< the nodes and data that may be missing
+  std::string problem{};                ///< cause and remedy of an error
+};
+
 }  // namespace artillery::chains

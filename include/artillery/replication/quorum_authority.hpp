@@ -305,6 +305,10 @@ public:
   /// current list belongs, and only if no replica of the old chain uses this authority. If this node's voter already
   /// belongs to a founded chain, the new list is ignored and a message is logged.
   std::error_code change_voters(std::vector<voter_address> voters);
+  /// Gives up this node's vote and forgets the voters, so that `change_voters` is accepted. The former vote is kept in
+  /// a file. Use this function only after `async_force` at another node has replaced the chain. It has no effect during
+  /// another change: retry until `genesis` and `voted_genesis` of the status are 0.
+  void leave_register();
   /// Names the voters in a newer view of the same chain. If the chain has changed its voters while this node was away,
   /// and the earlier ones are gone, this authority finds the present ones through them.
   void follow_voters(std::vector<voter_address> voters);

@@ -158,12 +158,20 @@ void replace_node(served_node& node, const control::message& request, const repl
                           }));
 }
 
+nlohmann::json root_force_refusal(std::error_code error) {
+  nlohmann::json reply = control::error_reply(error);
+  reply["error"]["message"] =
+      "this agent was no replica of the root to the end, or the views are in etcd; nothing was changed. If the table "
+      "of views is lost, run `artillery chain rebuild`";
+  return reply;
+}
+
 void force_chain(served_node& node, const control::message& request, const reply_handler& done) {
   // A root that went back in time could give one epoch two views.
   const auto how = artillery::force_options{}
                        .older_copy(flag_field(request.head, "older_copy") && !has_table(node))
                        .ignore_other_keys(flag_field(request.head, "other_clusters"));
-  node.async_force_chain(how, node.bind([done](std::error_code error, const artillery::forced_chain& made) {
+  node.async_force_chain(how, node.bind([done, &node](std::error_code error, const artillery::forced_chain& made) {
     using artillery::errc;
     if (!error)
       return done({{"ok", true}, {"epoch", made.view.epoch}, {"former_vote", made.former_vote}}, std::nullopt);
@@ -174,6 +182,8 @@ void force_chain(served_node& node, const control::message& request, const reply
                                "(`artillery chain repair`); nothing was changed"),
           std::nullopt);
     if (error == errc::unknown_key) return done(other_keys_refusal(), std::nullopt);
+    if (has_table(node) && (error == errc::not_serving || error == errc::stale_epoch))
+      return done(root_force_refusal(error), std::nullopt);
     if (error == errc::not_serving)
       return done(control::error_reply(
                       "not_serving",
@@ -197,11 +207,13 @@ void force_chain(served_node& node, const control::message& request, const reply
 std::optional<nlohmann::json> refusal_with_table(const std::string& change, const served_node& node) {
   if (!has_table(node)) return std::nullopt;
   if (change == "restart") {
-    return control::error_reply("invalid_argument",
-                                "the views of this cluster are in a table, which must never begin again. Name the "
-                                "chain that has lost its data: artillery chain restart --chain INDEX");
+    return control::error_reply(
+        "invalid_argument",
+        "the views of this cluster are in a table, which cannot be restarted: if it is lost, run `artillery chain "
+        "rebuild`. Otherwise name the chain that has lost its data: artillery chain restart --chain INDEX");
   }
-  if (node.chain()) return std::nullopt;
+  // A node that has restarted without a majority has no view of its root.
+  if (node.chain() || change == "force") return std::nullopt;
   return control::error_reply("not_serving",
                               "this command changes the root, and this agent has none: the views are in etcd, or the "
                               "root is not founded yet. To move the replicas of a node, use `artillery drain NODE`");

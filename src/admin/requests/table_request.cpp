@@ -60,6 +60,34 @@ void handle_drain(served_node& node, const control::message& request, const repl
   artillery::chains::async_drain(node, who, node.bind(reply));
 }
 
+json rebuild_reply(std::error_code error, const artillery::chains::rebuild_report& report) {
+  if (error) {
+    json refusal = control::error_reply(error);
+    if (!report.problem.empty()) refusal["error"]["message"] = printable(report.problem);
+    return refusal;
+  }
+  json reply{{"ok", true}, {"chains", json::array()}, {"warnings", json::array()}};
+  for (const artillery::chains::rebuilt_chain& each : report.chains) {
+    reply["chains"].push_back({{"id", artillery::to_string(each.holder)},
+                               {"name", printable(each.holder_name)},
+                               {"epoch", each.last.epoch},
+                               {"last", each.last.seq},
+                               {"copies", each.copies}});
+  }
+  for (const std::string& each : report.warnings) reply["warnings"].push_back(printable(each));
+  return reply;
+}
+
+void handle_rebuild(served_node& node, const control::message& request, const reply_handler& done) {
+  if (!artillery::chains::fewest_copies(node)) return done(refusal_without_table(), std::nullopt);
+  const artillery::chains::rebuild_options how{flag_field(request.head, "confirmed"),
+                                               flag_field(request.head, "other_clusters"), timeout_field(request.head)};
+  artillery::chains::async_rebuild(
+      node, how, node.bind([done](std::error_code error, const artillery::chains::rebuild_report& report) {
+        done(rebuild_reply(error, report), std::nullopt);
+      }));
+}
+
 json refusal_of_restart(std::error_code error, const served_node& node, std::size_t chain) {
   using artillery::errc;
   const std::string name = "chain " + std::to_string(chain);
@@ -103,6 +131,7 @@ void restart_one_of_many(served_node& node, const control::message& request, con
 }
 
 void add_table_handlers(dispatcher& to, served_node& node) {
+  to.add("rebuild", std::bind_front(handle_rebuild, std::ref(node)));
   to.add("drain", std::bind_front(handle_drain, std::ref(node)));
 }
 

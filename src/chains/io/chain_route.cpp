@@ -86,6 +86,10 @@ void chain_route::serve(std::shared_ptr<replication::replica> own, std::shared_p
   own_.swap(own);  // the former one ends outside the lock
 }
 
+void chain_route::refuse(std::error_code why) {
+  net::submit(calls_, [why](detail::call_table& table) { why ? table.refuse(why) : table.wait_again(); });
+}
+
 void chain_route::close(std::error_code why) {
   net::submit(calls_, [why](detail::call_table& table) { table.close(why); });
   std::shared_ptr<replication::replica> former;

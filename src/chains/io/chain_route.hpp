@@ -46,6 +46,8 @@ public:
 
   /// Either may be null.
   void serve(std::shared_ptr<replication::replica> own, std::shared_ptr<replication::client> client);
+  /// Fails all waiting and all new calls. Without an error, calls wait for a client again.
+  void refuse(std::error_code why);
   /// Fails all waiting and all new calls, for good.
   void close(std::error_code why);
 

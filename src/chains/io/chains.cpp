@@ -34,9 +34,8 @@ private:
 };
 
 /// `finish` receives the completion and the result.
-template <class Completion, class Finish>
-void begin_call(const call_detail::chains_at& at, const operator_calls::request& asked, Completion done,
-                Finish finish) {
+template <class Request = operator_calls::request, class Completion, class Finish>
+void begin_call(const call_detail::chains_at& at, const Request& asked, Completion done, Finish finish) {
   if (at == nullptr) return finish(done, call_result{0, errc::invalid_configuration});
   const auto driver = std::static_pointer_cast<chains_driver>(at);
   net::dispatch_task(driver->strand(),
@@ -83,6 +82,12 @@ void call_detail::start_drain(const chains_at& at, const node_id& which, bool dr
   const auto what = drains ? operator_calls::kind::drain : operator_calls::kind::cancel_drain;
   begin_call(at, {what, clock::now() + call_options::default_timeout, which}, std::move(done),
              [](auto& ended, call_result result) { ended(result.error, std::move(result.text)); });
+}
+
+void call_detail::start_rebuild(const chains_at& at, const rebuild_options& how,
+                                detail::completion<rebuild_signature> done) {
+  begin_call(at, how, std::move(done),
+             [](auto& ended, call_result result) { ended(result.error, std::move(result.rebuilt)); });
 }
 
 void call_detail::start_restart(const chains_at& at, std::size_t chain,

@@ -130,6 +130,12 @@ void chains_driver::begin(const operator_calls::request& asked, result_handler d
   input([&] { core_.begin(last_call_, asked); });
 }
 
+void chains_driver::begin(const rebuild_options& how, result_handler done) {
+  if (!runs()) return done({0, errc::not_running});
+  calls_.emplace(++last_call_, std::move(done));
+  input([&] { core_.rebuild(last_call_, how); });
+}
+
 // --- the core ---
 
 /// One update covers all inputs that arrive before it.
@@ -144,6 +150,7 @@ void chains_driver::update_soon() {
 void chains_driver::update() {
   facts now{clock::now(), detail::time_of_day()};
   now.is_root_head = parts_.is_root_head && parts_.is_root_head();
+  if (parts_.root) now.root = parts_.root();
   if (replicas_ != nullptr) {
     replicas_->tend_stores(now.now);
     replicas_->describe(now, core_.is_surveyed());
@@ -220,9 +227,9 @@ void chains_driver::perform(const action::store_cluster& what) {
 }
 
 void chains_driver::perform(const action::halt& /*what*/) {
+  if (parts_.cluster != nullptr) return clients_.suspend(errc::table_mismatch);  // a node goes on, and shows the cause
   clients_.close(errc::table_mismatch);
-  if (replicas_ != nullptr) replicas_->stop([] {});
-  if (parts_.cluster == nullptr) parts_.failed(errc::table_mismatch);  // a node goes on, and shows the cause
+  parts_.failed(errc::table_mismatch);
 }
 
 void chains_driver::perform(const action::retire& what) {
@@ -249,7 +256,7 @@ void chains_driver::perform(action::set_tag& what) {
 
 void chains_driver::perform(action::ask_members& what) {
   membership::query_options options{.members = std::move(what.members), .timeout = what.timeout};
-  parts_.cluster->async_query(std::string{survey_topic}, {}, std::move(options),
+  parts_.cluster->async_query(std::string{survey_topic}, std::move(what.payload), std::move(options),
                               (*parts_.on_strand)([this, call = what.call](std::error_code error, std::uint64_t query) {
                                 if (!error) return collect_answers(call, query, {});
                                 input([&] { core_.on_survey(call, error, {}); });

@@ -64,6 +64,8 @@ public:
 
   /// Call it on the strand.
   void begin(const operator_calls::request& asked, result_handler done);
+  /// Likewise.
+  void begin(const rebuild_options& how, result_handler done);
 
 private:
   [[nodiscard]] bool runs() const noexcept { return parts_.on_strand != nullptr && !is_stopped_; }
@@ -85,6 +87,8 @@ private:
   void perform(const action::start_replica& what) { replicas_->start(what); }
   void perform(const action::erase_replica& what) { replicas_->erase(what); }
   void perform(const action::halt& what);
+  void perform(const action::resume& /*what*/) { clients_.resume(); }
+  void perform(const action::revive_root& /*what*/) const { parts_.revive_root(); }
   void perform(const action::retire& what);
   void perform(const action::change_view& what);
   void perform(const action::hint& what);

@@ -46,7 +46,7 @@ void client_pool::set_port(const endpoint& bound) {
 
 void client_pool::serve(std::size_t chain) {
   entry& known = chains_[chain];
-  if (is_closed_) return;
+  if (is_closed_ || is_suspended_) return;
   const bool can_connect = !known.route.contacts.empty() && (node_.expect == 0 || !own_port_.is_none());
   const bool is_new = known.client == nullptr && known.is_used && can_connect;
   if (is_new) {
@@ -61,6 +61,20 @@ void client_pool::serve(std::size_t chain) {
     replication::embedding::set_shortcut(*known.client, own_port_, *known.own);
   if (is_new) known.client->async_run([](std::error_code) {});  // it logs why it has ended, and its calls then fail
   router_->routes()[chain]->serve(known.own, known.client);
+}
+
+void client_pool::suspend(std::error_code why) {
+  is_suspended_ = true;
+  for (const auto& each : router_->routes()) {
+    each->refuse(why);
+    each->serve(nullptr, nullptr);
+  }
+  for (entry& each : chains_) each = {.is_used = each.is_used, .own = each.own};
+}
+
+void client_pool::resume() {
+  is_suspended_ = false;
+  for (const auto& each : router_->routes()) each->refuse({});
 }
 
 void client_pool::close(std::error_code why) {

@@ -25,6 +25,9 @@ public:
   void set_replica(std::size_t chain, std::shared_ptr<replication::replica> own);
   /// The node's replicas listen here.
   void set_port(const endpoint& bound);
+  /// Ends all clients, forgets their routes, and fails all calls until `resume`.
+  void suspend(std::error_code why);
+  void resume();
   /// Ends all clients, and fails all calls for good.
   void close(std::error_code why);
 
@@ -46,6 +49,7 @@ private:
   std::vector<entry> chains_;
   endpoint own_port_;
   bool is_closed_ = false;
+  bool is_suspended_ = false;
 };
 
 }  // namespace artillery::chains

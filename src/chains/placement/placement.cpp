@@ -111,10 +111,18 @@ std::optional<planned_move> placement::next_move() const {
 
 // --- the rules, in their order ---
 
-/// A chain that is restored from a backup begins at one node.
+/// A restored or rebuilt chain begins with too few nodes. It admits returning ones, even if they are not wanted.
 std::optional<planned_move> placement::add_copy() const {
   for (const auto& [chain, load] : chains_) {
-    if (load.is_moving || load.nodes.size() >= table_.cluster.copies) continue;
+    if (load.is_planned || load.nodes.size() >= table_.cluster.copies) continue;
+    const replication::view& view = table_.view_of(chain);
+    for (const replication::member& each : view.replicas) {
+      if (std::ranges::count(load.nodes, each.id.node) != 0 || !nodes_.at(each.id.node).has_room()) continue;
+      planned_move next{chain, load.nodes};
+      next.nodes.push_back(each.id.node);
+      return next;
+    }
+    if (!std::ranges::all_of(load.nodes, [&](const node_id& each) { return has_replica_at(view, each); })) continue;
     const auto to = best_partner(load.nodes, {});
     if (!to || nodes_.at(*to).is_busy()) continue;
     planned_move next{chain, load.nodes};

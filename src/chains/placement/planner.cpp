@@ -72,7 +72,9 @@ table_update plan(const table_rows& table, const host_list& hosts, const setting
                   std::uint64_t time_of_day) {
   table_update update;
   register_nodes(table, hosts, update);
-  if (!update.empty()) return update;
+  // During a rebuild, the loads of the nodes are not known yet.
+  if (!table.sources.empty() && table.views.size() >= own.count) update.replace_sources(table, {});
+  if (!update.empty() || !table.sources.empty()) return update;
 
   placement loads{table, hosts, now - own.replace_after};
   for (std::size_t chain = 0; chain < own.count && table.cluster.backup == 0 && !update.is_full(); ++chain) {

@@ -41,18 +41,60 @@ bool is_covered_by(const replication::view& chain, const replication::replica_st
 
 }  // namespace
 
+/// Returns false while this node has no address for its replicas.
+bool replica_host::prepare(const host_list& hosts, step& at) {
+  const host_list::host* const self = hosts.find(at.settings.id);
+  if (self == nullptr || self->at.is_none() || self->at.is_any()) return false;
+  if (std::exchange(at_, self->at) != at_ && !(replicas_.empty() && inspected_.empty()))
+    at.act(action::move_replicas{at_});
+  std::erase_if(closing_, [&](std::size_t chain) { return !at.facts.replicas.contains(chain); });
+  return true;
+}
+
+void replica_host::close(std::size_t chain, step& at) {
+  read_.erase(chain);
+  closing_.insert(chain);
+  at.act(action::erase_replica{chain, false});
+}
+
+void replica_host::close_all(step& at) {
+  for (const auto& [chain, own] : std::exchange(replicas_, {})) {
+    (own.is_erased ? closing_ : stored_).insert(chain);
+    read_.erase(chain);
+    if (!own.is_erased) close(chain, at);
+  }
+}
+
+void replica_host::inspect(const host_list& hosts, step& at) {
+  if (!prepare(hosts, at)) return;
+  const std::size_t copies = copies_ == 0 ? at.settings.copies : copies_;
+  for (const std::size_t chain : stored_) {
+    if (suspended_.contains(chain) || replicas_.contains(chain) || closing_.contains(chain)) continue;
+    if (!inspected_.emplace(chain, copies).second) continue;
+    const std::uint64_t drawn = replication::incarnation_at(at.facts.time_of_day, random_.next());
+    read_.erase(chain);
+    at.act(action::start_replica{chain, drawn, copies, at_});
+  }
+}
+
+bool replica_host::on_question(std::size_t chain) {
+  if (closing_.contains(chain)) return false;
+  read_.insert(chain);
+  return !inspected_.contains(chain);
+}
+
 void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leaving, step& at) {
   const table_rows& table = copy.rows();
-  const host_list::host* const self = hosts.find(at.settings.id);
-  if (self == nullptr || self->at.is_none() || self->at.is_any()) return;
-  if (std::exchange(at_, self->at) != at_ && !replicas_.empty()) at.act(action::move_replicas{at_});
+  if (!prepare(hosts, at)) return;
+  copies_ = table.cluster.copies;
   std::erase_if(replicas_,
                 [&](const auto& each) { return each.second.is_erased && !at.facts.replicas.contains(each.first); });
 
   for (auto& [chain, own] : replicas_) {
     const auto found = at.facts.replicas.find(chain);
     if (own.is_erased || found == at.facts.replicas.end() || !found->second.failure.empty()) continue;
-    const situation now{chain, found->second.status, table.wanted_of(chain), hosts, is_leaving};
+    const situation now{chain, found->second.status, table.wanted_of(chain),
+                        hosts, is_leaving,           table.wanted_of(chain).nodes.size() >= copies_};
     if (std::exchange(own.epoch, now.here.view.epoch) != own.epoch) own = {own.epoch, at.now(), own.retired_at};
     if (own.epoch == 0 || now.wanted.nodes.empty()) continue;
     const bool serves = now.here.role != replication::role::none && now.here.role != replication::role::learner;
@@ -72,13 +114,21 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
 void replica_host::suspend(std::size_t chain, step& at) {
   suspended_.insert(chain);
   stored_.insert(chain);
+  if (inspected_.erase(chain) != 0) close(chain, at);
   const auto own = replicas_.find(chain);
   if (own != replicas_.end() && !std::exchange(own->second.is_erased, true))
     at.act(action::erase_replica{chain, false});
 }
 
 void replica_host::start(std::size_t chain, const table_rows& table, step& at) {
-  if (suspended_.contains(chain)) return;
+  if (suspended_.contains(chain) || closing_.contains(chain)) return;
+  if (const auto inspected = inspected_.extract(chain)) {
+    if (inspected.mapped() != copies_) return close(chain, at);
+    stored_.erase(chain);
+    replicas_[chain] = {};
+    return;
+  }
+  read_.erase(chain);
   const bool is_founder = is_replica(table.view_of(chain), {at.settings.id, founding_incarnation});
   const std::uint64_t drawn = replication::incarnation_at(at.facts.time_of_day, random_.next());
   const bool is_new = stored_.erase(chain) == 0;
@@ -96,6 +146,7 @@ bool replica_host::should_withdraw(const hosted& own, const situation& now, step
     return std::ranges::any_of(
         view.replicas, [&](const auto& each) { return each.id.node != self && now.hosts.is_present(each.id.node); });
   }
+  if (!now.wants_all_copies) return false;
   if (!now.wanted.has(self))
     return has_arrived(view, now.wanted, now.hosts) || mutant(chains_mutation::withdraws_early);
   // Replicas join at the tail. So each head before the wanted one withdraws, and joins again.
@@ -134,8 +185,8 @@ void replica_host::admit_wanted(hosted& own, const situation& now, step& at) {
 void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& copy, step& at) {
   const node_id& self = at.settings.id;
   const auto does_without = [&](const replication::view& view) {
-    const bool has_moved =
-        !lists(view, self) && has_arrived(view, now.wanted, now.hosts) && is_covered_by(view, now.here, at.settings);
+    const bool has_moved = now.wants_all_copies && !lists(view, self) && has_arrived(view, now.wanted, now.hosts) &&
+                           is_covered_by(view, now.here, at.settings);
     return !now.wanted.has(self) && (has_moved || mutant(chains_mutation::erases_early));
   };
   const bool is_spare = does_without(now.here.view);

@@ -29,7 +29,14 @@ public:
   void suspend(std::size_t chain, step& at);
   /// Starts a replica with the chain's directory, even if this node is not wanted.
   void resume(std::size_t chain) { suspended_.erase(chain); }
-  /// The chains that have a directory, and no replica yet.
+  /// Ends all replicas, and keeps their directories. A later `update` starts them again.
+  void close_all(step& at);
+  /// Starts a replica for each directory that has none, only to read it. It gets no view before `update` takes it over.
+  void inspect(const host_list& hosts, step& at);
+  /// Notes that a replica has read its directory. Returns whether the table may answer it.
+  [[nodiscard]] bool on_question(std::size_t chain);
+  [[nodiscard]] bool has_read(std::size_t chain) const { return read_.contains(chain); }
+  /// The chains that have a directory, and no replica that follows the table.
   [[nodiscard]] const std::set<std::size_t>& stored() const noexcept { return stored_; }
 
 private:
@@ -49,8 +56,11 @@ private:
     const wanted_row& wanted;
     const host_list& hosts;
     bool is_leaving = false;
+    bool wants_all_copies = true;
   };
 
+  [[nodiscard]] bool prepare(const host_list& hosts, step& at);
+  void close(std::size_t chain, step& at);
   void start(std::size_t chain, const table_rows& table, step& at);
   [[nodiscard]] static bool should_withdraw(const hosted& own, const situation& now, step& at);
   static void tend_replica(hosted& own, const situation& now, step& at);
@@ -59,11 +69,16 @@ private:
   static void set_retired(hosted& own, std::size_t chain, bool retires, step& at);
   static void change_view(hosted& own, std::size_t chain, const replication::view_change& what, step& at);
 
-  std::set<std::size_t> stored_;  // and not started yet
+  std::set<std::size_t> stored_;
   std::set<std::size_t> suspended_;
   detail::random random_;
   std::map<std::size_t, hosted> replicas_;
   endpoint at_;
+  std::size_t copies_ = 0;  // of the table; 0: not known
+  // Stored chains with a replica, and the number of copies that it was started with.
+  std::map<std::size_t, std::size_t> inspected_;
+  std::set<std::size_t> closing_;
+  std::set<std::size_t> read_;
 };
 
 }  // namespace artillery::chains

@@ -18,6 +18,7 @@ constexpr std::size_t zone_size_max = 1024;
 constexpr std::string_view view_prefix = "view/";
 constexpr std::string_view wanted_prefix = "wanted/";
 constexpr std::string_view node_prefix = "node/";
+constexpr std::string_view sources_key = "sources";
 
 template <class Write>
 bytes encode_row(Write write) {
@@ -43,6 +44,7 @@ cluster_row take_cluster(detail::reader& in) {
   row.copies = in.take<std::uint8_t>();
   row.source = in.take<std::uint64_t>();
   row.backup = in.take<std::uint64_t>();
+  if (in.left() != 0) row.epoch_floor = in.take<std::uint64_t>();
   if (row.id == 0 || row.count == 0 || row.copies == 0 || row.copies > replication::view_replicas_max) in.fail();
   return row;
 }
@@ -54,12 +56,25 @@ std::vector<node_id> take_nodes(detail::reader& in) {
   return nodes;
 }
 
+void put_nodes(const std::vector<node_id>& nodes, detail::writer& out) {
+  out.put_varint(nodes.size());
+  for (const node_id& each : nodes) out.put(each);
+}
+
+std::vector<chain_source> take_sources(detail::reader& in) {
+  std::vector<chain_source> all(in.take_count(replication::chains_max, 3));
+  for (chain_source& each : all) each = {take_nodes(in), {in.take_varint(), in.take_varint()}};
+  return all;
+}
+
 /// Returns false if the row is malformed. Later releases may append fields, except to a view.
 bool decode_row(const table_row& row, table_rows& into) {
   detail::reader in{row.value};
   const bool has_format = in.take<std::uint8_t>() == row_format;
   if (row.key == cluster_key) {
     into.cluster = take_cluster(in);
+  } else if (row.key == sources_key) {
+    into.sources = take_sources(in);
   } else if (const auto chain = chain_in(row.key, view_prefix)) {
     auto found = replication::decode_view_body(in.rest());
     if (!found || replication::check_view(*found)) return false;
@@ -99,8 +114,21 @@ const wanted_row& table_rows::wanted_of(std::size_t chain) const noexcept {
   return found == wanted.end() ? none : found->second;
 }
 
+replication::version table_rows::version_of(std::string_view key) const {
+  const auto found = writes.find(std::string{key});
+  return found == writes.end() ? replication::version{} : found->second.version;
+}
+
 std::string view_key(std::size_t chain) {
   return std::string{view_prefix} + std::to_string(chain);
+}
+
+std::string wanted_key(std::size_t chain) {
+  return std::string{wanted_prefix} + std::to_string(chain);
+}
+
+std::string replaced_key(std::uint64_t cluster) {
+  return "replaced/" + std::to_string(cluster);
 }
 
 std::string stamp_key(const node_id& node) {
@@ -122,6 +150,9 @@ table_rows decode_rows(const std::vector<table_row>& rows, const node_id& self) 
     if (each.key == own_notice) found.notice = each.version;
     if (!decode_row(each, found)) found.unreadable = each.key;
   }
+  if (!found.cluster.is_rebuilt()) return found;
+  std::erase_if(found.views, [&](const auto& each) { return each.second.view.epoch < found.cluster.epoch_floor; });
+  std::erase_if(found.wanted, [&](const auto& each) { return !found.views.contains(each.first); });
   return found;
 }
 
@@ -132,11 +163,23 @@ void table_update::change(std::string key, const replication::version& expected,
   write_.changes.push_back({std::move(key), std::move(value)});
 }
 
-void table_update::found(const cluster_row& row) {
-  change(std::string{cluster_key}, {}, encode_row([&](detail::writer& out, auto&) {
+void table_update::found(const cluster_row& row, const replication::version& before) {
+  change(std::string{cluster_key}, before, encode_row([&](detail::writer& out, auto&) {
            out.put(row.id).put(static_cast<std::uint16_t>(row.count)).put(static_cast<std::uint8_t>(row.copies));
            out.put(row.source).put(row.backup);
+           if (row.is_rebuilt()) out.put(row.epoch_floor);
          }));
+}
+
+void table_update::replace_sources(const table_rows& before, const std::vector<chain_source>& next) {
+  const bytes row = encode_row([&](detail::writer& out, auto&) {
+    out.put_varint(next.size());
+    for (const chain_source& each : next) {
+      put_nodes(each.nodes, out);
+      out.put_varint(each.last.epoch).put_varint(each.last.seq);
+    }
+  });
+  change(std::string{sources_key}, before.version_of(sources_key), next.empty() ? std::nullopt : std::optional{row});
 }
 
 void table_update::replace_view(std::size_t chain, const view_row& before, const replication::view& next) {
@@ -148,11 +191,7 @@ void table_update::replace_view(std::size_t chain, const view_row& before, const
 }
 
 void table_update::replace_wanted(std::size_t chain, const wanted_row& before, const std::vector<node_id>& next) {
-  change(std::string{wanted_prefix} + std::to_string(chain), before.version,
-         encode_row([&](detail::writer& out, auto&) {
-           out.put_varint(next.size());
-           for (const node_id& each : next) out.put(each);
-         }));
+  change(wanted_key(chain), before.version, encode_row([&](detail::writer& out, auto&) { put_nodes(next, out); }));
   for (const auto* nodes : {&before.nodes, &next}) {
     for (const node_id& each : *nodes) touched_.insert(notice_key(each));
   }

@@ -16,13 +16,24 @@
 
 namespace artillery::chains {
 
-/// Written once.
+/// Written at the founding, and by each rebuild.
 struct cluster_row {
   std::uint64_t id = 0;  ///< 0: the row is absent
   std::size_t count = 0;
   std::size_t copies = 0;
   std::uint64_t source = 0;  ///< `table_reply::source` at the founding
   std::uint64_t backup = 0;  ///< identifies the backup with which the chains begin; 0: they begin empty
+  /// Set by a rebuild: views with lower epochs are left from the lost table, and count as absent. `backup` is then set,
+  /// too, so that no planner of any release begins empty chains.
+  std::uint64_t epoch_floor = 0;
+
+  [[nodiscard]] bool is_rebuilt() const noexcept { return epoch_floor != 0; }
+};
+
+/// How one chain continues after a rebuild.
+struct chain_source {
+  std::vector<node_id> nodes{};  ///< its row `wanted`; the first node has the copy
+  replication::version last{};   ///< of that copy; none: the chain begins empty
 };
 
 struct view_row {
@@ -60,15 +71,20 @@ struct table_rows {
   replication::version notice{};              ///< likewise
   std::string unreadable{};                   ///< key of a row that cannot be decoded
   std::map<std::string, row_write> writes{};  ///< of all rows, by key
+  std::vector<chain_source> sources{};        ///< by chain, until a rebuild has finished
 
   // These return an empty value for an absent row.
   [[nodiscard]] const replication::view& view_of(std::size_t chain) const noexcept;
   [[nodiscard]] const wanted_row& wanted_of(std::size_t chain) const noexcept;
+  [[nodiscard]] replication::version version_of(std::string_view key) const;
 };
 
 inline constexpr std::string_view cluster_key = "cluster";
 inline constexpr std::string_view changed_key = "changed";
 [[nodiscard]] std::string view_key(std::size_t chain);
+[[nodiscard]] std::string wanted_key(std::size_t chain);
+/// This row exists if a rebuild has replaced the table with this identity.
+[[nodiscard]] std::string replaced_key(std::uint64_t cluster);
 [[nodiscard]] std::string stamp_key(const node_id& node);
 [[nodiscard]] std::string notice_key(const node_id& node);
 
@@ -78,7 +94,10 @@ inline constexpr std::string_view changed_key = "changed";
 /// Builds a write. Each row is changed only if it still has the version in the argument.
 class table_update {
 public:
-  void found(const cluster_row& row);
+  void found(const cluster_row& row, const replication::version& before = {});
+  /// Erases the row if there are no sources.
+  void replace_sources(const table_rows& before, const std::vector<chain_source>& next);
+  void mark_replaced(std::uint64_t cluster) { touched_.insert(replaced_key(cluster)); }
   /// Also writes the stamps of all nodes in both views.
   void replace_view(std::size_t chain, const view_row& before, const replication::view& next);
   /// Also writes the notices of all nodes in both rows, so that these read the table at once.
@@ -95,7 +114,7 @@ private:
   void change(std::string key, const replication::version& expected, std::optional<bytes> value);
 
   table_write write_;
-  std::set<std::string> touched_;  // keys of stamps and notices
+  std::set<std::string> touched_;  // keys of rows without a value
 };
 
 [[nodiscard]] bool has_replica_at(const replication::view& chain, const node_id& node) noexcept;

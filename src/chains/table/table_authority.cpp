@@ -129,6 +129,15 @@ void table_authority::on_written(request_id request, bool is_applied, step& at) 
   at.act(action::answer_replica{ended.mapped().call, std::move(done)});
 }
 
+void table_authority::reset(step& at) {
+  for (const replica_question& each : waiting_) at.act(action::answer_replica{each.call});
+  for (const auto& [request, sent] : reads_) {
+    for (const replica_question& each : sent.questions) at.act(action::answer_replica{each.call});
+  }
+  for (const auto& [request, asked] : writes_) at.act(action::answer_replica{asked.call});
+  *this = {};
+}
+
 void table_authority::hash(detail::state_hash& into) const {
   const auto add_calls = [&into](const std::vector<replica_question>& questions) {
     into.add(questions.size());

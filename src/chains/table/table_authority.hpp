@@ -29,6 +29,8 @@ public:
   /// `rows` is null after an error. The guard must have accepted them.
   void on_read(request_id request, const table_rows* rows, step& at);
   void on_written(request_id request, bool is_applied, step& at);
+  /// Ends all questions without an answer, and forgets the views.
+  void reset(step& at);
   /// For the explorer. It leaves out the times.
   void hash(detail::state_hash& into) const;
 

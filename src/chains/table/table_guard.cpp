@@ -2,6 +2,8 @@
 
 #include "artillery/error.hpp"
 #include "chains/mutant.hpp"
+#include "node/diagnosis/advice.hpp"
+#include "node/root_tags.hpp"
 #include "replication/interface/epochs.hpp"
 #include "replication/model/request.hpp"
 
@@ -10,15 +12,22 @@ namespace artillery::chains {
 namespace {
 
 constexpr const char* nothing_erased = ". This node has stopped its chains, and nothing was erased. ";
-constexpr const char* lost_table_advice =
-    "If it uses the wrong table, correct that and restart it. Otherwise stop all nodes, and found a new cluster from "
-    "backups of their directories (docs/guides/many-chains.md)";
-
-std::string lost_table(const std::string& cause) {
-  return cause + nothing_erased + lost_table_advice;
-}
 
 }  // namespace
+
+std::string lost_table(const std::string& cause) {
+  return cause + nothing_erased + "If it uses the wrong table, correct that and restart it. Otherwise " +
+         std::string{detail::rebuild_advice};
+}
+
+bool table_guard::adopt_rebuilt(const table_rows& rows, std::uint64_t source, bool has_halted, const step& at) {
+  const bool is_own = cluster() == 0 ? has_halted && backup_ == 0 : detail::is_rebuilt_from(rows.cluster.id, cluster());
+  if (!rows.cluster.is_rebuilt() || !is_own) return false;
+  table_guard next{rows.cluster.id};
+  if (!next.check(at.next_request, rows, source, at).empty()) return false;
+  *this = std::move(next);
+  return true;
+}
 
 void table_guard::note_epoch(std::size_t chain, std::uint64_t epoch, const step& at) {
   if (!replication::is_epoch_of_restored(epoch)) epochs_[chain].raise(epoch, at);

@@ -11,6 +11,9 @@
 
 namespace artillery::chains {
 
+/// Returns the text of a node that stops its chains for this cause.
+[[nodiscard]] std::string lost_table(const std::string& cause);
+
 /// Notices that the table is another one than before, or went back in time. It could then give one epoch two views.
 class table_guard {
 public:
@@ -18,6 +21,9 @@ public:
   explicit table_guard(std::uint64_t cluster, std::uint64_t backup = 0) noexcept
       : cluster_{cluster, 0}, backup_{backup} {}
 
+  /// Returns true if the rows are of a table that replaces this node's. The guard then checks against that table, so
+  /// the caller must drop the replies to all earlier reads.
+  [[nodiscard]] bool adopt_rebuilt(const table_rows& rows, std::uint64_t source, bool has_halted, const step& at);
   /// A replica has found this epoch on its disk.
   void note_epoch(std::size_t chain, std::uint64_t epoch, const step& at);
   /// Returns why this node must stop, with the remedy. Empty if the rows can be used.

@@ -25,9 +25,7 @@ std::string last_resort(const node_step& step) {
   const std::string condition =
       ". Only if a majority is lost for good" + std::string{step.lives.uses_keys() ? but_not_keys : ""};
   // The directory also has the replicas of the data chains.
-  if (step.settings.chains != 0)
-    return condition +
-           ", see \"If the table is lost\" in docs/guides/many-chains.md. Keep the directories of all nodes";
+  if (step.settings.chains != 0) return condition + ", " + std::string{rebuild_advice};
   if (!step.facts.replica.has_copy && !step.is_chain_replica())
     return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
            "an empty state machine, if any)";
@@ -60,8 +58,8 @@ std::string progress_of(const replication::replica_status& here, const node_id& 
 
 std::string caveat_for_root(const node_settings& settings) {
   if (settings.chains == 0) return {};
-  return ". But this is only about the root: the directories also hold the data chains. Before you empty one, see "
-         "\"If the table is lost\" in docs/guides/many-chains.md";
+  return ". But this is only about the root, and the directories also hold the data chains. If these have data, " +
+         std::string{rebuild_advice};
 }
 
 std::string note_on_root(const node_settings& settings) {
@@ -200,11 +198,9 @@ std::string explain_lost_data(const lost_copies& lost, const std::string& copies
                        : " (reconnect any that still runs)";
   text += copies;
   // A root that began again would be an older table, and the nodes would stop their chains.
-  if (step.settings.chains != 0) {
-    return text +
-           ". This chain is the root, which cannot be restarted. If its data is lost for good, see \"If the table is "
-           "lost\" in docs/guides/many-chains.md. Keep the directories of all nodes";
-  }
+  if (step.settings.chains != 0)
+    return text + ". This chain is the root, which cannot be restarted alone. If its data is lost for good, " +
+           std::string{rebuild_advice};
   if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
   text +=
       ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "

@@ -17,6 +17,11 @@ namespace artillery::detail {
 /// Returns the words that follow a text about the chain's data. Empty unless the node's own chain is a root.
 [[nodiscard]] std::string note_on_root(const node_settings& settings);
 
+/// The remedy for a lost table of views, or a lost root. It follows a condition.
+inline constexpr std::string_view rebuild_advice =
+    "keep all directories, start all nodes that you can, and run `artillery chain rebuild` at one of them (in a "
+    "program: chains::async_rebuild)";
+
 // --- founding, and waiting for a chain ---
 
 inline constexpr std::string_view earlier_vote_advice =

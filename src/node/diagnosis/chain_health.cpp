@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "artillery/replication/slots.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_keys.hpp"
 
@@ -109,6 +110,11 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
   if (const std::string refusals = explain_refusals(chain, lives); !refusals.empty())
     return "this node reaches no majority of the chain's voters, so " + unanswered + " here: " + refusals +
            describe_failed_voters(chain, lives);
+  if (chain.chain == replication::root_chain)
+    return "no majority of the root's voters is available" + describe_lost_votes(chain, lives) +
+           (is_cut_off(chain, lives) ? ". Check the network of this machine" : "") +
+           ". Only if they are lost for good" + std::string{lives.uses_keys() ? but_not_keys : ""} + ", " +
+           std::string{rebuild_advice};
   if (is_cut_off(chain, lives)) {
     std::string text = "this node reaches no other node of its chain, so " + unanswered +
                        " here: check the network of this machine. If that works, start " + lives.names_of(gone) +

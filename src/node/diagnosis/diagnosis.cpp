@@ -40,8 +40,7 @@ void diagnosis::update(const procedure_results& found, node_step& step) {
   step.settings.expect == 1 ? report_separate_data(step) : report_lost_majority(found.bootstrap, step);
   remark_ = remark_of(found, step);
   code_ = code_of(found, step);
-  if (!remark_.empty() && (code_ == finding_code::chain_conflict || code_ == finding_code::no_majority))
-    remark_ += caveat_for_root(step.settings);
+  if (!remark_.empty() && code_ == finding_code::chain_conflict) remark_ += caveat_for_root(step.settings);
   if (found.bootstrap.waits_for_own_chain() && !found.former_cluster.empty())
     remark_ = explain_former_cluster(found.former_cluster) + remark_;
   report_waiting(found, step);
@@ -119,7 +118,7 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   if (missing.empty())
     step.log(log_level::warning, "a majority of the chain's voters is available again");
   else if (lost_majority_.empty())  // the status shows which voters are missing later
-    step.log(log_level::error, missing + caveat_for_root(step.settings));
+    step.log(log_level::error, missing);
   lost_majority_ = missing;
 }
 

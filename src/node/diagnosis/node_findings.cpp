@@ -138,27 +138,28 @@ void examine_spare_voters(const examined_node& node, const finding_sink& found) 
     const std::string gone = lives.is_gone(voter) ? to_short_string(voter) : to_string(voter);
     return found.about(voter).add(finding_code::voter_missing, "the voter " + lives.name_of(voter) + " is gone",
                                   "If it will not return, let " + lives.name_of(spare->node) +
-                                      " vote in its place: artillery chain replace " + gone + " " + by);
+                                      " vote in its place: `artillery chain replace " + gone + " " + by + '`');
   }
   if (chain.voters.empty() || chain.voters.size() >= node.settings.expect) return;
-  found.about({}).add(finding_code::voter_missing,
-                      "the chain has " + std::to_string(chain.voters.size()) + " of " +
-                          std::to_string(node.settings.expect) + " voters",
-                      "Let " + lives.name_of(spare->node) + " vote, too: artillery chain replace " + by + " " + by);
+  found.about({}).add(
+      finding_code::voter_missing,
+      "the chain has " + std::to_string(chain.voters.size()) + " of " + std::to_string(node.settings.expect) +
+          " voters",
+      "Let " + lives.name_of(spare->node) + " vote, too: `artillery chain replace " + by + " " + by + '`');
 }
 
 /// A complete chain gives a returning voter no replica, so that it cannot vote again. Another replica can.
 std::string advise_on_lost_vote(const node_id& voter, const examined_node& node) {
   const replication::view& chain = node.chain;
-  const std::string command = ": artillery chain replace " + to_short_string(voter) + ' ';
+  const std::string command = ": `artillery chain replace " + to_short_string(voter) + ' ';
   std::optional<node_id> heir;
   for (const replication::member& each : chain.replicas) {
     if (!lists_node(chain.voters, each.id.node) && (!heir || node.lives.keeps_vote(each.id.node))) heir = each.id.node;
   }
   const bool is_complete = chain.replicas.size() >= std::max(node.settings.expect, chain.voters.size());
   if (!heir || !is_complete || lists_node(chain.replicas, voter))
-    return "Once it has a replica, let it vote again" + command + to_short_string(voter);
-  return "Let " + node.lives.name_of(*heir) + " vote in its place" + command + to_short_string(*heir);
+    return "Once it has a replica, let it vote again" + command + to_short_string(voter) + '`';
+  return "Let " + node.lives.name_of(*heir) + " vote in its place" + command + to_short_string(*heir) + '`';
 }
 
 void examine_voters(const examined_node& node, const finding_sink& found) {

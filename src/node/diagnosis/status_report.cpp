@@ -21,6 +21,12 @@ void add_data_chains(const data_chains_health& chains, node_status& status) {
   const bool has_halted = chains.state == chain_state::conflict;
   const bool has_root = status.chain == chain_state::formed;
   if (has_root || has_halted) status.chain = chains.state;
+  // What a root has set aside are rows of the lost table, and no objects.
+  for (finding& each : all) {
+    if (each.code != finding_code::data_set_aside || !chains.is_table_rebuilt) continue;
+    each.severity = finding_severity::notice;
+    each.remedy = "The table of views was rebuilt, so this data of the root is not needed: remove its folder";
+  }
   for (const finding& each : chains.findings) {
     if (each.code == finding_code::table_mismatch)
       all.insert(all.begin(), each);

@@ -198,6 +198,10 @@ void action_runner::perform(action::force_from_copy& what) {
   modules_.authority->async_force_from_copy(what.copy, reply_with_register(what.reply));
 }
 
+void action_runner::perform(action::leave_register& /*what*/) {
+  modules_.authority->leave_register();
+}
+
 void action_runner::perform(action::store_genesis& what) {
   const auto written = [this](std::error_code error) {
     if (!error) return;

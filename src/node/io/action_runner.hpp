@@ -54,6 +54,7 @@ private:
   void perform(action::change_voter& what);
   void perform(action::force_register& what);
   void perform(action::force_from_copy& what);
+  void perform(action::leave_register& what);
   void perform(action::store_genesis& what);
   void perform(action::start_client& what);
   void perform(action::move_client& what);

@@ -10,6 +10,7 @@
 #include "net/strand.hpp"
 #include "node/io/strand_handlers.hpp"
 #include "node/node_facts.hpp"
+#include "node/root_state.hpp"
 #include "replication/interface/io/object_access.hpp"
 
 // All that a node knows of the component `chains`. A program with one chain links none of its code.
@@ -28,6 +29,8 @@ public:
     std::function<void(std::string)> set_tag{};  ///< see `node_core::set_chains_tag`
     std::function<void(node_event)> report{};
     std::function<void(std::error_code)> failed{};
+    std::function<root_state()> root{};
+    std::function<void()> revive_root{};  ///< see `node_core::revive_root`
   };
 
   chains_module(const chains_module&) = delete;

@@ -142,12 +142,18 @@ void node_impl::start_chains() {
     core_->set_chains_tag(std::move(rest));
     update_soon();
   };
+  const auto revive_root = [this] {
+    core_->revive_root();
+    update_soon();
+  };
   modules_.chains->start({.on_strand = &on_strand_,
                           .cluster = &*modules_.cluster,
                           .is_root_head = is_root_head,
                           .set_tag = set_tag,
                           .report = [this](node_event what) { publish(std::move(what)); },
-                          .failed = [this](std::error_code why) { stop(why); }});
+                          .failed = [this](std::error_code why) { stop(why); },
+                          .root = [this] { return core_->root(); },
+                          .revive_root = revive_root});
 }
 
 void node_impl::stop(std::error_code why) {

@@ -106,6 +106,12 @@ void chain_contact::disconnect(node_step& step) {
   step.act(action::drop_client{});
 }
 
+void chain_contact::leave_chain(node_step& step) {
+  disconnect(step);
+  voters_genesis_ = 0;
+  has_left_chain_ = true;
+}
+
 /// A former replica of this chain may be in another one by now, with higher epochs.
 void chain_contact::bind_client(node_step& step, const chain_bootstrap& chain) {
   if (mutant(node_mutation::client_uses_any_chain)) return;
@@ -138,7 +144,8 @@ void chain_contact::pass_on_voters(node_step& step, const formation& chain) {
                             (voters_genesis_ == client_->genesis && facts.votes.genesis != 0);
   if (!has_register) {
     if (voters_ == voters_of(newest) && voters_genesis_ == client_->genesis) return;
-    const bool is_other_chain = voters_genesis_ != 0 && voters_genesis_ != client_->genesis;
+    const bool is_other_chain =
+        std::exchange(has_left_chain_, false) || (voters_genesis_ != 0 && voters_genesis_ != client_->genesis);
     voters_ = voters_of(newest);
     voters_genesis_ = client_->genesis;
     return step.act(action::use_voters{voters_, is_other_chain});

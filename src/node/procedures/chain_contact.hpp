@@ -24,6 +24,8 @@ public:
   void on_reply(const node_reply& reply) noexcept;
   /// Drops the client. Calls wait until a later update has started another one, and the chain has answered it.
   void disconnect(node_step& step);
+  /// Likewise, when the node leaves its register. The replica forgets its view when the next voters are known.
+  void leave_chain(node_step& step);
 
   [[nodiscard]] bool is_serving() const noexcept { return client_ && client_->is_serving; }
 
@@ -55,6 +57,7 @@ private:
   std::uint64_t clients_ = 0;                       ///< number of clients that were started
   std::vector<replication::voter_address> voters_;  ///< as last passed to `action::use_voters`
   std::uint64_t voters_genesis_ = 0;                ///< of their chain
+  bool has_left_chain_ = false;
 };
 
 }  // namespace artillery::detail

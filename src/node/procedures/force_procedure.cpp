@@ -28,8 +28,8 @@ bool may_lack_key(const force_call& call, const node_step& step) {
 
 bool takes_any_copy(const force_call& call, const node_step& step) noexcept {
   const replication::replica_status& here = step.facts.replica;
-  return call.accepts_older_copy && (here.has_copy || step.is_chain_replica()) && !here.disk_failed &&
-         !mutant(node_mutation::refuses_older_copy);
+  return call.accepts_older_copy && (here.has_copy || step.is_chain_replica() || call.needs_no_copy) &&
+         !here.disk_failed && !mutant(node_mutation::refuses_older_copy);
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ force_procedure::progress force_procedure::finish(node_step& step) {
   if (!attempt_->replied_at) attempt_->replied_at = step.now;
   const bool is_adopted = here.view.epoch >= reply.view.epoch && !here.is_passive;
   if (!is_adopted && !step.has_reached(*attempt_->replied_at + adoption_timeout)) return progress::has_register;
-  if (!is_adopted || here.role == replication::role::none) {
+  if (!is_adopted || (here.role == replication::role::none && !attempt_->call.needs_no_copy)) {
     step.log(log_level::error, explain_overtaken_force(reply.path) + caveat_for_root(step.settings));
     end(errc::outcome_unknown, step);
     return progress::none;

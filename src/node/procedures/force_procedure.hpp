@@ -12,6 +12,7 @@ struct force_call {
   call_id call = 0;
   bool accepts_older_copy = false;
   bool disregards_keys = false;  ///< see `force_options::ignore_other_keys`
+  bool needs_no_copy = false;    ///< for `root_recovery`, which restarts the new chain if this replica cannot serve it
 };
 
 /// Replaces a chain that has lost the majority of its voters for good. The new chain has the data that this node holds.

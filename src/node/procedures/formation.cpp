@@ -83,6 +83,13 @@ void formation::replace_chain(node_step& step) {
   store_genesis(step);
 }
 
+void formation::join_chain(const node_step& step, std::uint64_t genesis) {
+  *this = formation{step, {genesis, step.settings.cluster}};
+  bootstrap_config config = bootstrap_config_of(step, genesis);
+  config.earlier = earlier_chain{genesis, false};
+  bootstrap_ = chain_bootstrap{std::move(config)};
+}
+
 /// A node belongs to a chain once it has voted for it or become a replica of it.
 void formation::follow_register(const node_step& step) {
   if (bootstrap_.belongs()) return;

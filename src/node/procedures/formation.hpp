@@ -27,6 +27,8 @@ public:
   void knows_voters() noexcept { bootstrap_.knows_voters(); }
   /// This node has forced another chain in place of its own.
   void replace_chain(node_step& step);
+  /// This node has left its register, and joins the chain with this genesis as a new node.
+  void join_chain(const node_step& step, std::uint64_t genesis);
 
   /// Returns the tags through which the other nodes learn of this one's part.
   [[nodiscard]] membership::tag_map tags(const node_step& step) const;

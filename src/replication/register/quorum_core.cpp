@@ -122,6 +122,27 @@ void quorum_core::locate_voters(const std::vector<voter_address>& places) {
   register_.locate(places_);
 }
 
+/// The new incarnation keeps this voter's later answers from counting in the register that it has left.
+void quorum_core::leave_register(sink& out) {
+  const acceptor* const voter = register_.voter();
+  if (leaving_ || forcing_ || changing_ || voter == nullptr || !voter->is_settled()) return;
+  if (voter->state().genesis == 0 && register_.proposer().genesis() == 0) return;
+  voter_state unused;
+  unused.chain = config_.chain;
+  unused.self = {config_.node, random_.next() | 1U};
+  leaving_ = unused;
+  out.deliver(vote_exchange{voter->state(), std::move(unused)});
+}
+
+void quorum_core::end_leaving(std::error_code error, time_point now, sink& out) {
+  voter_state unused = std::exchange(leaving_, std::nullopt).value();
+  if (error) return register_.write_anew(out);  // the disk may hold either vote
+  config_.voters.clear();
+  config_.genesis = 0;
+  register_.begin_again(config_, detail::random{random_.next()}, std::move(unused), now);
+  drop_questions(now, out);
+}
+
 // --- the founding ---
 
 std::error_code quorum_core::found(view first, std::optional<std::uint64_t> time_of_day, time_point now, sink& out) {
@@ -193,7 +214,7 @@ void quorum_core::handle(const voter_alarm& alarm, time_point /*now*/, sink& out
 // --- a change of the voters ---
 
 void quorum_core::change_voter(question_id id, const voter_change& what, time_point now, sink& out) {
-  if (changing_ || forcing_) return out.deliver(voter_change_ended{id, errc::already_running, {}});
+  if (changing_ || forcing_ || leaving_) return out.deliver(voter_change_ended{id, errc::already_running, {}});
   changing_.emplace(id, what);
   continue_change(changing_->attempt(), now, out);
 }
@@ -234,7 +255,7 @@ void quorum_core::force_from_copy(question_id id, const surviving_copy& copy, st
 }
 
 void quorum_core::begin_force(question_id id, force_request request, time_point now, sink& out) {
-  if (forcing_ || founding_ || changing_) return out.deliver(force_ended{id, errc::already_running, {}});
+  if (forcing_ || founding_ || changing_ || leaving_) return out.deliver(force_ended{id, errc::already_running, {}});
   std::vector<member> listed = without_incarnations(request.copy.basis.voters);
   force_procedure procedure{id, std::move(request), now};
   if (const auto error = procedure.objection_at_start(register_)) return out.deliver(force_ended{id, error, {}});
@@ -253,6 +274,7 @@ void quorum_core::decide_force(std::error_code read, time_point now, sink& out) 
 
 void quorum_core::exchanged(std::error_code error, std::string kept, time_point now, sink& out) {
   ARTILLERY_INVARIANT(is_exchanging());
+  if (leaving_) return end_leaving(error, now, out);
   if (error) {
     register_.write_anew(out);  // the disk may hold either vote
     return end_force(error, {}, out);

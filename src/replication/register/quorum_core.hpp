@@ -42,6 +42,7 @@ public:
   void change_voters(const std::vector<voter_address>& voters, time_point now, sink& out);
   void follow_voters(const std::vector<voter_address>& voters, time_point now, sink& out);
   void locate_voters(const std::vector<voter_address>& places);
+  void leave_register(sink& out);
 
   // --- calls ---
   /// Begins the founding, or joins the one in progress if that has the same view. Unless an error is returned, the
@@ -88,8 +89,9 @@ private:
   void continue_change(voter_change_procedure::step next, time_point now, sink& out);
   void begin_force(question_id id, force_request request, time_point now, sink& out);
   void decide_force(std::error_code read, time_point now, sink& out);
+  void end_leaving(std::error_code error, time_point now, sink& out);
   void end_force(std::error_code error, forced_register begun, sink& out);
-  [[nodiscard]] bool is_exchanging() const noexcept { return forcing_ && forcing_->first(); }
+  [[nodiscard]] bool is_exchanging() const noexcept { return leaving_ || (forcing_ && forcing_->first()); }
 
   proposer_config config_;
   detail::random random_;  // for registers that replace this one
@@ -97,7 +99,8 @@ private:
   std::vector<member> places_;   // where nodes listen now; may include nodes that are no voters
   std::set<question_id> asked_;  // the caller's questions that wait for an answer
   std::optional<view> founding_;
-  // At most one of these two is in progress.
+  // At most one of these three is in progress.
+  std::optional<voter_state> leaving_;  // the unused vote that is being written
   std::optional<force_procedure> forcing_;
   std::optional<voter_change_procedure> changing_;
   question_id own_question_ = call_id_max;  // the last one of these procedures

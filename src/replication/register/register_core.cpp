@@ -29,7 +29,7 @@ void register_core::ask_others(const proposer_config& config, detail::random ran
 
 void register_core::begin_again(const proposer_config& config, detail::random random, voter_state durable,
                                 time_point now) {
-  ARTILLERY_INVARIANT(acceptor_ && acceptor_->is_settled() && durable.is_founded());
+  ARTILLERY_INVARIANT(acceptor_ && acceptor_->is_settled());
   proposer_ = replication::proposer{config, random};
   acceptor_.emplace(cluster_, std::move(durable), now);
 }

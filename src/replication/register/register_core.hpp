@@ -43,8 +43,8 @@ public:
   /// if any, must not have been founded.
   void ask_others(const proposer_config& config, detail::random random);
   /// Replaces a lost register by a new one. `durable` is the state of the new register's voter here. It must be
-  /// founded, and on disk already. `config` names that voter and the genesis. The former voter must be settled, and
-  /// answers nothing any more.
+  /// on disk already. If it is founded, `config` names that voter and the genesis. The former voter must be settled,
+  /// and answers nothing any more.
   void begin_again(const proposer_config& config, detail::random random, voter_state durable, time_point now);
 
   void ask(const replica_id& who, const authority_question& question, time_point now, effects<register_event>& out) {

@@ -78,8 +78,14 @@ void chain_modules::erase_replica() {
   notify_.changed();
 }
 
-void chain_modules::halt() {
+void chain_modules::close_replica() {
   stop_replica();
+  failure_.clear();
+  if (const auto log = machine_.directory.folder_of(chain_).log) log->crash();
+  notify_.changed();
+}
+
+void chain_modules::halt() {
   cluster_.hosts().stop(at(machine::port::chain_clients));
   client_.reset();
 }

@@ -30,7 +30,9 @@ public:
   void start_replica(const chains::action::start_replica& what);
   void erase_replica();
   void set_route(const chains::action::set_route& next);
-  /// Ends replica and client for good.
+  /// Ends the replica, and keeps its folder.
+  void close_replica();
+  /// Ends the client.
   void halt();
 
   /// Null unless it runs.

@@ -17,9 +17,9 @@ public:
   /// Does what the status at a running node says. Returns false if there is no advice. `are_all_up`: as for
   /// `node_operator`.
   bool follow_advice(bool are_all_up);
-  /// Whether the root cannot return by itself, and the status of a node refers to the guide for that.
+  /// Whether the root cannot return by itself, and the status of a node advises a rebuild.
   [[nodiscard]] bool is_root_lost() const;
-  /// As that guide says. Returns false if no replica of the root's last view is left.
+  /// Keeps the table, as `chain repair --force` does. Returns false if no replica of the root's last view is left.
   bool force_root();
   /// Runs `chain restart` at one node after another, from the least complete copy on. Returns false if all refuse.
   bool restart(std::size_t chain);

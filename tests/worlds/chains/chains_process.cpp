@@ -60,6 +60,12 @@ void chains_process::begin(const chains::operator_calls::request& asked, result_
   update_soon();
 }
 
+void chains_process::rebuild(const chains::rebuild_options& how, result_handler done) {
+  calls_.emplace(++last_call_, std::move(done));
+  core_.rebuild(last_call_, how);
+  update_soon();
+}
+
 void chains_process::restart_chain(std::size_t chain, duration timeout) {
   perform(chains::action::change_view{chain, replication::view_change::restart(), timeout});
 }
@@ -84,6 +90,7 @@ void chains_process::update_soon() {
 
 chains::facts chains_process::facts() const {
   chains::facts known{modules_.now(), modules_.time_of_day()};
+  known.root = machine_.process->root();
   if (machine_.config.expect != 0) known.port = machine_.at(machine::port::chains).port();
   if (const replica_program* root = modules_.replica()) {
     const replication::view& view = root->core().in_force();
@@ -151,6 +158,7 @@ void chains_process::perform(const chains::action::answer_replica& what) {
   const auto open = questions_.extract(what.call);
   ARTILLERY_INVARIANT(!open.empty());
   const auto& [asked, asked_at] = open.mapped();
+  ARTILLERY_INVARIANT(!what.answer || !has_halted_);
   if (!what.answer || started_at(asked.chain) > asked_at) return;
   if (const auto* renewed = std::get_if<replication::authority_renewed>(&*what.answer);
       renewed != nullptr && renewed->yes)
@@ -169,11 +177,12 @@ void chains_process::perform(const chains::action::store_cluster& what) {
 // --- actions: the replicas ---
 
 void chains_process::perform(const chains::action::start_replica& what) {
-  ARTILLERY_INVARIANT(machine_.directory.cluster != 0 && !has_halted_);
+  ARTILLERY_INVARIANT(machine_.directory.cluster != 0);
   chains_[what.chain].start_replica(what);
 }
 
 void chains_process::perform(const chains::action::erase_replica& what) {
+  if (has_halted_ && !what.deletes_folder) return chains_[what.chain].close_replica();
   ARTILLERY_INVARIANT(!has_halted_);
   site_.checks.on_erasure(machine_, what.chain);
   chains_[what.chain].erase_replica();
@@ -183,6 +192,12 @@ void chains_process::perform(const chains::action::halt& /*what*/) {
   has_halted_ = true;
   site_.checks.on_halt(machine_);
   for (chain_modules& each : chains_) each.halt();
+}
+
+void chains_process::perform(const chains::action::revive_root& /*what*/) {
+  site_.cluster.note("roots_revived", machine_);
+  site_.cluster.checks().on_restart_command(machine_);
+  machine_.process->revive_root();
 }
 
 void chains_process::perform(const chains::action::retire& what) {
@@ -226,7 +241,7 @@ void chains_process::perform(const chains::action::ask_members& what) {
   });
   modules_.with_membership([this, id, what](membership::core& cluster, time_point now, auto& out) {
     const membership::query_options options{.members = what.members, .timeout = what.timeout};
-    if (const auto error = cluster.query(id, std::string{chains::survey_topic}, {}, options, now, out))
+    if (const auto error = cluster.query(id, std::string{chains::survey_topic}, what.payload, options, now, out))
       modules_.reply(id, error);
   });
 }

@@ -44,6 +44,7 @@ public:
   }
 
   void begin(const chains::operator_calls::request& asked, result_handler done);
+  void rebuild(const chains::rebuild_options& how, result_handler done);
   void restart_chain(std::size_t chain, duration timeout);
   [[nodiscard]] const chains::core& core() const noexcept { return core_; }
   [[nodiscard]] bool has_halted() const noexcept { return has_halted_; }
@@ -68,6 +69,8 @@ private:
   void perform(const chains::action::start_replica& what);
   void perform(const chains::action::erase_replica& what);
   void perform(const chains::action::halt& what);
+  void perform(const chains::action::resume& /*what*/) { has_halted_ = false; }
+  void perform(const chains::action::revive_root& what);
   void perform(const chains::action::retire& what);
   void perform(const chains::action::change_view& what);
   void perform(const chains::action::hint& what);

@@ -13,6 +13,7 @@
 #include "worlds/chains/placement_rules.hpp"
 #include "worlds/chains/routed_users.hpp"
 #include "worlds/chains/table_loss.hpp"
+#include "worlds/chains/table_rebuild.hpp"
 #include "worlds/nodes/node_lock_user.hpp"
 #include "worlds/nodes/node_process.hpp"
 #include "worlds/nodes/slow_machines.hpp"
@@ -55,6 +56,9 @@ constexpr std::array chains_steps{"starts",
                                   "tables_put_back",
                                   "tables_lost",
                                   "roots_lost",
+                                  "roots_revived",
+                                  "rebuilds_interrupted",
+                                  "tables_rebuilt",
                                   "halts",
                                   "rests",
                                   "healthy_ends"};
@@ -102,6 +106,7 @@ public:
     if (goes_on() && swarm_.loses_table && cluster_.count_of("rests") != 0) loss_.stage(random_for("loss"));
     if (goes_on() && !swarm_.loses_table && cluster_.count_of("rests") != 0)
       check_findings_end(world_, cluster_, [this](const finding& each) { return stays_true(each); });
+    if (violations().empty()) rebuild_table();
     cluster_.checks().finish();
     for (node_checks& each : cluster_.checks_of_chains()) each.finish();
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
@@ -161,6 +166,17 @@ private:
     return one.code == finding_code::zones_insufficient && zones.size() < swarm_.chains.copies;
   }
 
+  /// M7. Some runs with an intact table lose the voters of their root first.
+  void rebuild_table() {
+    detail::random random = random_for("rebuild");
+    table_rebuild rebuild{site_, random.fork("operator")};
+    if (cluster_.count_of("healthy_ends") != 0 && goes_on()) {
+      rebuild.try_intact_table();
+      if (!options_.has(fault_family::disk) || !random.chance(1, 3) || !rebuild.lose_root()) return;
+    }
+    if (violations().empty() && rebuild.is_advised() && rebuild.stage()) recover();
+  }
+
   // --- M5 ---
 
   /// The operator follows the advice of the nodes, until they serve and rest.
@@ -175,7 +191,7 @@ private:
       if (!follower.is_root_lost()) {
         follower.follow_advice(true);
       } else if (!follower.force_root()) {
-        return cluster_.note("roots_lost", cluster_.machines().front());  // only a new cluster helps
+        return cluster_.note("roots_lost", cluster_.machines().front());  // only a rebuild helps
       }
     }
     if (!goes_on()) return;

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <tuple>
 
 #include "artillery/replication/slots.hpp"
 #include "replication/views/next_view.hpp"
+#include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
 
@@ -35,9 +37,45 @@ void table_checks::on_read(const known_state& before, const std::vector<chains::
 
 void table_checks::before_write(const chains::table_write& what) {
   ++writes_;
+  std::vector<chains::table_row> rows;
   for (const auto& each : what.changes) {
+    if (each.value) rows.push_back({each.key, *each.value});
     if (!each.value) erased_.insert(each.key);
   }
+  if (const chains::table_rows next = chains::decode_rows(rows, {}); next.cluster.is_rebuilt()) check_rebuild(next);
+}
+
+void table_checks::check_rebuild(const chains::table_rows& next) {
+  constexpr duration known_after = std::chrono::seconds{8};
+  if (!has_consent_) cluster_.checks().fail("M7: the table is rebuilt without consent");
+  for (std::size_t chain = 0; chain < views_.size(); ++chain) {
+    const replication::version& chosen_last = next.sources.at(chain).last;
+    for (const machine& each : cluster_.machines()) {
+      if (each.process == nullptr || each.process->started_at() + known_after > world_.now()) continue;
+      if (each.process->replica(chain) == nullptr) {
+        if (each.directory.chains.contains(chain)) fail(chain, "M7: the copy at " + each.config.name + " was not read");
+        continue;
+      }
+      const replication::replica_status here = each.process->replica(chain)->core().status();
+      if (here.view.epoch != 0) fail(chain, "M7: " + each.config.name + " still follows the lost table");
+      if (here.stored_epoch >= next.cluster.epoch_floor) fail(chain, "M7: the epochs do not rise");
+      if (here.has_copy && std::tie(here.last_epoch, here.last) > std::tie(chosen_last.epoch, chosen_last.seq))
+        fail(chain, "M7: " + each.config.name + " has a more complete copy than the chosen one");
+    }
+  }
+}
+
+void table_checks::begin_rebuild() {
+  expects_loss_ = has_consent_ = true;
+  note_loss();
+  cluster_.checks().on_operator();
+}
+
+void table_checks::end_rebuild() {
+  expects_loss_ = has_consent_ = is_lost_ = false;
+  versions_.clear();
+  founded_ = {};
+  for (node_checks& each : cluster_.checks_of_chains()) each.on_rebuilt_table();
 }
 
 void table_checks::on_applied(const chains::table_write& what, const replication::version& as) {

@@ -15,7 +15,7 @@ namespace artillery::sim {
 /// Receives each answer of the table before a node does, and checks leases (M2) and moves (M3) against them.
 ///
 /// After damage, an answer may show that the table went back in time. From then on the chains promise only to keep
-/// their data.
+/// their data, until the table is rebuilt (M7).
 class table_checks {
 public:
   /// What was known when a read was sent. Its answer must not be older.
@@ -34,6 +34,10 @@ public:
   void on_applied(const chains::table_write& what, const replication::version& as);
   /// The run is about to damage the table itself.
   void expect_loss() noexcept { expects_loss_ = true; }
+  /// The operator has consented to a rebuild.
+  void begin_rebuild();
+  /// All nodes use the rebuilt table, so all checks apply again.
+  void end_rebuild();
 
   // --- the nodes ---
   void on_lease(std::size_t chain, const replication::replica_id& who, std::uint64_t epoch, time_point asked_at);
@@ -57,6 +61,7 @@ private:
   };
 
   void learn(const std::vector<chains::table_row>& rows, const chains::table_rows& decoded);
+  void check_rebuild(const chains::table_rows& next);
   /// Returns false if nothing explains that.
   bool note_loss();
   void fail(std::size_t chain, const std::string& what) { cluster_.checks_of_chains()[chain].fail(what); }
@@ -69,6 +74,7 @@ private:
   chains::cluster_row founded_;
   bool expects_loss_ = false;
   bool is_lost_ = false;
+  bool has_consent_ = false;
   std::uint64_t leases_ = 0;
   std::uint64_t writes_ = 0;
 };

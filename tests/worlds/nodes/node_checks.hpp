@@ -71,6 +71,7 @@ public:
     is_undisturbed_ = false;
     has_lost_table_ = true;
   }
+  void on_rebuilt_table() noexcept { has_lost_table_ = false; }
 
   /// Whether a majority of the newest view's voters have their votes, and one of its replicas has an intact disk.
   [[nodiscard]] bool must_return_by_itself() const;

@@ -135,7 +135,8 @@ bool node_operator::replace_voter() {
     const node_status status = at.process->status();
     const auto advice = std::ranges::find_if(status.warnings, [&](const auto& one) { return has_text(one, command); });
     if (advice == status.warnings.end()) continue;
-    const std::string names = advice->substr(advice->find(command) + command.size());
+    const std::size_t first = advice->find(command) + command.size();
+    const std::string names = advice->substr(first, advice->find('`', first) - first);
     std::vector<node_id> known;
     for (const replication::member& each : cluster_.checks().newest_view().voters) known.push_back(each.id.node);
     // The newest view may be that of a forced chain that the operator has given up.

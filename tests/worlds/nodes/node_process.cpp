@@ -178,6 +178,11 @@ void node_process::replace(const node_id& gone, const node_id& by, result_handle
   update_soon();
 }
 
+void node_process::revive_root() {
+  core_.revive_root();
+  update_soon();
+}
+
 void node_process::restart_chain(result_handler done) {
   const std::uint64_t id =
       modules_.expect_reply([done = std::move(done)](const detail::node_reply& reply) { done({0, reply.error}); });
@@ -312,6 +317,10 @@ void node_process::perform(const action::force_from_copy& what) {
   modules_.with_register([this, id, what](quorum_core& voters, time_point now, auto& out) {
     voters.force_from_copy(id, what.copy, modules_.time_of_day(), now, out);
   });
+}
+
+void node_process::perform(const action::leave_register& /*what*/) {
+  modules_.with_register([](quorum_core& voters, time_point, auto& out) { voters.leave_register(out); });
 }
 
 // --- actions: the client ---

@@ -57,6 +57,8 @@ public:
   void force(bool accepts_older_copy, result_handler done);
   void replace(const node_id& gone, const node_id& by, result_handler done);
   void restart_chain(result_handler done);
+  void revive_root();
+  [[nodiscard]] const detail::root_state& root() const noexcept { return core_.root(); }
 
 private:
   [[nodiscard]] detail::node_facts facts_with_health() const;
@@ -86,6 +88,7 @@ private:
   void perform(const detail::action::change_voter& what);
   void perform(const detail::action::force_register& what);
   void perform(const detail::action::force_from_copy& what);
+  void perform(const detail::action::leave_register& what);
   void perform(const detail::action::store_genesis& what) { machine_.directory.genesis = what.genesis; }
   void perform(const detail::action::start_client& what);
   void perform(const detail::action::move_client& what);

@@ -11,6 +11,7 @@
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "commands/backup_restore.hpp"
+#include "commands/chain_rebuild.hpp"
 #include "control/client.hpp"
 #include "output/chains_text.hpp"
 #include "output/event_text.hpp"
@@ -158,7 +159,7 @@ std::uint64_t extent_of(const std::string& answer) {
 struct kept_copy {
   std::string holder;
   std::uint64_t commit = 0;
-  bool has_log = false;     ///< a complete copy of the replicated log
+  bool has_log = false;     ///< a complete copy of the replicated log, which this node lacks
   bool is_later = false;    ///< than this agent's copy, even if it has fewer records
   std::uint64_t epoch = 0;  ///< of its last record; 0: not known
 };
@@ -186,7 +187,7 @@ struct known_copies {
   /// The last record; 0: no copy. After a power cut, a log may not show that its last records were committed.
   std::uint64_t own = 0;
   kept_copy other;
-  bool lacks_log = false;  ///< the chain has a replicated log, which an agent never runs
+  bool lacks_log = false;  ///< the chain has a replicated log, and this node has no complete copy of it
 };
 
 /// The epoch counts first: a head that was dropped may have many records that were never committed.
@@ -194,10 +195,11 @@ known_copies find_copies(const chain_options& options) {
   std::vector<kept_copy> others = other_copies(options);  // first, since writes may go on
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
-  known_copies copies{here.value("last", std::uint64_t{0}), {}, here.contains("state_machine")};
+  known_copies copies{here.value("last", std::uint64_t{0}), {}, here.value("state_machine", "complete") != "complete"};
   const auto own_epoch = here.value("last_epoch", std::numeric_limits<std::uint64_t>::max());
   const auto rank = [](const kept_copy& of) { return std::tuple{of.has_log, of.is_later ? of.epoch : 0, of.commit}; };
   for (kept_copy& each : others) {
+    each.has_log = each.has_log && field_text(here, "state_machine") != "complete";
     each.is_later = each.commit != 0 && each.epoch > own_epoch;
     if (rank(each) > rank(copies.other)) copies.other = std::move(each);
   }
@@ -336,7 +338,8 @@ void require_only_chain(const chain_options& options) {
   control::client agent{options.common.socket_path()};
   if (!agent.request({{"op", "status"}}, options.common.timeout).head.contains("chains")) return;
   throw failure{exit_code::failed,
-                "name the chain that has lost its data: add --chain INDEX. `artillery chain status` lists the chains"};
+                "name the chain that has lost its data: add --chain INDEX. `artillery chain status` lists the chains. "
+                "If the root is lost, run `artillery chain rebuild`"};
 }
 
 exit_code restart(const chain_options& options) {
@@ -384,7 +387,7 @@ commands are for changes that it does not make by itself. NODE is a member's nam
 digits of the id.
 
 With many chains, `status` lists them all, and `restart` needs --chain. The other commands change the root, which holds
-the views. `artillery drain` moves the data of a node.
+the views. `artillery drain` moves the data of a node. `rebuild` replaces a lost root or table of views.
 
 Examples:
   artillery chain status
@@ -464,6 +467,7 @@ void add_chain_command(CLI::App& app, std::optional<command>& chosen) {
     each->callback([options, &chosen] { chosen = make_command<run_chain>(*options); });
   }
   add_chain_restore_command(*chain, chosen);
+  add_chain_rebuild_command(*chain, chosen);
 }
 
 }  // namespace tool

@@ -140,6 +140,12 @@ std::error_code quorum_authority::change_voters(std::vector<voter_address> voter
   return {};
 }
 
+void quorum_authority::leave_register() {
+  net::submit(binding_, [](quorum_driver& of) {
+    of.call([](quorum_core& c, time_point, quorum_core::sink& out) { c.leave_register(out); });
+  });
+}
+
 void quorum_authority::follow_voters(std::vector<voter_address> voters) {
   if (voters.empty() || !fault_of_voters(voters).empty()) return;
   net::submit(binding_, [voters = std::move(voters)](quorum_driver& of) {

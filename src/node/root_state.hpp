@@ -1,0 +1,12 @@
+#pragma once
+
+namespace artillery::detail {
+
+/// The state of the root of many chains at one node, as far as a rebuild of the table depends on it.
+struct root_state {
+  bool is_lost = false;       ///< its data or the majority of its voters is not available
+  bool is_divided = false;    ///< other nodes belong to another root
+  bool may_lack_key = false;  ///< the missing voters may run with other keys
+};
+
+}  // namespace artillery::detail

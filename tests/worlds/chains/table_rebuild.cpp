@@ -1,0 +1,143 @@
+#include "worlds/chains/table_rebuild.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+
+#include "worlds/nodes/node_process.hpp"
+
+namespace artillery::sim {
+
+using namespace std::chrono_literals;
+
+std::vector<machine*> table_rebuild::running_hosts() const {
+  std::vector<machine*> all;
+  for (machine& each : site_.cluster.machines()) {
+    if (each.process != nullptr && each.config.expect != 0) all.push_back(&each);
+  }
+  return all;
+}
+
+machine& table_rebuild::any_host() {
+  const std::vector<machine*> all = running_hosts();
+  return *all.at(static_cast<std::size_t>(random_.below(all.size())));
+}
+
+table_rebuild::outcome table_rebuild::begin(machine& at, bool is_confirmed) {
+  auto result = std::make_shared<std::optional<chains::call_result>>();
+  chains_process::of(at).rebuild({.is_confirmed = is_confirmed, .timeout = 60s},
+                                 [result](const auto& ended) { *result = ended; });
+  return result;
+}
+
+chains::call_result table_rebuild::run(machine& at, bool is_confirmed) {
+  const outcome result = begin(at, is_confirmed);
+  if (!site_.world.run_until([&] { return result->has_value(); }, 70s))
+    site_.cluster.checks().fail("a rebuild at " + at.config.name + " does not end");
+  chains::call_result ended = result->value_or(chains::call_result{0, errc::timed_out});
+  problem_ = ended.rebuilt.problem;
+  site_.world.note("outcome of the rebuild: " + (ended.error ? problem_ : "done"), at.index);
+  return ended;
+}
+
+void table_rebuild::try_intact_table() {
+  if (run(any_host(), true).error != errc::chain_in_use)
+    site_.cluster.checks().fail("M7: a rebuild does not find the table intact: " + problem_);
+}
+
+bool table_rebuild::lose_root() {
+  const replication::view root = site_.cluster.checks().newest_view();
+  std::vector<machine*> voters = running_hosts();
+  const std::size_t others =
+      std::erase_if(voters, [&](const machine* each) { return !detail::lists_node(root.voters, each->directory.id); });
+  if (voters.size() < 3) return false;
+  if (others == 0 || random_.chance(1, 2)) voters.pop_back();
+  // The pauses let some copies fall behind.
+  for (machine* each : voters) {
+    site_.cluster.kill(*each, true);
+    site_.world.run_for(std::chrono::milliseconds{random_.below(3000)});
+  }
+  if (random_.chance(1, 2)) {
+    for (machine* each : running_hosts()) {
+      site_.cluster.kill(*each, true);
+      site_.cluster.start(*each);
+    }
+  }
+  for (int second = 0; second < 40 && !is_advised(); ++second) site_.world.run_for(1s);
+  if (!is_advised()) site_.cluster.checks().fail("M7: no node advises a rebuild of the lost root");
+  return true;
+}
+
+bool table_rebuild::is_advised() const {
+  const auto advises = [](const finding& each) {
+    return each.text().find("`artillery chain rebuild`") != std::string::npos;
+  };
+  return std::ranges::any_of(
+      running_hosts(), [&](const machine* at) { return std::ranges::any_of(at->process->health().findings, advises); });
+}
+
+bool table_rebuild::is_finished() const {
+  std::set<std::uint64_t> tables;
+  for (const machine& each : site_.cluster.machines()) {
+    if (each.process == nullptr) continue;
+    const chains::core& own = chains_process::of(each).core();
+    if (!own.is_formed() || !own.table().cluster.is_rebuilt()) return false;
+    tables.insert(own.table().cluster.id);
+  }
+  return tables.size() == 1;
+}
+
+/// Two operators begin at once. Then one machine loses power, or all do.
+void table_rebuild::interrupt_attempt() {
+  const outcome first = begin(any_host(), true);
+  const outcome second = begin(any_host(), true);
+  const std::uint64_t writes = site_.checks.writes() + 1 + random_.below(3);
+  site_.world.run_until([&] { return site_.checks.writes() >= writes; },
+                        std::chrono::milliseconds{random_.below(20'000)});
+  site_.world.run_for(std::chrono::milliseconds{random_.below(20)});
+  const std::vector<machine*> victims = random_.chance(1, 3) ? running_hosts() : std::vector{&any_host()};
+  site_.cluster.note("rebuilds_interrupted", *victims.front());
+  for (machine* each : victims) site_.cluster.kill(*each, true);
+  for (machine* each : victims) site_.cluster.start(*each);
+  site_.world.run_until([this] { return is_finished(); }, 20s);
+  if (*first && *second && !(*first)->error && !(*second)->error)
+    site_.cluster.checks().fail("M7: two rebuilds at once succeed");
+}
+
+void table_rebuild::follow_advice() {
+  constexpr int attempts_max = 8;
+  for (int attempt = 0; attempt < attempts_max && !is_finished() && is_advised(); ++attempt) {
+    const std::vector<machine*> all = running_hosts();
+    machine& at = attempt == 0 ? any_host() : *all[static_cast<std::size_t>(attempt) % all.size()];
+    // The objects of nodes without disks are given up.
+    if (run(at, true).error == errc::last_copy) {
+      for (machine* each : all) site_.cluster.kill(*each, false);
+      for (machine* each : all) site_.cluster.start(*each);
+    }
+    site_.world.run_until([this] { return is_finished(); }, 15s);
+  }
+}
+
+bool table_rebuild::stage() {
+  if (running_hosts().size() > 2 && random_.chance(1, 3)) site_.cluster.kill(any_host(), true);
+  if (random_.chance(1, 3)) run(any_host(), false);
+  site_.checks.begin_rebuild();
+  if (random_.chance(1, 2)) interrupt_attempt();
+  follow_advice();
+  const bool was_finished = is_finished();
+  site_.world.run_for(std::chrono::seconds{random_.below(6)});
+  for (machine& each : site_.cluster.machines()) site_.cluster.start(each);
+  site_.world.run_until([this] { return is_finished(); }, 40s);
+  if (!was_finished) follow_advice();  // perhaps only a machine that was away notices the loss
+  if (!is_finished()) {
+    if (was_finished) site_.cluster.checks().fail("M7: a returning node does not join the rebuilt table");
+    if (is_advised()) site_.cluster.checks().fail("M7: the advised rebuild fails: " + problem_);
+    return false;
+  }
+  site_.world.run_for(6s);  // calls and reads of the lost table end
+  site_.checks.end_rebuild();
+  site_.cluster.note("tables_rebuilt", site_.cluster.machines().front());
+  return true;
+}
+
+}  // namespace artillery::sim
