@@ -1,5 +1,6 @@
 #include "node/diagnosis/diagnosis.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -52,8 +53,13 @@ finding_code diagnosis::code_of(const procedure_results& found, const node_step&
   if (step.facts.replica.authority_went_back) return finding_code::votes_rolled_back;
   if (conflict_)
     return conflict_->why == chain_conflict::reason::data_lost ? finding_code::data_lost : finding_code::chain_conflict;
-  return lost_majority_.empty() || found.bootstrap.waits_for_own_chain() ? finding_code::no_chain
-                                                                         : finding_code::no_majority;
+  if (!found.bootstrap.waits_for_own_chain())
+    return lost_majority_.empty() ? finding_code::no_chain : finding_code::no_majority;
+  // After a restart, only this node's vote names the voters.
+  const std::vector<node_id>& voters = step.facts.votes.voters;
+  const auto present = std::ranges::count_if(voters, [&](const node_id& each) { return step.lives.is_present(each); });
+  return voters.empty() || std::cmp_greater(present, voters.size() / 2) ? finding_code::no_chain
+                                                                        : finding_code::no_majority;
 }
 
 std::string diagnosis::remark_of(const procedure_results& found, const node_step& step) const {
