@@ -25,17 +25,19 @@ struct rocksdb_options {
 /// Store of a replica that keeps its objects in RocksDB, for data larger than memory. Pass it to a `replica` with
 /// `replica_options::directory`, or to a node (`node_config::objects`).
 ///
-/// RocksDB writes no log of its own here, since the replica has one. The database stays open, and locked, as long as a
-/// value of more than 4 KiB from it is in use.
+/// RocksDB writes no log of its own here, since the replica has one.
+///
+/// If the database is damaged, the replica moves its files to a folder `damaged-<number>` in `path`, and gets a new
+/// copy.
 class rocksdb_store final : public replication::engine_store {
 public:
   /// Opens the database. Throws `std::system_error`: with `errc::directory_in_use` if another process or object uses
-  /// it, with `errc::damaged_data`, or with an error of the system.
+  /// it, or with an error of the system. The replica handles damage when it starts.
   explicit rocksdb_store(const rocksdb_options& options);
 };
 
 /// Returns the engine of a `rocksdb_store`, for `replication::check_engine` or an `engine` of your own around it.
-/// Throws like the constructor of `rocksdb_store`.
+/// Throws like the constructor of `rocksdb_store`, and also with `errc::damaged_data`.
 [[nodiscard]] std::shared_ptr<replication::engine> open_rocksdb(const rocksdb_options& options);
 
 /// Opens an existing database for `back_up_directory`, also after a crash. It changes no file, and takes no lock, so no

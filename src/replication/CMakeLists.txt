@@ -11,7 +11,7 @@ artillery_library(replication
     interface/epochs.cpp interface/slowness.cpp log_format/batch.cpp
     machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
-    machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
+    machines/machine_fitness.cpp machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
     machines/backup_source.cpp machines/log_backup.cpp
     machines/digest_check.cpp machines/history_id.cpp machines/initial_digest.cpp machines/journal_patch.cpp
     machines/journal_repair.cpp
@@ -35,14 +35,14 @@ artillery_library(replication
     storage/record_scan.cpp storage/segment.cpp
     store/check_readers.cpp store/check_store.cpp store/engine_buffer.cpp store/engine_queue.cpp store/engine_store.cpp
     store/engine_fit.cpp store/engine_loader.cpp storage/io/record_spool.cpp storage/io/saved_engine.cpp
-    store/guarded_store.cpp store/memory_store.cpp store/sorted_records.cpp store/trim_schedule.cpp
+    store/guarded_store.cpp store/store_damage.cpp store/memory_store.cpp store/sorted_records.cpp store/trim_schedule.cpp
     views/authority_calls.cpp views/authority_client.cpp views/backlog.cpp views/catch_up.cpp views/chain_restart.cpp
     views/checkpoint.cpp views/epoch_layout.cpp views/health_monitor.cpp views/join_requests.cpp views/joiner.cpp
     views/disk_feed.cpp
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
-    views/broken_links.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     views/rate_floor.cpp chain/memory_policy.cpp
+    views/broken_links.cpp views/failure_detector.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
     client/io/lock_acquirer.cpp model/lock_acquisition.cpp

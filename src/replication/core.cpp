@@ -80,10 +80,13 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::write: return handle_write(from, header, frame, step);
     case frame_kind::listen: return handle_listen(from, frame, step);
     case frame_kind::view_request:
+      if (header.epoch == place_.epoch()) detector_.probes().note_waiting_client();
       encode_view(scratch_, place_.view().epoch, place_.view());
       return step.send_encoded(from.number);
     case frame_kind::ping: return step.send_bare(from.number, frame_kind::pong);
-    case frame_kind::pong: feeds_.on_pong(from.number, step.now); return health_.note_pong(from, links_, step);
+    case frame_kind::pong:
+      feeds_.on_pong(from.number, step.now);
+      return detector_.health().note_pong(from, links_, step);
     case frame_kind::settings: return handle_settings(from, frame, step);
     default: break;
   }
@@ -136,13 +139,24 @@ bool core::offer_to_store(const frame_header& header, const connection& from, co
   return true;
 } catch (const store_failure& why) {
   if (header.kind == frame_kind::checkpoint) catch_up_.repeat_part();
-  if (why.why() != store_failure::kind::copying) ledger_.trouble().blocks(step.now);
+  why.why() == store_failure::kind::copying ? ledger_.trouble().waits(step.now) : ledger_.trouble().blocks(step.now);
   untaken_.again_at = step.now + store_retry_pause;
   return false;
 }
 
 void core::store_ready(const step_context& given) {
-  const replica_step step = make_step(given);
+  ledger_.trouble().makes_progress();
+  offer_untaken(make_step(given));
+}
+
+void core::store_damaged(const step_context& given) {
+  if (ledger_.is_damaged()) return;
+  ledger_.note_damage();
+  // On its next link, a learner asks for a checkpoint.
+  if (place_.is_learner() && links_.to_tail().open()) drop_opened(links_.to_tail(), make_step(given));
+}
+
+void core::offer_untaken(const replica_step& step) {
   is_again_ = true;
   while (!untaken_.frames.empty()) {
     const connection from = connection::stream(untaken_.stream);
@@ -503,7 +517,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
 
   settings_.spread(links_, feeds_, step);
   for (learner_feed& feed : feeds_) {
-    probes_.describe(feed, step);
+    detector_.probes().describe(feed, step);
     if (!learner_feeds::synchronise(feed, opening().commits(), ledger_, next_copy_, step))
       expel(feed, copy_failure::store_failed, step);
   }
@@ -514,7 +528,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
     if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
     reads_.query_tail(links_.to_tail(), step);
   }
-  probes_.poll({step, ledger_, persistence_, links_, feeds_, authority_});
+  detector_.probes().poll({step, ledger_, persistence_, links_, feeds_, authority_});
   pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), are_answered, links_, step);
   pipeline_.report_progress(ledger_, links_, step);
 }
@@ -526,7 +540,7 @@ bool core::awaits_commits() const noexcept {
 void core::expire(const step_context& given) {
   const replica_step step = make_step(given);
   pipeline_.expire(step.now);
-  if (!untaken_.frames.empty() && untaken_.again_at <= step.now) store_ready(step);
+  if (!untaken_.frames.empty() && untaken_.again_at <= step.now) offer_untaken(step);
   if (place_.is_managed()) poll_view(step);
   if (place_.has_successor()) poll_link(links_.successor(), step);
   if (has_tail_link()) poll_link(links_.to_tail(), step);
@@ -547,7 +561,8 @@ void core::expire(const step_context& given) {
 }
 
 bool core::may_join() const noexcept {
-  return memory_.may_join() && space_.may_join(persistence_, place_, config_) && attached_.may_join(place_, config_);
+  return memory_.may_join() && space_.may_join(persistence_, place_, config_) &&
+         failure_detector::may_join(ledger_, persistence_, attached_, place_, config_);
 }
 
 void core::poll_space(const replica_step& step) {
@@ -569,14 +584,14 @@ void core::poll_view(const replica_step& step) {
   reads_.expire_epoch_check(backup_, reading);
   if (tail_.is_due(step)) open(step);
   tail_.ask_quiet(authority_, step);
-  breaks_.expire(links_, step);
-  probes_.poll({step, ledger_, persistence_, links_, feeds_, authority_});
+  detector_.breaks().expire(links_, step);
+  detector_.probes().poll({step, ledger_, persistence_, links_, feeds_, authority_});
   poll_restart(step);
   poll_promotion(step);
   poll_repair(step);
   const bool blocks = (persistence_.disk().hangs() && place_.waits_for_disks()) ||
                       ledger_.trouble().lasts(config_.failed_after, step.now);
-  health_.send_lapse(authority_.lease(), blocks, links_, step);
+  detector_.health().send_lapse(authority_.lease(), blocks, links_, step);
   reconfiguration_.settle(restart_.objection(ledger_, step), step);
 }
 
@@ -590,13 +605,13 @@ std::optional<time_point> core::next_deadline() const {
   next = detail::earlier_of(next, space_.next_deadline(), attached_.next_deadline(), calls_.next_deadline(),
                             callers_.next_deadline(), memory_.next_deadline());
   if (!place_.is_managed()) return next;
-  next = detail::earlier_of(next, breaks_.next_deadline(), probes_.next_deadline());
+  next = detail::earlier_of(next, detector_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())
     next = detail::earlier_of(next, links_.cut_off_at(authority_.lease().until(), place_, config_));
   return detail::earlier_of(next, authority_.next_deadline(place_, config_),
                             tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
                             reconfiguration_.next_deadline(place_),
-                            health_.lapse_told_at(authority_.lease(), place_, config_),
+                            detector_.health().lapse_told_at(authority_.lease(), place_, config_),
                             restart_.stands_alone_at(authority_, place_),
                             restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
 }
@@ -647,9 +662,7 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   space_.begin_epoch(place_);
   pipeline_.begin_epoch(ledger_, step.now);
   watches_.begin_epoch(from.was_replica, ledger_);
-  health_.begin_epoch(step);
-  breaks_.begin_epoch();
-  probes_.begin_epoch(step);
+  detector_.begin_epoch(step);
   reconfiguration_.begin_epoch(from.before, step);
   joins_.begin_epoch(place_);
   feeds_.begin_epoch(links_, step);
@@ -779,7 +792,7 @@ void core::handle_answer(const authority_quieted& answer, const replica_step& st
 
 void core::doubt_lease(const step_context& given) {
   if (!authority_client::renews_lease(place_)) return;
-  health_.postpone_lapse(given.now + config_.failed_after);
+  detector_.health().postpone_lapse(given.now + config_.failed_after);
   authority_.begin_lease(make_step(given));
 }
 
@@ -797,49 +810,43 @@ void core::propose(view next, const replica_step& step) {
 void core::poll_repair(const replica_step& step) {
   if (!place_.follows_views() || !place_.is_replica()) return;
   const bool looks = reconfiguration_.takes_look(step);
-  health_.judge_missed(links_, step);
-  if (authority_.is_proposing() || opening().is_frozen() || drop_early(step)) return;
-  if (place_.is_head() && place_.waits_for_disks() && links_.successor().open()) {
-    auto without_full = space_.next_step(settings_.limits(feeds_, place_), step);
-    if (without_full && step.now >= authority_.propose_at()) return propose(std::move(*without_full), step);
-  }
-  if (auto next = attached_.next_step(place_); next && step.now >= authority_.propose_at())
-    return propose(std::move(*next), step);
+  detector_.health().judge_missed(links_, step);
+  const detector_step examined{{step, ledger_, persistence_, links_, feeds_, authority_}, settings_, attached_};
+  settings_.note_marks(detector_.examine_self(examined));
+  if (authority_.is_proposing() || opening().is_frozen() || evict(examined)) return;
   const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, step);
   // Not in the first epoch, which ends when every replica has adopted it.
   const bool has_new_storage =
       !place_.is_new_chain() && place_.tail_opened() && settings_.next_storage(place_) != place_.view().storage;
-  const bool is_asked = !joins_.candidates().empty() || health_.has_suspects() || reconfiguration_.has_requests() ||
-                        ends_first_epoch || has_new_storage || place_.has_moved();
+  const bool is_asked = !joins_.candidates().empty() || detector_.health().has_suspects() ||
+                        reconfiguration_.has_requests() || ends_first_epoch || has_new_storage || place_.has_moved();
   if (!looks && !is_asked) return;
   joins_.expire(step.now, config_);
   if (step.now < authority_.propose_at()) return;
   if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), step);
   if (auto next = place_.step_after_move()) return propose(std::move(*next), step);
-  auto next = reconfiguration_.repair_step(health_.failed_members(links_, joins_, step), joins_, feeds_, links_,
-                                           settings_, step);
+  auto next = reconfiguration_.repair_step(detector_.health().failed_members(links_, joins_, step), joins_, feeds_,
+                                           links_, settings_, step);
   // With a slow voter, each change takes long. A new learner must not delay the removal of a failed replica.
-  if (next && next->learners.size() > place_.view().learners.size() && health_.awaits_evidence(step.now)) return;
+  if (next && next->learners.size() > place_.view().learners.size() && detector_.health().awaits_evidence(step.now))
+    return;
   if (!next) {
-    health_.stop_suspecting(links_, step);
+    detector_.health().stop_suspecting(links_, step);
     // Every replica has adopted the first epoch. There may be data from the next one on.
     if (!ends_first_epoch && !has_new_storage) return;
     if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), step);
-  } else if (health_.may_drop(*next, links_, joins_, step)) {
+  } else if (detector_.health().may_drop(*next, links_, joins_, step)) {
     propose(std::move(*next), step);
   }
 }
 
-/// S2 and S3. Returns whether it has proposed a view.
-bool core::drop_early(const replica_step& step) {
-  const auto lost = breaks_.lost_neighbour(health_, links_, step);
-  const auto failed = lost ? lost : probes_.straggler(persistence_.disk(), place_);
-  if (!failed || health_.suspects_replica(place_) || !can_spare_replica(place_, config_) ||
-      step.now < authority_.propose_at())
-    return false;
-  auto next = without(place_.view(), {&*failed, 1}, place_.tail_opened());
+/// Returns whether it has proposed a view.
+bool core::evict(const detector_step& step) {
+  const std::optional<suspect> found = detector_.next_eviction(step);
+  if (!found || step.now < authority_.propose_at()) return false;
+  auto next = without(place_.view(), {&found->id, 1}, place_.tail_opened());
   if (!next) return false;
-  if (!lost) probes_.report(*failed, step);
+  if (found->reason == eviction_reason::late) detector_.probes().report(found->id, step);
   propose(std::move(*next), step);
   return true;
 }
@@ -847,7 +854,7 @@ bool core::drop_early(const replica_step& step) {
 void core::poll_promotion(const replica_step& step) {
   if (!place_.is_tail() || authority_.is_proposing()) return;
   if (!opening().is_frozen() &&
-      (step.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, probes_, ledger_, step)))
+      (step.now < authority_.propose_at() || !tail_.begin_promotion(feeds_, detector_.probes(), ledger_, step)))
     return;
   if (auto next = tail_.promotion(feeds_, place_)) return propose(std::move(*next), step);
   if (tail_.has_waited_in_vain(feeds_, step)) thaw(step);
@@ -880,7 +887,7 @@ void core::change(request_id request, const view_change& what, std::optional<tim
     links_.to_tail().hurry(step.now);
   }
   if (what.what == view_change::kind::promote) tail_.hurry_promotion(step.now);
-  if (what.what == view_change::kind::promote || what.what == view_change::kind::repair) probes_.forgive();
+  if (what.what == view_change::kind::promote || what.what == view_change::kind::repair) detector_.probes().forgive();
   authority_.hurry_proposals(step.now);
   reconfiguration_.settle(restart_.objection(ledger_, step), step);
 }
@@ -890,7 +897,7 @@ void core::hint(const node_id& about, peer_hint what, const step_context& given)
   reconfiguration_.hint(about, what, step.now);
   if (what != peer_hint::doubted) ledger_.note_member(about, what != peer_hint::present);
   if (!place_.is_replica()) return;
-  health_.hint(about, what, links_, step);
+  detector_.health().hint(about, what, links_, step);
   if (place_.has_successor() && place_.successor().id.node == about) apply_hint(links_.successor(), what, step);
   if (place_.has_successor() && place_.tail().id.node == about) apply_hint(links_.to_tail(), what, step);
   const bool asks = what != peer_hint::present && links_.predecessor() != 0;
@@ -907,13 +914,13 @@ void core::apply_hint(outgoing_link& link, peer_hint what, const replica_step& s
 void core::handle_probe_reply(const connection& from, const bytes& frame, const replica_step& step) {
   const auto reply = decode_probe_reply(frame);
   if (!reply || is_client(from)) return malformed(from, step);
-  probes_.on_reply(from.number, *reply, step.now);
+  detector_.probes().on_reply(from.number, *reply, step.now);
 }
 
 void core::handle_lapsed(const connection& from, const replica_step& step) {
   const bool is_successor = place_.has_successor() && from.number == links_.successor().number();
   if (!is_successor && from.number != links_.predecessor()) return malformed(from, step);
-  health_.on_lapsed(is_successor, authority_.lease(), persistence_.disk(), step);
+  detector_.health().on_lapsed(is_successor, authority_.lease(), persistence_.disk(), step);
 }
 
 // --- learners ---
@@ -1017,7 +1024,7 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
   authority_.on_later_epoch(peer.epoch, step);
   if (peer.role == link_role::restarted) {
     const bool is_known = is_replica(place_.view(), peer.from) || is_learner(place_.view(), peer.from);
-    if (is_known && place_.is_replica() && place_.follows_views()) health_.note_failed(peer.from.node);
+    if (is_known && place_.is_replica() && place_.follows_views()) detector_.health().note_failed(peer.from.node);
     return reply_status::not_serving;
   }
   if (tail_.note_former_name(peer, step)) open(step);
@@ -1025,7 +1032,7 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
   // A peer that knows this view and is not in it was in none before under this name: dropped names are not reused.
   const bool is_stranger = peer.role == link_role::learner && !is_learner(place_.view(), peer.from);
   const bool wants_in = is_stranger && !peer.at.is_none();
-  if (peer.from.node != place_.self().node) health_.note_answer_of(peer.from.node, step.now);
+  if (peer.from.node != place_.self().node) detector_.health().note_answer_of(peer.from.node, step.now);
   if (wants_in) meet_newcomer(peer, step);
   if (other_epoch) return peer.epoch < place_.view().epoch ? reply_status::stale_epoch : reply_status::not_serving;
   const auto is_peer = [&](const replication::member& m) { return same_replica(m.id, peer.from); };
@@ -1056,7 +1063,8 @@ bool core::has_place_for(const hello& client) const noexcept {
 
 /// Handles a process that knows this view, is not in it, and asks for a copy.
 void core::meet_newcomer(const hello& peer, const replica_step& step) {
-  if (!place_.is_managed() || joiner_.meets_rival(peer, health_, links_, step) || !place_.is_replica()) return;
+  if (!place_.is_managed() || joiner_.meets_rival(peer, detector_.health(), links_, step) || !place_.is_replica())
+    return;
   joins_.note_newcomer(peer, step.now, config_);
   if (peer.epoch != place_.view().epoch) return;
   if (place_.is_tail()) return joins_.note_candidate(peer, step.now);
@@ -1065,7 +1073,7 @@ void core::meet_newcomer(const hello& peer, const replica_step& step) {
     return m.id.node == peer.from.node && m.id.incarnation < peer.from.incarnation && peer.former == 0;
   };
   const bool is_listed = std::any_of(place_.view().replicas.begin(), place_.view().replicas.end(), is_former);
-  if (is_listed && place_.follows_views()) health_.note_failed(peer.from.node);
+  if (is_listed && place_.follows_views()) detector_.health().note_failed(peer.from.node);
 }
 
 void core::refuse(const connection& from, reply_status status, const hello& peer, const replica_step& step) {
@@ -1118,7 +1126,7 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     authority_.on_later_epoch(peer->epoch, step);
     restart_.note_answer(*peer, step);
     joiner_.note_answer(peer->from, place_, step);
-    if (peer->from.node != self().node) health_.note_answer_of(peer->from.node, step.now);
+    if (peer->from.node != self().node) detector_.health().note_answer_of(peer->from.node, step.now);
     settings_.note_release(peer->from, peer->speaks);
     if (restart_.asks_to_be_dropped(place_)) return compare_logs(*peer, step);
   }
@@ -1137,20 +1145,21 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
   if (&link == &links_.successor()) return reconcile(*peer, step);
   // A tail that lacks committed records has lost its copy, and knows no watermark.
   if (!place_.wants_feed() && peer->last.seq < log().committed().seq) {
-    if (place_.follows_views()) health_.note_failed(peer->from.node);
+    if (place_.follows_views()) detector_.health().note_failed(peer->from.node);
     return drop_opened(link, step);
   }
   links_.tail_welcomed(peer->speaks);
   if (!place_.wants_feed()) return;
   settings_.send_to(link.number(), peer->speaks, feeds_, step);
   catch_up_.begin(*peer, ledger_, persistence_, step);
-  space_.begin_learning(link.number(), persistence_, step);
+  if (space_.begin_learning(persistence_) || (ledger_.is_damaged() && !mutant(mutation::keeps_damaged_store)))
+    catch_up::ask_for_checkpoint(link.number(), step);
 }
 
 void core::reconcile(const welcome& peer, const replica_step& step) {
   // The successor has lost its copy, which an earlier process of its name held. It is replaced.
   if (place_.follows_views() && peer.last.seq < log().committed().seq) {
-    health_.note_failed(peer.from.node);
+    detector_.health().note_failed(peer.from.node);
     return drop_opened(links_.successor(), step);
   }
   if (!pipeline_.reconcile(peer, ledger_, step)) return drop_opened(links_.successor(), step);
@@ -1158,7 +1167,7 @@ void core::reconcile(const welcome& peer, const replica_step& step) {
   settings_.successor_welcomed(peer.speaks);
   settings_.send_to(links_.successor().number(), peer.speaks, feeds_, step);
   pipeline_.resume(peer, ledger_, step);
-  if (pipeline_.is_refused() && place_.follows_views()) health_.note_failed(peer.from.node);
+  if (pipeline_.is_refused() && place_.follows_views()) detector_.health().note_failed(peer.from.node);
   commit_to(peer.commit, step);
 }
 
@@ -1190,7 +1199,7 @@ void core::note_unanswered(const outgoing_link& link, const replica_step& step) 
 
 bool core::has_tail_link() const noexcept {
   return place_.has_successor() || place_.wants_feed() || restart_.asks_to_be_dropped(place_) ||
-         health_.asks_predecessor(place_);
+         detector_.health().asks_predecessor(place_);
 }
 
 outgoing_link* core::opened(std::uint64_t number) noexcept {
@@ -1205,7 +1214,8 @@ outgoing_link* core::opened(std::uint64_t number) noexcept {
 void core::link(const connection& which, link_state state, const step_context& given) {
   const replica_step step = make_step(given);
   outgoing_link* link = which.outgoing() ? opened(which.number) : nullptr;
-  if (state == link_state::down) breaks_.on_down(which.number, authority_.detection_beat(step), links_, step);
+  if (state == link_state::down)
+    detector_.breaks().on_down(which.number, authority_.detection_beat(step), links_, step);
   if (link == nullptr) {
     if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now);
     if (state == link_state::down) forget_accepted(which.number, step);
@@ -1350,7 +1360,7 @@ void core::synced(std::uint64_t items, const step_context& given) {
   persistence_.synced(items);
   commit_durable(step);
   replies_.on_synced(persistence_.disk(), step);
-  probes_.on_synced(persistence_.disk(), step.now);
+  detector_.probes().on_synced(persistence_.disk(), step.now);
 }
 
 std::optional<std::uint64_t> core::engine_may_have() const noexcept {
@@ -1420,7 +1430,7 @@ replica_status core::status() const {
   if (ledger_.is_only_in_engine()) now.stored_epoch = std::max(now.stored_epoch, ledger_.known_committed().epoch);
   attached_.describe(ledger_, place_, now);
   ledger_.describe(now);
-  probes_.describe(now);
+  detector_.probes().describe(now);
   now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;
   watches_.describe(now);
   feeds_.describe(now, ledger_);
@@ -1448,9 +1458,7 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   if (!scope.views) return into.value();
   persistence_.hash(into, now, scope);
   space_.hash(into, now);
-  health_.hash(into, now);
-  breaks_.hash(into, now);
-  probes_.hash(into, now);
+  detector_.hash(into, now);
   replies_.hash(into);
   held_.hash(into, now);
   reconfiguration_.hash(into, now);

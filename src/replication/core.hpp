@@ -36,15 +36,13 @@
 #include "replication/replica_step.hpp"
 #include "replication/store/store_trouble.hpp"
 #include "replication/views/authority_client.hpp"
-#include "replication/views/broken_links.hpp"
 #include "replication/views/catch_up.hpp"
 #include "replication/views/chain_restart.hpp"
-#include "replication/views/health_monitor.hpp"
+#include "replication/views/failure_detector.hpp"
 #include "replication/views/join_requests.hpp"
 #include "replication/views/joiner.hpp"
 #include "replication/views/learner_feed.hpp"
 #include "replication/views/learner_feeds.hpp"
-#include "replication/views/probe_rounds.hpp"
 #include "replication/views/reconfiguration.hpp"
 #include "replication/views/tail_role.hpp"
 
@@ -108,6 +106,8 @@ public:
   void log_read(copy_id which, log_batch result);
   /// Processes the frames that the store could not take before.
   void store_ready(const step_context& given);
+  /// The store has reported `errc::damaged_data`. This replica leaves the chain if it can, and gets a new copy.
+  void store_damaged(const step_context& given);
   /// Prevents this replica from joining again once it is dropped. It still confirms to the tail that it was dropped.
   void retire() noexcept { place_.listen_at({}); }
   /// Undoes `retire`. `listens_at`: as for `start`.
@@ -231,6 +231,7 @@ private:
                          const replica_step& step);
   [[nodiscard]] bool offer_to_store(const frame_header& header, const connection& from, const bytes& frame,
                                     const replica_step& step);
+  void offer_untaken(const replica_step& step);
   void malformed(const connection& from, const replica_step& step);
   void damaged(const connection& from, const replica_step& step);
 
@@ -280,7 +281,7 @@ private:
   // proposing a view (R1)
   void propose(view next, const replica_step& step);
   void poll_repair(const replica_step& step);
-  [[nodiscard]] bool drop_early(const replica_step& step);
+  [[nodiscard]] bool evict(const detector_step& step);
   void poll_promotion(const replica_step& step);
   void thaw(const replica_step& step);
   void poll_restart(const replica_step& step);
@@ -349,9 +350,7 @@ private:
 
   // views/
   authority_client authority_;
-  health_monitor health_;
-  broken_links breaks_;
-  probe_rounds probes_;
+  failure_detector detector_;
   reconfiguration reconfiguration_;
   tail_role tail_;
   join_requests joins_;

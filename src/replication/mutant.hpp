@@ -111,6 +111,14 @@ enum class mutation : std::uint8_t {
   restart_erases_engine,        ///< R15: a node that begins an empty chain clears an engine whose log was lost
   engine_cleared_early,         ///< R15: an engine is cleared before the log on disk has released it
   takes_foreign_position,       ///< a watch accepts a position of another history
+  ignores_waiting_client,       ///< S3: an idle chain sends no probes although a client waits
+  long_beat_hides_delay,        ///< S3: a replica that always answers late stays while load stretches the beat
+  evicts_needed_copy,           ///< S5: a defective replica leaves although no sound copy remains
+  admits_no_replacement,        ///< S5: a complete chain admits no spare for an unfit replica
+  replaced_replica_stays,       ///< S5: a replica that has recovered stays beside its replacement
+  keeps_damaged_store,          ///< S5: a damaged replica returns without a checkpoint
+  copies_damaged_store,         ///< S5: a damaged tail begins a checkpoint, which erases the learner's copy
+  readmits_full_disk,           ///< a replica that was evicted for its full disk returns when the tail is tight
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
   one_condition_suffices,       ///< a transaction succeeds if its first condition holds
   command_survives_exception,   ///< the changes of a command that threw are applied
@@ -150,6 +158,14 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
 [[nodiscard]] constexpr bool is_found_by_seeds(mutation which) noexcept {
   switch (which) {
     case mutation::accuses_without_witness:
+    case mutation::ignores_waiting_client:
+    case mutation::long_beat_hides_delay:
+    case mutation::evicts_needed_copy:
+    case mutation::admits_no_replacement:
+    case mutation::replaced_replica_stays:
+    case mutation::keeps_damaged_store:
+    case mutation::copies_damaged_store:
+    case mutation::readmits_full_disk:
     case mutation::believes_own_links:
     case mutation::counts_any_disk:
     case mutation::disk_continues_any_log:

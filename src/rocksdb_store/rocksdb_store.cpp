@@ -32,6 +32,7 @@
 #include "rocksdb_store/empty_ranges.hpp"
 #include "rocksdb_store/full_compaction.hpp"
 #include "rocksdb_store/object_tally.hpp"
+#include "rocksdb_store/replaceable_engine.hpp"
 
 namespace artillery {
 namespace {
@@ -49,11 +50,18 @@ constexpr std::uint64_t markers_max = 32;
 /// RocksDB limits a compaction to about 25 files of 64 MiB.
 constexpr std::uint64_t compaction_bytes_max = std::uint64_t{2} << 30U;
 
+/// A sector that cannot be read counts, too.
+bool is_damage(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  return status.IsCorruption() ||
+         (text.starts_with("IO error: While pread") && text.ends_with(std::generic_category().message(EIO)));
+}
+
 void check(const rocksdb::Status& status) {
   if (status.ok()) return;
   std::error_code code = std::make_error_code(std::errc::io_error);
   if (is_disk_full(status)) code = std::make_error_code(std::errc::no_space_on_device);
-  if (status.IsCorruption()) code = errc::damaged_data;
+  if (is_damage(status)) code = errc::damaged_data;
   throw std::system_error{code, "RocksDB: " + status.ToString()};
 }
 
@@ -275,6 +283,7 @@ public:
     if (is_locked(status)) throw std::system_error{errc::directory_in_use, "RocksDB: " + status.ToString()};
     check(status);
     db_ = std::move(opened);
+    tables_ = db_->GetOptions().table_factory;
     unlogged_.disableWAL = true;
     tally_ = read_tally(*db_);
     if (struct stat about{}; ::stat(options.path.c_str(), &about) == 0) device_ = about.st_dev;
@@ -290,7 +299,8 @@ public:
     if (compaction_.is_running()) rocksdb::CancelAllBackgroundWork(db_.get(), false);  // it may wait for a flush
   }
 
-  explicit rocksdb_engine(std::unique_ptr<rocksdb::DB> read_only) : db_{std::move(read_only)} {}
+  explicit rocksdb_engine(std::unique_ptr<rocksdb::DB> read_only)
+      : db_{std::move(read_only)}, tables_{db_->GetOptions().table_factory} {}
 
   [[nodiscard]] stored fetch(std::string_view key) const override {
     const auto row = std::make_shared<rocksdb::PinnableSlice>();
@@ -299,7 +309,7 @@ public:
     check(status);
     const bytes_view view = as_bytes({row->data(), row->size()});
     if (row->size() <= copied_size_max) return from_row(bytes::copy(view));
-    return from_row(bytes::over(view, [db = db_, row] { row->Reset(); }));
+    return from_row(bytes::over(view, [tables = tables_, row] { row->Reset(); }));
   }
 
   [[nodiscard]] std::vector<object> read_range(std::string_view from, std::size_t bytes_max) const override {
@@ -460,7 +470,8 @@ private:
   }
 
   const std::shared_ptr<background_jobs> jobs_ = std::make_shared<background_jobs>();
-  std::shared_ptr<rocksdb::DB> db_;  // shared with the values that use its cache
+  std::shared_ptr<rocksdb::DB> db_;
+  std::shared_ptr<rocksdb::TableFactory> tables_;  // owns the cache; shared with the values that use it
   mutable empty_ranges empty_;
   rocksdb::WriteOptions unlogged_;
   bool needs_flush_ = false;  // the last one has failed
@@ -471,10 +482,16 @@ private:
   full_compaction compaction_;  // last, since its thread uses the other members
 };
 
+std::shared_ptr<engine> open_even_if_damaged(const rocksdb_options& options) {
+  return make_replaceable(options.path, [options] { return std::make_shared<rocksdb_engine>(options); });
+}
+
 }  // namespace
 
 std::shared_ptr<engine> open_rocksdb(const rocksdb_options& options) {
-  return std::make_shared<rocksdb_engine>(options);
+  auto opened = open_even_if_damaged(options);
+  static_cast<void>(opened->size());  // throws if the database could not be opened
+  return opened;
 }
 
 std::shared_ptr<const engine> open_rocksdb_to_read(const rocksdb_options& options) {
@@ -485,6 +502,6 @@ std::shared_ptr<const engine> open_rocksdb_to_read(const rocksdb_options& option
   return std::make_shared<rocksdb_engine>(std::move(opened));
 }
 
-rocksdb_store::rocksdb_store(const rocksdb_options& options) : engine_store{open_rocksdb(options)} {}
+rocksdb_store::rocksdb_store(const rocksdb_options& options) : engine_store{open_even_if_damaged(options)} {}
 
 }  // namespace artillery

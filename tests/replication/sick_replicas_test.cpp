@@ -94,7 +94,7 @@ TEST_CASE("a disk that is a little slow is named, and keeps its place", "[replic
   CHECK_FALSE(chain.names_as_slow(2, 0));
 }
 
-TEST_CASE("a process that is mostly stopped is named, also if the beat is long", "[replication]") {
+TEST_CASE("a process that is mostly stopped is named or dropped, also if the beat is long", "[replication]") {
   steady_chain chain;
   chain.on_question = [](std::size_t, const auto&) { return 100ms; };  // slow renewals stretch the beat
   chain.write_for(5s);
@@ -104,7 +104,7 @@ TEST_CASE("a process that is mostly stopped is named, also if the beat is long",
     chain.write_for(900ms);
     chain.world.resume(chain.host(1));
     chain.write_for(100ms);
-    named += chain.names_as_slow(2, 1) ? 1 : 0;
+    named += chain.names_as_slow(2, 1) || !chain.is_replica(1) ? 1 : 0;
     CHECK_FALSE(chain.names_as_slow(2, 0));
   }
   CHECK(named >= 10);

@@ -250,6 +250,13 @@ public:
     });
   }
 
+  /// A read has found the store of this replica damaged.
+  void report_damage(std::size_t i) {
+    call<artillery::sim::replica_program>(host(i), [](auto& p, artillery::time_point now, auto& out) {
+      p.run([](auto& core, const auto& step) { core.store_damaged(step); }, now, out);
+    });
+  }
+
   /// Begins a backup at a replica. `done` is called only if it succeeds.
   void back_up(std::size_t at_node, const artillery::sim::replica_backup::completed& done) {
     call<artillery::sim::replica_program>(

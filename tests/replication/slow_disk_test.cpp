@@ -8,6 +8,7 @@
 #include "catch.hpp"
 #include "replication/chain/slow_notices.hpp"
 #include "replication/chain/sync_meter.hpp"
+#include "replication/store/store_trouble.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -155,4 +156,29 @@ TEST_CASE("writes that are slowed for a learner are reported once, and only if t
 
   CHECK(warnings_in(2min, false).empty());
   CHECK(warnings_in(10s, true).size() == 1);
+}
+
+TEST_CASE("a disk that finishes nothing for long hangs, and is reported once", "[replication][storage]") {
+  metered_disk disk;
+  disk.syncs(3, 4s);
+  disk.meter.begin(disk.now);
+  disk.now += 1min;  // a pause of the process does not count
+  disk.pass(4s);
+  CHECK_FALSE(disk.meter.begins_to_hang(5s));
+  disk.pass(1s);
+  CHECK(disk.meter.begins_to_hang(5s));
+  CHECK_FALSE(disk.meter.begins_to_hang(5s));
+  CHECK(disk.meter.finish(false, disk.now) >= 5s);
+}
+
+TEST_CASE("an engine stalls only if writes wait and it finishes nothing for ten seconds", "[replication][storage]") {
+  constexpr time_point began{1h};
+  store_trouble trouble;
+  trouble.waits(began);
+  trouble.makes_progress();
+  trouble.waits(began + 9s);
+  trouble.waits(began + 18s);
+  CHECK_FALSE(trouble.is_stalled());
+  trouble.waits(began + 19s);
+  CHECK(trouble.is_stalled());
 }

@@ -28,8 +28,10 @@
 #include "artillery/replication/check_store.hpp"
 #include "catch.hpp"
 #include "replication/store/engine_buffer.hpp"
+#include "replication/store/store_damage.hpp"
 #include "replication/store/store_failure.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
+#include "rocksdb_store/replaceable_engine.hpp"
 #include "support/scratch_directory.hpp"
 
 using namespace artillery;
@@ -232,6 +234,30 @@ TEST_CASE("a database above its limit refuses growth until objects are erased", 
   CHECK_FALSE(objects.admits("k", std::string(110, 'v')));
   write(2, std::nullopt);
   CHECK_FALSE(objects.admits("other", "v"));
+}
+
+TEST_CASE("a damaged database is set aside, and continues empty", "[rocksdb]") {
+  const support::scratch_directory folder;
+  const std::string path = folder.path();
+  auto database = open_rocksdb({.path = path});
+  const bytes large{std::string(10'000, 'x')};
+  database->write(std::vector<replication::object>{{bytes{"k"}, {.version = {1, 1}, .value = large}}}, {1, 1});
+  database->sync();
+  const replication::stored held = database->fetch("k");
+  const std::uintmax_t size = size_of_tables(path);
+  std::ofstream{path + "/CURRENT"} << "damaged";
+  if (GENERATE(false, true)) {
+    database.reset();
+    CHECK(error_of([&] { database = open_rocksdb({.path = path}); }) == errc::damaged_data);
+    database = replication::make_replaceable(path, [&] { return open_rocksdb({.path = path}); });
+    CHECK_THAT(replication::find_damage_at_start(*database, {}), Catch::Contains("Corruption"));
+  }
+  REQUIRE(database->set_files_aside());
+  CHECK(size_of_tables(path + "/damaged-1") == size);
+  CHECK(database->last_applied().is_none());
+  database->write(one_object("k", 2), {1, 2});
+  CHECK(database->fetch("k").version.seq == 2);
+  CHECK(held.value == large);
 }
 
 TEST_CASE("a database leaves half of the file descriptors to the rest of the process", "[rocksdb]") {

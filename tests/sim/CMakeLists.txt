@@ -13,7 +13,7 @@ endif()
 
 add_subdirectory(study)
 artillery_test(log_scenario_tests TIER system
-  SOURCES log_copies_test.cpp log_parts_test.cpp log_recovery_test.cpp log_scenarios_test.cpp log_wrong_states_test.cpp LINKS artillery_sim_nodes)
+  SOURCES log_copies_test.cpp log_eviction_test.cpp log_parts_test.cpp log_recovery_test.cpp log_scenarios_test.cpp log_wrong_states_test.cpp LINKS artillery_sim_nodes)
 artillery_test(watch_failover_tests TIER long SOURCES watch_failover_test.cpp LINKS artillery_sim_chain)
 artillery_test(explore_tests TIER long SOURCES explore_scopes_test.cpp explore_search_test.cpp LINKS artillery_sim_explore)
 
@@ -41,7 +41,7 @@ artillery_test(explore_register_mutants TIER long
   LINKS artillery_mutated_chain)
 # Mutants of changing views that only a certain order of events reveals.
 artillery_test(view_mutants TIER long
-  SOURCES checkpoint_mutants_test.cpp copy_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp window_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/node/procedures/departure.cpp"
+  SOURCES checkpoint_mutants_test.cpp copy_mutants_test.cpp eviction_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp window_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/node/procedures/departure.cpp"
   LINKS artillery_mutated_chain)
 # The same for membership.
 artillery_test(explore_swim_mutants TIER long

@@ -47,6 +47,10 @@ struct engine_space {
 /// replica logs its text and ends with `errc::store_failed`. The rest of the chain continues. A read that throws fails
 /// with `errc::store_failed`, or another replica answers it. Find out how your engine reports a full disk: LMDB often
 /// reports an input/output error.
+///
+/// Damage: if stored data is corrupt or unreadable, throw `std::system_error` with `errc::damaged_data`. In a chain
+/// whose view can change, the replica does not end then. It leaves the chain, and gets a new copy from an intact
+/// replica.
 class engine {
 public:
   virtual ~engine() = default;
@@ -88,6 +92,10 @@ public:
   virtual void write(std::span<const object> changes, const version& newest) = 0;
   /// Makes all batches durable. Called rarely, before the replica deletes an old part of its log.
   virtual void sync() = 0;
+  /// Moves damaged files out of use, and continues as an empty engine. It must keep the files: they may be the last
+  /// copy. Called after `errc::damaged_data`. The default returns false, for "not supported". A running replica then
+  /// calls `clear`, and one that starts ends with an error.
+  [[nodiscard]] virtual bool set_files_aside() { return false; }
   /// Removes all objects, and `newest`.
   virtual void clear() = 0;
   /// @}

@@ -125,6 +125,7 @@ void ledger::clear(const replica_step& step) {
   read_back_ = 0;
   loaded_ = 0;
   found_committed_ = {};
+  is_damaged_ = false;
   is_whole_ = true;
 }
 
@@ -176,6 +177,13 @@ void ledger::describe(replica_status& into) const {
   into.expiring_objects = lifetimes_.objects();
   into.client_sessions = lifetimes_.sessions();
   into.has_copy = is_whole_ && log_.last_seq() != 0 && !lacks_records();
+  if (is_damaged_) {
+    into.store_remark =
+        "the store is damaged. This replica gets a new copy once enough intact replicas serve. If there is none, "
+        "restore a backup";
+  } else if (trouble_.is_stalled()) {
+    into.store_remark = "the store or its engine is slow or hangs: writes have waited for it for 10 s. Check its disk";
+  }
 }
 
 void ledger::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
@@ -185,7 +193,7 @@ void ledger::hash(detail::state_hash& into, time_point now, hash_scope scope) co
   sessions_.hash(into);
   dirty_.hash(into, now);
   if (!scope.views) return;
-  into.add(is_whole_).add(loaded_);
+  into.add(is_whole_).add(loaded_).add(is_damaged_);
   trouble_.hash(into, now);
 }
 

@@ -35,6 +35,10 @@ public:
   [[nodiscard]] const std::optional<machines::window_bounds>& log_window() const noexcept { return log_window_; }
   [[nodiscard]] append_buffers& appends() noexcept { return appends_; }
   [[nodiscard]] store_trouble& trouble() noexcept { return trouble_; }
+  [[nodiscard]] const store_trouble& trouble() const noexcept { return trouble_; }
+  /// The store has lost data. Only `clear` ends that.
+  void note_damage() noexcept { is_damaged_ = true; }
+  [[nodiscard]] bool is_damaged() const noexcept { return is_damaged_; }
   /// Newest record that is known to be committed. After a restart, an engine shows more than the log does.
   [[nodiscard]] version known_committed() const noexcept;
   /// Whether the log is empty, while the engine has committed objects from before.
@@ -116,6 +120,7 @@ private:
   std::optional<machines::window_bounds> log_window_;
   append_buffers appends_;
   store_trouble trouble_;
+  bool is_damaged_ = false;
   bool is_whole_ = true;
   std::uint64_t loaded_ = 0;     // newest record between the parts of the checkpoint; 0: none
   std::uint64_t read_back_ = 0;  // newest record read from disk, or whose effect a checkpoint brought

@@ -2,9 +2,6 @@
 
 #include <chrono>
 
-#include "replication/views/enough_copies.hpp"
-#include "replication/views/next_view.hpp"
-
 namespace artillery::replication {
 
 std::optional<machine_state> log_attachment::state(const ledger& data) const noexcept {
@@ -30,13 +27,14 @@ void log_attachment::describe(const ledger& data, const placement& place, replic
   into.has_ended_log_copy = !is_attached_ && data.log_window() && reaches(*data.log_window());
 }
 
-std::optional<view> log_attachment::next_step(const placement& place) const {
-  if (copy_.withdraws_in != place.view().epoch || place.is_new_chain()) return std::nullopt;
-  return without(place.view(), {&place.self(), 1}, place.tail_opened());
+std::optional<eviction_reason> log_attachment::defect() const noexcept {
+  if (copy_.is_blocked) return eviction_reason::log_blocked;
+  return copy_.is_unfit ? std::optional{eviction_reason::machine_unfit} : std::nullopt;
 }
 
-bool log_attachment::may_join(const placement& place, const replica_config& config) const noexcept {
-  return !copy_.is_blocked || !are_enough_copies(place.view().replicas.size(), config);
+std::optional<std::size_t> log_attachment::complete_others(const placement& place) const noexcept {
+  if (!is_attached_) return std::nullopt;
+  return copy_.counted_in == place.view().epoch ? copy_.complete_others : 0;
 }
 
 /// A restart accepts the loss of data, as `force_options::older_copy` does. A refusal would leave no way to continue.
@@ -67,7 +65,7 @@ void log_attachment::hash(detail::state_hash& into, time_point now) const {
       .add(has_warned_)
       .add(warns_at_, now)
       .add(copy_.stored.has_value());
-  if (copy_.is_blocked) into.add(copy_.withdraws_in);
+  if (is_attached_) into.add(copy_.is_blocked).add(copy_.is_unfit).add(copy_.complete_others).add(copy_.counted_in);
   if (copy_.stored) into.add(copy_.stored->log).add(copy_.stored->index);
 }
 

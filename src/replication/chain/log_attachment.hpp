@@ -6,6 +6,7 @@
 #include "base/state_hash.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/replica_step.hpp"
+#include "replication/views/eviction.hpp"
 
 namespace artillery::replication {
 
@@ -25,10 +26,9 @@ public:
   [[nodiscard]] std::optional<machine_state> state(const ledger& data) const noexcept;
 
   void describe(const ledger& data, const placement& place, replica_status& into) const noexcept;
-  /// L4: returns a view without this replica, if its log cannot store entries and the chain can spare it.
-  [[nodiscard]] std::optional<view> next_step(const placement& place) const;
-  /// Such a node stays out, unless the chain needs it.
-  [[nodiscard]] bool may_join(const placement& place, const replica_config& config) const noexcept;
+  [[nodiscard]] std::optional<eviction_reason> defect() const noexcept;
+  /// Returns the number of other replicas that are known to be complete in this view. Nothing without a log.
+  [[nodiscard]] std::optional<std::size_t> complete_others(const placement& place) const noexcept;
   /// Warns if a restart of the chain at this node may lose entries.
   void check_restart(const ledger& data, const replica_step& step) const;
   /// Warns once if this replica stays without a log, although the chain has one.

@@ -14,6 +14,12 @@ namespace {
 /// Number of differences that are remembered, so that each is reported once.
 constexpr std::size_t differences_max = 64;
 
+/// Returns the bits of the first `count` replicas of a view.
+constexpr std::uint64_t first_replicas(std::size_t count) noexcept {
+  static_assert(view_replicas_max <= 64);
+  return count == 0 ? 0 : ~std::uint64_t{0} >> (64 - count);
+}
+
 }  // namespace
 
 std::size_t value_size_in_log_max(const replica_config& config) noexcept {
@@ -31,6 +37,18 @@ void settings_exchange::begin_epoch() noexcept {
   behind_.effects_max = 0;
   // Until the next report, assume that no replica has more space.
   behind_.space = {.room = behind_.space.room, .lacks_memory = behind_.space.lacks_memory};
+  marks_above_ = {};
+  marks_below_ = {};
+}
+
+defect_marks settings_exchange::marks(const placement& place) const noexcept {
+  if (!place.is_replica()) return {};
+  return {marks_above_.damaged | (own_marks_.damaged << place.position()) | marks_below_.damaged,
+          marks_above_.unfit | (own_marks_.unfit << place.position()) | marks_below_.unfit};
+}
+
+void settings_exchange::update_marks(defect_marks& known, const defect_marks& reported) noexcept {
+  if (std::exchange(known, reported) != reported) has_new_marks_ = true;
 }
 
 rear_report settings_exchange::limits(const learner_feeds& feeds, const placement& place) const noexcept {
@@ -77,13 +95,17 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
                                   .tags = std::move(tags),
                                   .space = speaks >= stream_version_with_space ? least.space : space_report{},
                                   .older = speaks >= stream_version_with_log ? least.older : node_id{},
-                                  .with_disk = disks_.bits(step.place)});
+                                  .with_disk = disks_.bits(step.place),
+                                  .marks = marks(step.place)});
 }
 
 void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
   const rear_report now = limits(feeds, step.place);
+  const bool has_new_marks = std::exchange(has_new_marks_, false);
+  if (has_new_marks && step.place.has_successor() && links.successor().open())
+    send_to(links.successor().number(), links.successor_speaks(), feeds, step);
   const bool has_sent_other = std::exchange(has_sent_other_, false);
-  if (now == spread_ && !has_sent_other) return;
+  if (now == spread_ && !has_sent_other && !has_new_marks) return;
   const bool concerns_clients = has_sent_other || now.takes != spread_.takes || now.disks != spread_.disks;
   spread_ = now;
   for (const accepted_link& link : links.accepted()) {
@@ -103,7 +125,10 @@ void settings_exchange::receive(const connection& from, const peer_settings& ans
                                 learner_feeds& feeds, const replica_step& step) {
   if (from.outgoing()) {
     const bool is_successor = step.place.has_successor() && from.number == links.successor().number();
-    if (is_successor) behind_ = {answer.takes, answer.disks, answer.effects_max, answer.space, answer.older};
+    if (is_successor) {
+      behind_ = {answer.takes, answer.disks, answer.effects_max, answer.space, answer.older};
+      update_marks(marks_below_, answer.marks.only(~first_replicas(step.place.position() + 1)));
+    }
     // A tail of an older release reports its disk only in `disks`.
     const bool tail_has_disk = step.place.is_learner() && answer.disks == disks_in_chain::some;
     const std::uint64_t of_tail = tail_has_disk ? std::uint64_t{1} << (step.place.view().replicas.size() - 1) : 0;
@@ -116,6 +141,8 @@ void settings_exchange::receive(const connection& from, const peer_settings& ans
     feed->takes = answer.takes;
   }
   if (peer->key == links.predecessor()) disks_.add(answer.with_disk, step.place);
+  if (peer->key == links.predecessor() && step.place.is_replica())
+    update_marks(marks_above_, answer.marks.only(first_replicas(step.place.position())));
   compare(answer, peer->from, step);
 }
 

@@ -24,6 +24,10 @@ public:
 
   void begin_epoch() noexcept;
   void note_space(const space_report& own) noexcept { own_space_ = own; }
+  /// `own`: the marks of this replica, as bit 0.
+  void note_marks(const defect_marks& own) noexcept { update_marks(own_marks_, own); }
+  /// The marks of all replicas. They pass along the chain in both directions, but not through an older release.
+  [[nodiscard]] defect_marks marks(const placement& place) const noexcept;
   /// The smallest limits of this replica and all replicas behind it. The tail includes its learners, since it may
   /// append them. The number of effects is 0 if it is not known yet.
   [[nodiscard]] rear_report limits(const learner_feeds& feeds, const placement& place) const noexcept;
@@ -58,6 +62,7 @@ public:
   [[nodiscard]] const std::vector<replica_id>& without_storage() const noexcept { return without_storage_; }
 
 private:
+  void update_marks(defect_marks& known, const defect_marks& reported) noexcept;
   [[nodiscard]] disks_in_chain disks_from_here(const placement& place) const noexcept;
   void compare(const peer_settings& theirs, const replica_id& who, const replica_step& step);
 
@@ -65,6 +70,10 @@ private:
   disks_in_chain own_disk_;
   known_disks disks_;
   space_report own_space_;
+  defect_marks own_marks_;
+  defect_marks marks_above_;
+  defect_marks marks_below_;
+  bool has_new_marks_ = false;
   rear_report behind_;  // last report of the successor
   rear_report spread_;  // last sent to the predecessor and the clients
   /// A single peer has got another report since then. It needs the next one, even if that equals `spread_` again.

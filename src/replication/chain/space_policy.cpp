@@ -5,9 +5,7 @@
 #include <chrono>
 
 #include "replication/model/reserved.hpp"
-#include "replication/views/checkpoint.hpp"
-#include "replication/views/next_view.hpp"
-#include "replication/views/repair.hpp"
+#include "replication/views/eviction.hpp"
 
 namespace artillery::replication {
 
@@ -21,16 +19,16 @@ bool adds_data(const object_effect& effect) noexcept {
 
 /// Whether so many replicas have ample space that the chain can go on without the full ones.
 bool can_spare_full(const space_report& all, const replica_step& step) noexcept {
-  const std::size_t replicas = step.place.view().replicas.size();
-  return step.place.follows_views() && replicas > all.tight && are_enough_copies(replicas - all.tight, step.config);
+  return step.place.follows_views() &&
+         can_spare(eviction_reason::disk_full, space_policy::roomy_replicas(all, step.place), step.config);
 }
 
 }  // namespace
 
 void space_policy::begin_epoch(const placement& place) noexcept {
-  drops_at_.reset();
   if (!place.is_replica()) return;
   demand_ = {};
+  was_spared_ = false;
   has_overflowed_ = false;
 }
 
@@ -69,19 +67,9 @@ reply_status space_policy::admit(const record& next, std::size_t in_flight, cons
   return in_flight != 0 || own.is_copying() ? reply_status::busy : reply_status::disk_full;
 }
 
-std::optional<view> space_policy::next_step(const rear_report& chain, const replica_step& step) {
-  const bool have_all_reported = chain.effects_max != 0;
-  if (chain.space.full.is_none() || !have_all_reported || !can_spare_full(chain.space, step)) {
-    drops_at_.reset();
-    return std::nullopt;
-  }
-  // Other disks may have become full at the same time. Wait for their reports.
-  if (!drops_at_) drops_at_ = step.now + step.config.failed_after / 10;
-  if (step.now < *drops_at_ || step.place.is_new_chain()) return std::nullopt;
-  for (const member& each : step.place.view().replicas) {
-    if (each.id.node == chain.space.full) return without(step.place.view(), {&each.id, 1}, step.place.tail_opened());
-  }
-  return std::nullopt;
+std::size_t space_policy::roomy_replicas(const space_report& all, const placement& place) noexcept {
+  const std::size_t replicas = place.view().replicas.size();
+  return replicas - std::min<std::size_t>(replicas, all.tight);
 }
 
 std::optional<space_demand> space_policy::demand(const persistence& own, const ledger& data, const replica_step& step) {
@@ -92,21 +80,28 @@ std::optional<space_demand> space_policy::demand(const persistence& own, const l
                       own.space().is_tight()};
 }
 
+void space_policy::note_demand(const welcome& of_tail) noexcept {
+  demand_ = of_tail.space.value_or(space_demand{});
+  if (of_tail.space && !demand_.is_tight && !mutant(mutation::readmits_full_disk)) was_spared_ = true;
+}
+
 /// A node that is short of space joins only if the chain would keep it. Otherwise it would be dropped again and again.
 bool space_policy::may_join(const persistence& own, const placement& place,
                             const replica_config& config) const noexcept {
   if (own.is_saving_engine()) return false;
   if (own.space().suits(data_to_hold(own))) return true;
+  // This disk is fuller than the others. It would stop the writes for which they still have room.
+  if (was_spared_ && own.space().is_full() &&
+      can_spare(eviction_reason::disk_full, place.view().replicas.size(), config))
+    return false;
   const bool is_needed = demand_.is_tight || place.view().replicas.size() < config.replicas_min;
   return is_needed && own.space().bears(data_to_hold(own));
 }
 
-void space_policy::begin_learning(std::uint64_t stream, const persistence& own, const replica_step& step) {
-  if (!needs_checkpoint(own)) return;
+bool space_policy::begin_learning(const persistence& own) noexcept {
+  const bool starts_over = needs_checkpoint(own);
   has_overflowed_ = false;
-  // No tail has this position. The log stays until the checkpoint begins, as at any learner (R2, R15).
-  constexpr version nowhere{0, std::uint64_t{1} << 62U};
-  step.send(stream, learner_position{.last = nowhere});
+  return starts_over;
 }
 
 bool space_policy::takes(std::size_t size, const persistence& own, const replica_step& step) noexcept {
@@ -116,7 +111,7 @@ bool space_policy::takes(std::size_t size, const persistence& own, const replica
 }
 
 void space_policy::hash(detail::state_hash& into, time_point now) const {
-  into.add(measures_at_, now).add(drops_at_, now).add(demand_.data_bytes).add(demand_.is_tight).add(has_overflowed_);
+  into.add(measures_at_, now).add(was_spared_).add(demand_.data_bytes).add(demand_.is_tight).add(has_overflowed_);
 }
 
 std::uint64_t space_policy::data_to_hold(const persistence& own) const noexcept {

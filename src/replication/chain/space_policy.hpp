@@ -11,7 +11,7 @@
 
 namespace artillery::replication {
 
-/// What the chain does about full disks: which writes the head refuses, which replica it drops, and when a node
+/// What the chain does about full disks: which writes the head refuses, and when a node
 /// returns. All of it is advisory: a mistake costs a view or a refusal, and no data. See "Full disks" in
 /// docs/internals/replication.md.
 class space_policy {
@@ -31,18 +31,18 @@ public:
   /// `in_flight`: weight of the uncommitted records.
   [[nodiscard]] static reply_status admit(const record& next, std::size_t in_flight, const rear_report& chain,
                                           const persistence& own, const replica_step& step) noexcept;
-  /// Returns a view without a replica whose disk is full, if it is time to propose one.
-  [[nodiscard]] std::optional<view> next_step(const rear_report& chain, const replica_step& step);
+  /// Returns the number of replicas with ample space.
+  [[nodiscard]] static std::size_t roomy_replicas(const space_report& all, const placement& place) noexcept;
 
   // --- joining ---
   /// Returns what the tail adds to its welcome.
   [[nodiscard]] static std::optional<space_demand> demand(const persistence& own, const ledger& data,
                                                           const replica_step& step);
-  void note_demand(const welcome& of_tail) noexcept { demand_ = of_tail.space.value_or(space_demand{}); }
+  void note_demand(const welcome& of_tail) noexcept;
   [[nodiscard]] bool may_join(const persistence& own, const placement& place,
                               const replica_config& config) const noexcept;
-  /// Asks the tail for a checkpoint if the log must make space. Call it before a learner reports its position.
-  void begin_learning(std::uint64_t stream, const persistence& own, const replica_step& step);
+  /// Returns whether a learner needs a checkpoint, since its log must make space.
+  [[nodiscard]] bool begin_learning(const persistence& own) noexcept;
   /// Returns whether a learner has space for records of this size. Otherwise it must connect again.
   [[nodiscard]] bool takes(std::size_t size, const persistence& own, const replica_step& step) noexcept;
 
@@ -54,8 +54,8 @@ private:
   [[nodiscard]] bool needs_checkpoint(const persistence& own) const noexcept;
 
   std::optional<time_point> measures_at_;
-  std::optional<time_point> drops_at_;
   space_demand demand_;          // of the last tail that answered
+  bool was_spared_ = false;      // since this node was last a replica, a tail has had ample space
   bool has_overflowed_ = false;  // the records that this learner lacks do not fit behind its log
 };
 

@@ -2,6 +2,7 @@
 #include "replication/interface/slowness.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace artillery::replication {
 
@@ -32,9 +33,10 @@ void sync_meter::count(time_point now) noexcept {
   last_slow_ = std::max(last_slow_, waited_);
 }
 
-void sync_meter::finish(bool has_more, time_point now) noexcept {
+std::optional<duration> sync_meter::finish(bool has_more, time_point now) noexcept {
   if (is_busy_) {
     count(now);
+    usual_ = (3 * usual_ + waited_) / 4;
     average_ = average_ == duration::zero() ? waited_ : (average_ + waited_) / 2;
     if (exceeds(slow_sync)) {
       slow_sum_ = std::min(slow_sum_ + waited_, slow_in_all);
@@ -44,13 +46,20 @@ void sync_meter::finish(bool has_more, time_point now) noexcept {
       if (slow_sum_ == duration::zero()) is_slow_ = false;
     }
   }
+  const auto hung = hangs_ ? std::optional{waited_} : std::nullopt;
   finished_at_ = now;
   cancel();
   if (has_more) begin(now);
+  return hung;
+}
+
+bool sync_meter::begins_to_hang(duration limit) noexcept {
+  return is_busy_ && waited_ >= limit && !std::exchange(hangs_, true);
 }
 
 void sync_meter::cancel() noexcept {
   is_busy_ = false;
+  hangs_ = false;
   waited_ = {};
   transfer_ = {};
 }

@@ -324,7 +324,8 @@ void write_path::answer_early(std::uint64_t watermark, ledger& data, const repli
 
 reply_status write_path::store_failed(const bytes& key, const store_failure& why, const write_step& step) {
   if (why.why() == store_failure::kind::full) return reply_status::full;
-  if (why.why() != store_failure::kind::copying) step.data.trouble().refused(key, step.now);
+  store_trouble& trouble = step.data.trouble();
+  why.why() == store_failure::kind::copying ? trouble.waits(step.now) : trouble.refused(key, step.now);
   return reply_status::busy;
 }
 

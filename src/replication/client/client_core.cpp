@@ -157,6 +157,9 @@ void client_core::submit(client_request&& op, time_point now, client_effects& ou
   client_request& kept = requests_.add(std::move(op));
   if (peers_.finds_only_other_clusters()) return refuse(kept, errc::wrong_cluster, out);
   if (kept.deadline) requests_.arm(kept, *kept.deadline);
+  // No attempt times this write while it waits for a session or a link.
+  if (!kept.is_read && (!peers_.has_view() || peers_.view_may_change()) && (!session_.is_open() || !can_write()))
+    requests_.arm(kept, now + config_.attempt_timeout);
   pump(now, out);
 }
 
@@ -758,7 +761,10 @@ void client_core::act(client_request& op, time_point now, client_effects& out) {
   }
   if (op.act_at > now) return;
   op.act_at = time_point::max();
-  if (op.state != request_phase::sent && op.state != request_phase::resting) return;
+  if (op.state != request_phase::sent && op.state != request_phase::resting) {
+    if (op.is_read || op.attempts != 0) return;
+    return doubt_view(now, out);  // the other replicas then probe the head
+  }
   if (op.state == request_phase::sent) {
     const auto due = op.is_read ? answer_due_at(op, peers_, config_.attempt_timeout) : std::nullopt;
     if (due && *due > now) return requests_.arm(op, *due);

@@ -23,7 +23,7 @@ std::string seconds_of(duration time) {
 }  // namespace
 
 disk_session::disk_session(std::string directory, duration hangs_after, logger report)
-    : directory_{std::move(directory)}, log_{std::move(report)}, watch_{hangs_after} {}
+    : directory_{std::move(directory)}, log_{std::move(report)}, hangs_after_{hangs_after} {}
 
 std::shared_ptr<chain_disk> disk_session::begin_reading(chain_disk::events on, asio::any_io_executor writes_on) {
   const std::lock_guard guard{mutex_};
@@ -85,26 +85,22 @@ void disk_session::begin_log(std::uint64_t incarnation) {
 void disk_session::persist(const kept_item& what) {
   if (disk_ == nullptr) return;
   disk_->keep(what);
-  if (watch_.is_busy()) return;
-  const time_point now = clock::now();
-  watch_.begins(now);
-  meter_.begin(now);
+  if (!meter_.is_busy() && remark_.empty()) meter_.begin(clock::now());  // a full disk is not timed
 }
 
 bool disk_session::gathers_writes(std::uint64_t last, std::size_t open, time_point now) {
   const auto waiting = static_cast<std::size_t>(last - std::min(last, passed_on_));
-  if (gathering_.wait_for_more(waiting, open, watch_.usual(), now)) return true;
+  if (gathering_.wait_for_more(waiting, open, meter_.usual(), now)) return true;
   passed_on_ = last;
   return false;
 }
 
 std::uint64_t disk_session::synced(std::uint64_t items) {
   const time_point now = clock::now();
-  if (const auto hung = watch_.finishes(disk_->bytes_waiting() != 0, now)) {
+  if (const auto hung = meter_.finish(disk_->bytes_waiting() != 0, now)) {
     set_remark({});
     log_(log_level::warning, "the disk works again: it has finished a write after " + seconds_of(*hung));
   }
-  meter_.finish(watch_.is_busy(), now);
   publish_figures();
   return items - std::min(items, kept_before_);
 }
@@ -113,12 +109,8 @@ bool disk_session::expire(time_point now) {
   gathering_.expire(now);
   meter_.expire(disk_ == nullptr ? 0 : disk_->bytes_waiting(), now);
   publish_figures();
-  if (!watch_.begins_to_hang(now)) return false;
-  if (!remark_.empty()) {  // it is full
-    static_cast<void>(watch_.finishes(true, now));
-    return false;
-  }
-  set_remark("the disk hangs: for " + seconds_of(watch_.patience()) + " it has not finished a write to " + directory_ +
+  if (!remark_.empty() || !meter_.begins_to_hang(hangs_after_)) return false;
+  set_remark("the disk hangs: for " + seconds_of(hangs_after_) + " it has not finished a write to " + directory_ +
              ". Check the disk. The other replicas go on without this one until it works again");
   log_(log_level::warning, remark_);
   return true;
@@ -136,6 +128,7 @@ void disk_session::set_remark(std::string text) {
 
 void disk_session::note_trouble(event::kind what, const std::string& explanation) {
   meter_.cancel();
+  if (what == event::kind::disk_free && disk_ != nullptr && disk_->bytes_waiting() != 0) meter_.begin(clock::now());
   {
     const std::lock_guard guard{mutex_};
     if (what == event::kind::disk_failed) has_failed_ = true;

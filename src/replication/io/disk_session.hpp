@@ -16,7 +16,6 @@
 #include "artillery/logging.hpp"
 #include "base/deadline.hpp"
 #include "net/strand.hpp"
-#include "replication/chain/disk_watch.hpp"
 #include "replication/chain/sync_meter.hpp"
 #include "replication/chain/write_gathering.hpp"
 #include "replication/storage/io/chain_disk.hpp"
@@ -67,8 +66,7 @@ public:
 
   // --- health ---
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    return detail::earlier_of(watch_.next_deadline(), meter_.next_deadline(), gathering_.next_deadline(),
-                              alarms_.next_deadline());
+    return detail::earlier_of(meter_.next_deadline(), gathering_.next_deadline(), alarms_.next_deadline());
   }
   /// Returns true if the disk begins to hang. It then keeps all writes of the chain waiting, and reports no error.
   [[nodiscard]] bool expire(time_point now);
@@ -106,7 +104,7 @@ private:
   std::atomic<std::uint32_t> percent_read_{percent_max};
   bool was_set_aside_ = false;
   std::uint64_t kept_before_ = 0;  // items that this object kept itself, before the core
-  disk_watch watch_;
+  const duration hangs_after_;
   sync_meter meter_;
   write_gathering gathering_;
   std::uint64_t passed_on_ = 0;  // newest record that was passed on, at the head

@@ -8,6 +8,7 @@
 
 #include "net/file/durable_file.hpp"
 #include "replication/storage/io/log_reader.hpp"
+#include "replication/store/store_damage.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -111,6 +112,24 @@ disk_problem engine_writer::join(chain_disk& disk, const dry_store& of_log, cons
     return {errc::store_failed, "the storage engine failed at the start: " + text_of(std::current_exception())};
   }
   return {};
+}
+
+disk_problem engine_writer::check_for_damage(const restored& found, bool may_replace,
+                                             const std::function<void(const std::string&)>& report) try {
+  const std::string damage = buffer_ == nullptr ? std::string{} : find_damage_at_start(buffer_->behind(), found);
+  if (damage.empty()) return {};
+  const std::string cause = "the storage engine is damaged: " + damage;
+  if (!may_replace || !buffer_->behind().set_files_aside()) {
+    return {errc::store_failed, cause +
+                                    ". Nothing was changed. Move the engine's files away, and start again to get a "
+                                    "copy from another replica. If there is none, restore a backup"};
+  }
+  report(cause +
+         ". Its files were set aside, and this replica gets a new copy. Check the disk, and remove these files "
+         "afterwards");
+  return {};
+} catch (...) {
+  return {errc::store_failed, "the storage engine failed at the start: " + text_of(std::current_exception())};
 }
 
 void engine_writer::begin(std::function<void(const kept_item&)> to_disk, write_handler on_written) {

@@ -44,6 +44,10 @@ public:
                                   bool was_set_aside, const chain_disk::progress& on_progress);
   /// Returns the engine's newest record, if the log has none.
   [[nodiscard]] const version& only_in_engine() const noexcept { return only_in_engine_; }
+  /// Sets an engine aside that is too damaged to start with this log, and passes the cause to `report`. Without
+  /// `may_replace`, the damage is a problem. Call it before `join`, on the same thread.
+  [[nodiscard]] disk_problem check_for_damage(const restored& found, bool may_replace,
+                                              const std::function<void(const std::string&)>& report);
 
   /// Call this after the disk was read, since that changes the buffer on another thread.
   void begin(std::function<void(const kept_item&)> to_disk, write_handler on_written);

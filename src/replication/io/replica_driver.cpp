@@ -16,6 +16,7 @@
 #include "replication/metrics.hpp"
 #include "replication/storage/io/live_log.hpp"
 #include "replication/storage/io/saved_data.hpp"
+#include "replication/store/store_damage.hpp"
 #include "replication/views/authority_calls.hpp"
 
 namespace artillery::replication {
@@ -178,6 +179,7 @@ void replica_driver::flush() {
     step([this, gathers](core& c, const step_context& at) {
       read_for_barriers(at);
       store_.count_memory(c.expiring_objects());
+      if (store_.objects().is_damaged()) c.store_damaged(at);
       c.flush(at, gathers);
       pass_barriers(at.now);
       trims_.observe(store_.usage(), c.log().last_seq(), at.now);
@@ -612,6 +614,9 @@ disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
   store& into = engine_.has_engine() ? of_engine : objects;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, into, report, [&] {
     space_.open(options_.directory);
+    const bool may_replace = has_authority_ && (disk.found().was_used || disk_.was_set_aside());
+    const auto report_damage = [this](const std::string& text) { store_.report_damage(text); };
+    if (auto damage = engine_.check_for_damage(disk.found().data, may_replace, report_damage)) return damage;
     disk_problem problem = report_saved_data();
     return problem ? problem : engine_.join(disk, of_engine, options_.directory, disk_.was_set_aside(), report);
   });
@@ -935,7 +940,13 @@ void replica_driver::engine_written(const std::exception_ptr& failure) {
   guard.unlock();
   refresh_usage();  // on a full disk, this also sets the timer for the next try
   if (is_full) return;
-  if (failure) {
+  if (failure && has_authority_ && running() && means_damage(failure)) {
+    if (!store_.objects().is_damaged()) store_.report_damage("the storage engine is damaged: " + text);
+    step([this](core& /*c*/, const step_context& at) {
+      store_.objects().note_damage();
+      engine_.queue()->retry_later(at.now);
+    });
+  } else if (failure) {
     log(log_level::error, "the storage engine failed, and this replica ends: " + text);
     stop(make_error_code(errc::store_failed));
   } else {

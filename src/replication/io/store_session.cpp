@@ -84,7 +84,17 @@ void store_session::add_to(replica_status& status) const {
   const time_point failed_at{duration{failures_told_at_.load(std::memory_order_relaxed)}};
   if (failures() == 0 || clock::now() >= failed_at + failure_shown_for) return;
   const std::lock_guard guard{mutex_};
-  status.store_remark = last_failure_;
+  status.store_remark = last_failure_ + (status.store_remark.empty() ? "" : "; " + status.store_remark);
+}
+
+void store_session::report_damage(const std::string& text) {
+  {
+    const std::lock_guard guard{mutex_};
+    last_failure_ = text;
+  }
+  failures_told_at_ = clock::now().time_since_epoch().count();
+  ++failures_;
+  log_(log_level::error, text);
 }
 
 /// May be called on any thread.
@@ -101,11 +111,14 @@ void store_session::store_threw(std::string_view call, std::string_view key, std
       last_failure_ = line + ": " + std::string{text};  // without the key, since the status is served by HTTP
     }
     if (!key.empty()) line += " of " + text_of_key(key);
-    line +=
-        ": " + std::string{text} + " (exception " + std::to_string(count) +
-        "). The replica continues: new writes that the store does not accept are refused, and writes that are already "
-        "in the log stay in memory until the store accepts them. Repair the store, or refuse such objects in "
-        "store::admits";
+    line += ": " + std::string{text} + " (exception " + std::to_string(count) + "). ";
+    line += objects_.is_damaged()
+                ? "The store is damaged. This replica gets a new copy if an intact one serves. Check the disk, and "
+                  "remove the files that the engine sets aside"
+                : "The replica continues: new writes that the store does not accept are refused, and writes that are "
+                  "already "
+                  "in the log stay in memory until the store accepts them. Repair the store, or refuse such objects in "
+                  "store::admits";
     log_(log_level::error, std::move(line));
   } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; it is counted
   }

@@ -88,6 +88,8 @@ public:
   /// Updates this store's share of the memory budget.
   void count_memory(std::size_t expiring_objects);
   [[nodiscard]] std::uint64_t failures() const noexcept { return failures_.load(std::memory_order_relaxed); }
+  /// Logs damage that the engine has reported outside a read, and shows it in the status. Any thread.
+  void report_damage(const std::string& text);
   void add_to(replica_status& status) const;
 
 private:

@@ -65,7 +65,9 @@ struct copy_facts {
   std::optional<position> stored{};  ///< see `log_core::stored_position`
   bool has_entries = false;          ///< this node may then have the only copy, even if it is incomplete
   bool is_blocked = false;           ///< it cannot store new entries
-  std::uint64_t withdraws_in = 0;    ///< epoch of a view that has enough copies without this blocked one
+  bool is_unfit = false;             ///< its state machine has been failed, stalled or slow for a while
+  std::size_t complete_others = 0;   ///< number of other replicas that are complete
+  std::uint64_t counted_in = 0;      ///< epoch of that number
 
   friend bool operator==(const copy_facts&, const copy_facts&) noexcept = default;
 };

@@ -72,6 +72,7 @@ public:
   [[nodiscard]] std::uint64_t digest_version() const noexcept { return digest_version_; }
   /// Returns the index up to which the machine has synced. Nothing for a machine in memory.
   [[nodiscard]] std::optional<std::uint64_t> synced() const noexcept { return synced_; }
+  [[nodiscard]] const write_credit& credit() const noexcept { return credit_; }
   /// Returns the size of all entries that it was given.
   [[nodiscard]] std::uint64_t bytes_applied() const noexcept { return bytes_applied_; }
   /// Returns the lowest index of a snapshot that must now come from another node; 0 if none must.

@@ -251,7 +251,9 @@ void log_core::flush(const log_context& given) {
   if (setup_.has_machine) lag_.update(applied(), follower_.bounds().last.index, step.now);
   facts_.stored = stored_position();
   facts_.has_entries = own_position().index > 0;
-  facts_.withdraws_in = facts_.is_blocked && peers_.can_spare_incomplete(own, chain_) ? chain_.epoch : 0;
+  facts_.is_unfit = fitness_.judge_unfit(has_stopped(), own.state, step);
+  facts_.complete_others = peers_.complete_others(chain_);
+  facts_.counted_in = chain_.epoch;
   if (problem() == reported_) return;
   reported_ = problem();
   step.out.report(reported_.empty() ? log_level::info : log_level::warning,
@@ -280,6 +282,7 @@ void log_core::tend_copy(const log_step& step) {
   if (is_checked && is_trusted && !repair_.download().is_active() && applied() <= log_.end().index)
     compaction_.flush(demand, applier_, log_, step);
   applier_.flush(log_, step, digests_.demand());
+  fitness_.judge_speed(applier_, follower_.newest(), peers_, chain_);
   applier_.update_credit(state() == machine_state::complete, follower_.newest(), log_, step);
 }
 
@@ -509,7 +512,7 @@ std::optional<position> log_core::applied_position() const noexcept {
 }
 
 std::optional<position> log_core::stored_position() const noexcept {
-  if (!has_state() || applier_.is_stalled()) return std::nullopt;
+  if (!has_state() || is_stalled()) return std::nullopt;
   const bool knows_start = setup_.has_machine || follower_.checked_in() != 0;
   const std::uint64_t needed = knows_start ? needed_from() : log_.stored().first;
   if (needed < log_.stored().intact_from() && !mutant(log_mutation::trims_behind_applied)) return std::nullopt;
@@ -527,7 +530,7 @@ std::optional<stored_state> log_core::held_files() const {
 
 machine_state log_core::state() const noexcept {
   if (applier_.has_failed() || ending_ || is_wrong()) return machine_state::failed;
-  if (applier_.is_stalled() || !log_.problem().empty()) return machine_state::stalled;
+  if (is_stalled() || !log_.problem().empty()) return machine_state::stalled;
   const bool is_complete = follower_.checked_in() != 0 && stored_position();
   return is_complete ? machine_state::complete : machine_state::catching_up;
 }
@@ -537,7 +540,8 @@ const std::string& log_core::problem() const noexcept {
   if (is_wrong()) return applier_.has_wrong_state() ? applier_.problem() : digests_.problem();
   if (!applier_.has_failed() && damage_.is_stuck() && !repair_.download().is_active()) return damage_.problem();
   if (!applier_.has_failed() && !repair_.problem().empty()) return repair_.problem();
-  for (const std::string* each : {&applier_.problem(), &log_.problem(), &digests_.problem(), &older_release_}) {
+  for (const std::string* each :
+       {&applier_.problem(), &log_.problem(), &fitness_.problem(), &digests_.problem(), &older_release_}) {
     if (!each->empty()) return *each;
   }
   return compaction_.problem();
@@ -563,7 +567,7 @@ machine_report log_core::own_report() const {
   if (own.needs == 0 && own.state == machine_state::catching_up) own.needs = own.last + 1;
   applier_.describe(own);
   initial_.describe(own);
-  if (has_gap || facts_.is_blocked || digests_.is_refused()) own.offer = digest_offer::none;
+  if (has_gap || facts_.is_blocked || fitness_.is_slow() || digests_.is_refused()) own.offer = digest_offer::none;
   return own;
 }
 

@@ -21,6 +21,7 @@
 #include "replication/machines/journal_repair.hpp"
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
+#include "replication/machines/machine_fitness.hpp"
 #include "replication/machines/peer_reports.hpp"
 #include "replication/machines/submissions.hpp"
 
@@ -117,9 +118,8 @@ private:
   [[nodiscard]] bool works() const noexcept;
   [[nodiscard]] bool has_state() const noexcept;
   [[nodiscard]] bool is_wrong() const noexcept { return applier_.has_wrong_state() || digests_.is_refused(); }
-  [[nodiscard]] bool has_stopped() const noexcept {
-    return applier_.is_stalled() || applier_.has_failed() || is_wrong();
-  }
+  [[nodiscard]] bool is_stalled() const noexcept { return applier_.is_stalled() || fitness_.is_slow(); }
+  [[nodiscard]] bool has_stopped() const noexcept { return is_stalled() || applier_.has_failed() || is_wrong(); }
   [[nodiscard]] std::uint64_t needed_from() const noexcept;
   [[nodiscard]] std::vector<entry_range> lost_entries() const;
   [[nodiscard]] std::uint64_t stored_index() const noexcept;
@@ -153,6 +153,7 @@ private:
   follower follower_;
   applier applier_;
   apply_lag lag_;
+  machine_fitness fitness_;
   compaction compaction_;
   gap_repair repair_;
   journal_repair damage_;

@@ -108,8 +108,8 @@ std::uint64_t peer_reports::stored_by_all(const machine_report& own, const chain
     if (each.state == machine_state::complete && is_current) ++complete;
     if (each.state == machine_state::absent || (each.is_behind && is_current)) return;
     // Release 0.3 stops its journal with its machine, and does not withdraw.
-    const bool is_excused =
-        (each.is_of_0_3 && can_spare_incomplete(own, chain)) || mutant(log_mutation::window_skips_stalled);
+    const bool is_excused = (each.is_of_0_3 && are_enough_copies(complete_copies(own, chain), chain)) ||
+                            mutant(log_mutation::window_skips_stalled);
     if (each.state == machine_state::complete || !is_excused) least = std::min(least, is_current ? each.stored : 0);
   });
   // As for writes, a replica without a disk counts towards `replicas_min`. Otherwise the window could stay full for
@@ -124,10 +124,6 @@ std::size_t peer_reports::complete_copies(const machine_report& own, const chain
     if (each.state == machine_state::complete && each.checked_in == chain.epoch && is_durable) ++copies;
   });
   return copies;
-}
-
-bool peer_reports::can_spare_incomplete(const machine_report& own, const chain_facts& chain) const {
-  return are_enough_copies(complete_copies(own, chain), chain);
 }
 
 bool peer_reports::can_any_apply() const {

@@ -32,8 +32,8 @@ public:
   [[nodiscard]] std::uint64_t oldest_needed(std::uint64_t first) const;
   /// Returns the problem of one machine, if those of all replicas have failed.
   [[nodiscard]] std::optional<std::string> common_failure(const machine_report& own) const;
-  /// Whether enough other replicas are complete for the chain to continue without an incomplete one.
-  [[nodiscard]] bool can_spare_incomplete(const machine_report& own, const chain_facts& chain) const;
+  /// Returns the number of other replicas that are complete in this view.
+  [[nodiscard]] std::size_t complete_others(const chain_facts& chain) const { return complete_copies({}, chain); }
   /// Whether the machine of any other node would apply a new entry.
   [[nodiscard]] bool can_any_apply() const;
   /// Whether each replica has answered, or had the time for it.

@@ -235,11 +235,16 @@ engine_buffer::batch engine_buffer::take_batch() {
   return taken;
 }
 
+void engine_buffer::empty_engine() {
+  if (!is_damaged_ || !engine_->set_files_aside()) engine_->clear();
+  is_damaged_ = false;
+}
+
 void engine_buffer::write(const batch& what) {
   const std::uint64_t life = life_;
   // A batch from before `clear` must not clear the engine: the log on disk may still need its objects.
   if (what.life == life) {
-    if (cleared_in_ != life) engine_->clear();
+    if (cleared_in_ != life) empty_engine();
     cleared_in_ = life;
     std::vector<object> changes;
     changes.reserve(what.changes.size());

@@ -106,8 +106,12 @@ public:
   /// Whether the engine still has the objects from before `clear`.
   [[nodiscard]] bool hides_engine() const noexcept { return cleared_in_.load() != life_.load(); }
   [[nodiscard]] std::uint64_t life() const noexcept { return life_; }
+  /// The engine will be set aside instead of cleared. Any thread.
+  void note_damage() noexcept { is_damaged_ = true; }
 
 private:
+  void empty_engine();
+
   struct hash_of_key {
     using is_transparent = void;
     std::size_t operator()(std::string_view key) const noexcept { return std::hash<std::string_view>{}(key); }
@@ -144,6 +148,7 @@ private:
   std::optional<batch> ready_;    // complete
   std::uint64_t resumed_at_ = 0;  // the engine has had the effects of the records up to this one since the start
   bool is_without_log_ = false;
+  std::atomic<bool> is_damaged_{false};
   bool was_used_ = false;
 };
 

@@ -85,6 +85,10 @@ void engine_queue::written() {
 
 void engine_queue::disk_is_full(time_point now) {
   is_full_ = true;
+  retry_later(now);
+}
+
+void engine_queue::retry_later(time_point now) {
   again_at_ = now + retry_pause;
 }
 

@@ -45,6 +45,8 @@ public:
   void written();
   /// The batch was not written, because the disk is full. `end_step` returns it again later.
   void disk_is_full(time_point now);
+  /// The write has met damage. It is retried, and has no effect once a new copy has begun.
+  void retry_later(time_point now);
 
   /// Whether the last attempt to write a batch failed for want of space.
   [[nodiscard]] bool is_disk_full() const noexcept { return is_full_; }

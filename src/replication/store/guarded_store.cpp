@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "replication/store/store_damage.hpp"
 #include "replication/store/store_trouble.hpp"
 
 namespace artillery::replication {
@@ -65,11 +66,17 @@ auto guarded_store::told(std::string_view call, std::string_view key, Function&&
   } catch (const store_failure&) {
     throw;  // the memory store is full, and reports that itself
   } catch (...) {
+    if (call != "admits" && means_damage(std::current_exception())) note_damage();
     throw store_failure{store_failure::kind::refused, caught(call, key)};
   }
 }
 
 // --- any thread ---
+
+void guarded_store::note_damage() const noexcept {
+  is_damaged_ = true;
+  if (engine_ != nullptr) engine_->note_damage();
+}
 
 // Look at the kept versions first, then at the store: a version that moves to the store in between is found there.
 
@@ -190,6 +197,7 @@ void guarded_store::clear() {
     has_rows_ = false;
     rows_.clear();
   }
+  is_damaged_ = false;
   kept_bytes_ = 0;
   newest_ = 0;
   latest_ = 0;

@@ -75,6 +75,9 @@ public:
   [[nodiscard]] std::optional<time_point> next_settling() const noexcept;
   /// Whether the store has an engine, and that has all versions. Any thread may call this.
   [[nodiscard]] bool is_all_in_engine() const noexcept;
+  /// Whether the store has reported `errc::damaged_data` since `clear`. Any thread may call these two.
+  [[nodiscard]] bool is_damaged() const noexcept { return is_damaged_; }
+  void note_damage() const noexcept;
 
   /// One part of the store, to be copied on any thread.
   struct copy_job {
@@ -151,13 +154,14 @@ private:
   [[nodiscard]] copy_job job_for(std::size_t part, std::string_view from, std::uint64_t watermark) const;
 
   store& store_;
-  const engine_buffer* engine_;  // null: none
+  engine_buffer* engine_;  // null: none
   const std::size_t kept_bytes_max_;
   const reporter report_;
   new_writes new_writes_{*this};
 
   mutable std::mutex mutex_;  // the strand changes `rows_` and readers read it under this mutex
   std::map<std::string, row, std::less<>> rows_;
+  mutable std::atomic<bool> is_damaged_{false};
   std::atomic<bool> has_rows_{false};
   std::atomic<bool> hides_store_{false};  // the store is still to be cleared
 

@@ -31,6 +31,16 @@ public:
     keys_ = keys_min;
     if (!since_) since_ = now;
   }
+  /// A write must wait, since the store is still busy with earlier ones.
+  void waits(time_point now) noexcept {
+    if (!waits_since_) waits_since_ = now;
+    is_stalled_ = *waits_since_ + stalled_after <= now;
+  }
+  /// The store has finished some of that work.
+  void makes_progress() noexcept {
+    waits_since_.reset();
+    is_stalled_ = false;
+  }
   /// The store took a write.
   void is_over() noexcept { *this = {}; }
 
@@ -38,12 +48,20 @@ public:
     return since_ && keys_ >= keys_min && *since_ + longer_than <= now;
   }
 
-  void hash(detail::state_hash& into, time_point now) const { into.add(since_, now).add(keys_); }
+  [[nodiscard]] bool is_stalled() const noexcept { return is_stalled_; }
+
+  void hash(detail::state_hash& into, time_point now) const {
+    into.add(since_, now).add(keys_).add(waits_since_, now).add(is_stalled_);
+  }
 
 private:
   /// A store that refuses this many different objects in a row is not sound.
   static constexpr std::uint32_t keys_min = 8;
+  /// Under full load, a sound engine may pause for some seconds to compact its files.
+  static constexpr duration stalled_after = std::chrono::seconds{10};
 
+  std::optional<time_point> waits_since_;
+  bool is_stalled_ = false;
   std::optional<time_point> since_;
   std::uint32_t keys_ = 0;
   std::uint64_t last_key_ = 0;

@@ -1,12 +1,13 @@
 #include "replication/views/broken_links.hpp"
 
 #include "base/deadline.hpp"
-#include "replication/views/repair.hpp"
+#include "replication/views/eviction.hpp"
 
 namespace artillery::replication {
 
 void broken_links::on_down(std::uint64_t stream, duration beat, const link_table& links, const replica_step& step) {
-  if (!step.place.is_replica() || !can_spare_replica(step.place, step.config)) return;
+  if (!step.place.is_replica() || !step.place.follows_views() || step.place.is_new_chain()) return;
+  if (!can_spare(eviction_reason::link_broken, step.place.view().replicas.size() - 1, step.config)) return;
   // A stretched beat counts in full: on a slow network, a new link takes several round trips.
   const time_point limit = step.now + beat - step.config.beat_min / 2;
   if (links.is_successor(stream, step.place)) below_ = link_break{step.now, limit};

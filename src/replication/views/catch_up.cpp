@@ -49,6 +49,12 @@ void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable,
   reported_ = {.last = {}, .parts = static_cast<std::uint64_t>(-1)};
 }
 
+void catch_up::ask_for_checkpoint(std::uint64_t stream, const replica_step& step) {
+  // No tail has this position. The log stays until the checkpoint begins, as at any learner (R2, R15).
+  constexpr version nowhere{0, std::uint64_t{1} << 62U};
+  step.send(stream, learner_position{.last = nowhere});
+}
+
 checkpoint_verdict catch_up::on_checkpoint(checkpoint_part& part, const known_disks& disks, ledger& data,
                                            persistence& durable, const replica_step& step) {
   const bool begins = part.what == checkpoint_part::stage::begin;

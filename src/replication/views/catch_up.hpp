@@ -59,6 +59,8 @@ public:
   /// Describes the checkpoint that is partly received.
   void describe(replica_status& into) const noexcept;
   void hash(detail::state_hash& into) const;
+  /// Asks the tail for a checkpoint instead of the missing records. Call it before `report_position`.
+  static void ask_for_checkpoint(std::uint64_t stream, const replica_step& step);
 
 private:
   std::optional<branch_history> offered_;  // by the tail: they apply once this log follows the tail's

@@ -93,6 +93,10 @@ bool health_monitor::has_witness(const node_id& accused, time_point after, const
   });
 }
 
+bool health_monitor::has_answered(const node_id& who, time_point after) const {
+  return std::ranges::any_of(answers_, [&](const node_since& each) { return each.who == who && each.since > after; });
+}
+
 bool health_monitor::may_drop(const view& next, link_table& links, const join_requests& joins,
                               const replica_step& step) {
   std::vector<node_id> dropped;

@@ -45,6 +45,7 @@ public:
                                                        const replica_step& step) const;
   /// Whether a replica other than the accused has answered after this time.
   [[nodiscard]] bool has_witness(const node_id& accused, time_point after, const placement& place) const;
+  [[nodiscard]] bool has_answered(const node_id& who, time_point after) const;
   /// A node whose own links fail sees all others fail. So a replica that would drop others because of its links needs
   /// an answer from one of the rest. If it gets none, it waits, so that replicas that reach one another can continue
   /// without it.

@@ -294,6 +294,9 @@ void learner_feeds::on_pong(std::uint64_t stream, time_point now) noexcept {
 bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const ledger& data, copy_id& next_copy,
                                 const replica_step& step) {
   if (feed.state == learner_feed::phase::from_disk && !feed.congested) send_from_disk(feed, data, next_copy, step);
+  // The checkpoint would fail, after the learner has erased what may be the last intact copy.
+  if (feed.state == learner_feed::phase::waits && data.is_damaged() && !mutant(mutation::copies_damaged_store))
+    return false;
   const bool is_settled = data.log().empty() || step.place.waits_for_disks();
   try {
     if (feed.state == learner_feed::phase::waits && tail_commits && is_settled) send_checkpoint_base(feed, data, step);

@@ -13,7 +13,9 @@ namespace {
 
 /// A replica that leaves a probe unanswered for this many rounds has failed.
 constexpr std::uint32_t rounds_to_fail = 4;
-/// After this many, it is in doubt. A learner on probation must be faster.
+/// So has one with this many very late answers, however long the beat is.
+constexpr std::uint32_t late_answers_to_fail = 6;
+/// After this many rounds, it is in doubt. A learner on probation must be faster.
 constexpr std::uint32_t rounds_to_doubt = 2;
 /// An answer may wait for two syncs, and the witness's for only one.
 constexpr int slower_max = 3;
@@ -29,7 +31,7 @@ void probe_rounds::begin_epoch(const replica_step& step) {
   const view& now = step.place.view();
   for (const peer& each : peers_) {
     if (step.place.is_replica() && !each.is_learner && !is_replica(now, each.id) &&
-        each.times.missed() >= rounds_to_doubt)
+        (each.times.missed() >= rounds_to_doubt || each.late_answers > late_answers_to_fail / 2))
       probation_.begin(each.id.node, step.config, step.now);
   }
   for (const member& each : now.replicas) probation_.end(each.id.node, step.now);
@@ -41,25 +43,33 @@ void probe_rounds::begin_epoch(const replica_step& step) {
       peer& added = next.emplace_back(known != nullptr ? *known : peer{.id = each.id});
       added.is_learner = list == &now.learners;
       added.stream = 0;
+      added.late_answers = 0;
       added.times.cancel();
     }
   }
   peers_ = std::move(next);
   own_.cancel();
   stalled_rounds_ = 0;
+  client_ = client_wait::none;
   if (peers_.empty()) due_at_.reset();
 }
 
 void probe_rounds::poll(const probe_step& step) {
   if (peers_.empty() || (due_at_ && step.now < *due_at_)) return;
   const bool was_due = std::exchange(due_at_, std::nullopt).has_value();
-  const bool is_wanted = step.authority.is_busy(step.now) || has_doubts(step);
+  const auto is_awaited = [](const peer& each) { return !each.is_learner && each.times.open_since(); };
+  if (client_ == client_wait::probed && std::ranges::none_of(peers_, is_awaited)) client_ = client_wait::none;
+  const bool has_client = client_ != client_wait::none && !mutant(mutation::ignores_waiting_client);
+  const bool is_busy = step.authority.is_busy(step.now);
+  const bool is_wanted = is_busy || has_client || has_doubts(step);
   const log& records = step.data.log();
   if (!is_wanted && records.empty()) return;
   beat_ = step.authority.detection_beat(step);
   // In a chain of two, each renewal waits for the other replica. If that stalls, the long beat would hide it.
   if (peers_.size() == 1 && !peers_.front().is_learner && peers_.front().times.shortest() < beat_ / 4)
     beat_ = std::max({step.config.beat_min, step.config.failed_after / 20, 4 * peers_.front().times.shortest()});
+  // So would renewals that wait for a table at the stalled node. In an idle chain, no load explains a long beat.
+  if (has_client && !is_busy) beat_ = std::min(beat_, std::max(step.config.beat_min, step.config.failed_after / 10));
   due_at_ = step.now + beat_;
   if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
 }
@@ -83,6 +93,7 @@ void probe_rounds::plan_padding(const ledger& data) {
 
 void probe_rounds::run_round(const probe_step& step) {
   round_at_ = step.now;
+  if (client_ == client_wait::reported) client_ = client_wait::probed;
   plan_padding(step.data);
   for (peer& each : peers_) probe(each, step);
   own_.next_round();
@@ -131,12 +142,31 @@ std::uint32_t probe_rounds::unseen_strain(const peer& whom, const replica_config
   return static_cast<std::uint32_t>(std::min<duration::rep>(late / shortest - late / beat_, strain_to_name / 2));
 }
 
+/// Whether the last answer took twice as long as the shortest beat allows, and far longer than those of all others.
+bool probe_rounds::was_very_late(const peer& whom, const replica_config& config) const noexcept {
+  duration usual = own_.longest();
+  bool has_witness = false;
+  for (const peer& witness : peers_) {
+    if (&witness == &whom || witness.is_learner || witness.stream == 0) continue;
+    if (witness.times.missed() > 0) return false;
+    usual = std::max(usual, witness.times.longest());
+    has_witness = true;
+  }
+  const duration limit = 2 * rounds_to_fail * std::max(config.beat_min, config.failed_after / 20);
+  return has_witness && !own_.open_since() && whom.waited > std::max(limit, slower_max * usual) + whom.allowance &&
+         !mutant(mutation::long_beat_hides_delay);
+}
+
 void probe_rounds::judge(peer& whom, const replica_step& step) const {
   const time_point now = step.now;
   const auto since = whom.times.open_since();
   const bool lags = since && whom.times.missed() > 0 && !own_.open_since() &&
                     now - *since > slower_max * own_.longest() + whom.allowance;
   const std::uint32_t added = (lags ? 1 : 0) + unseen_strain(whom, step.config);
+  if (whom.waited != duration{0}) {
+    whom.late_answers = was_very_late(whom, step.config) ? std::min(whom.late_answers + 1, late_answers_to_fail)
+                                                         : std::max(whom.late_answers, 1U) - 1;
+  }
   whom.waited = {};
   whom.strain = added != 0 ? std::min(whom.strain + added, strain_max) : std::max(whom.strain, 1U) - 1;
   whom.is_slow = whom.strain >= (whom.is_slow ? 1 : strain_to_name);
@@ -189,6 +219,7 @@ bool probe_rounds::is_behind(const peer& whom, std::uint32_t rounds, const answe
 std::optional<replica_id> probe_rounds::straggler(const durability& disk, const placement& place) const {
   if (place.waits_for_disks() && !disk.on_disk()) return std::nullopt;  // any disk is slower than none
   for (const peer& each : peers_) {
+    if (!each.is_learner && each.late_answers == late_answers_to_fail) return each.id;
     if (each.is_learner || each.times.missed() < rounds_to_fail) continue;
     // Other accusers wait for a further round, so that ballots do not collide.
     const bool goes_first = each.id == place.tail().id ? place.is_head() : place.is_tail();
@@ -212,6 +243,7 @@ bool probe_rounds::holds_back(const learner_feed& feed, const replica_step& step
   if (!are_enough_copies(step.place.view().replicas.size(), step.config)) return false;
   const duration length = probation_.length_of(feed.id.node);
   if (length == duration{0}) return learner->is_late;
+  if (learner->late_answers > 0) return true;
   return !learner->prompt_since || learner->times.alive_at() < *learner->prompt_since + length;
 }
 
@@ -247,11 +279,11 @@ void probe_rounds::describe(replica_status& into) const {
 }
 
 void probe_rounds::hash(detail::state_hash& into, time_point now) const {
-  into.add(due_at_, now).add(commit_at_round_).add(stalled_rounds_);
+  into.add(due_at_, now).add(commit_at_round_).add(stalled_rounds_).add(client_);
   own_.hash(into, now);
   for (const peer& each : peers_) {
     into.add_name(each.stream).add(each.is_late).add(each.prompt_since, now).add(each.strain).add(each.is_slow);
-    into.add(each.needs_padding).add(each.waited.count());
+    into.add(each.needs_padding).add(each.waited.count()).add(each.late_answers);
     each.times.hash(into, now);
   }
   probation_.hash(into, now);

@@ -32,8 +32,12 @@ struct probe_step : replica_step {
 class probe_rounds {
 public:
   void begin_epoch(const replica_step& step);
-  /// Runs a round if one is due. Rounds run while the chain is busy, a record waits, or a member is in doubt.
+  /// Runs a round if one is due. Rounds run while the chain is busy, a record or a client waits, or a member is in
+  /// doubt.
   void poll(const probe_step& step);
+  /// A client has no answer. The head may hang, and then no record reaches this replica. Rounds run until all replicas
+  /// have answered one.
+  void note_waiting_client() noexcept { client_ = client_wait::reported; }
   void on_reply(std::uint64_t stream, const probe_reply& reply, time_point now);
   void on_synced(const durability& disk, time_point now) noexcept;
   /// An operator wants all learners promoted that answer promptly now.
@@ -54,6 +58,8 @@ public:
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
+  enum class client_wait : std::uint8_t { none, reported, probed };
+
   struct peer {
     replica_id id;
     bool is_learner = false;
@@ -63,10 +69,11 @@ private:
     bool is_late = false;                      // a learner: with its open probe, or its last answer
     std::optional<time_point> prompt_since{};  // a learner: it has answered all probes since then in time
     time_point late_at = time_point::min();
-    std::uint32_t strain = 0;    // rises in a round in which it is behind, and falls in others
-    bool is_slow = false;        // the strain has lasted
-    bool needs_padding = false;  // in its next probe
-    duration waited{};           // for an answer that came since the last round
+    std::uint32_t strain = 0;        // rises in a round in which it is behind, and falls in others
+    bool is_slow = false;            // the strain has lasted
+    bool needs_padding = false;      // in its next probe
+    duration waited{};               // for an answer that came since the last round
+    std::uint32_t late_answers = 0;  // rises with each very late answer, and falls with each other one
   };
 
   [[nodiscard]] const peer* find(const replica_id& who) const noexcept;
@@ -76,6 +83,7 @@ private:
   void probe(peer& whom, const probe_step& step);
   void judge(peer& whom, const replica_step& step) const;
   [[nodiscard]] std::uint32_t unseen_strain(const peer& whom, const replica_config& config) const noexcept;
+  [[nodiscard]] bool was_very_late(const peer& whom, const replica_config& config) const noexcept;
   [[nodiscard]] bool is_learner_behind(const peer& learner) const noexcept;
   [[nodiscard]] bool is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept;
 
@@ -88,6 +96,7 @@ private:
   std::uint32_t stalled_rounds_ = 0;  // in which records waited, and none was committed
   std::optional<time_point> due_at_;
   std::uint64_t reported_in_ = 0;  // an epoch
+  client_wait client_ = client_wait::none;
   probation probation_;
 };
 

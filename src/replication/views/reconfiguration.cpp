@@ -6,6 +6,7 @@
 
 #include "base/deadline.hpp"
 #include "replication/mutant.hpp"
+#include "replication/views/failure_detector.hpp"
 #include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
@@ -149,7 +150,8 @@ std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed,
   chain_health seen{.self = step.place.self(),
                     .failed = std::move(failed),
                     .candidates = {},
-                    .tail_opened = step.place.tail_opened()};
+                    .tail_opened = step.place.tail_opened(),
+                    .needs_replacement = failure_detector::needs_replacement(settings.marks(step.place), step)};
   for (const learner_feed& feed : feeds) {
     const bool is_in_the_way = (learner_feeds::seems_unreachable(feed, links, step) || feed.stays_slow) &&
                                is_wanted_by_others(feed, joins, step);

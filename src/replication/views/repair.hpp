@@ -21,12 +21,8 @@ struct chain_health {
   std::vector<replica_id> failed;  // replicas and learners that seem to have failed
   std::vector<member> candidates;  // nodes that ask to join; only the tail knows them
   bool tail_opened = false;        // in this epoch
+  bool needs_replacement = false;  // for a replica that stays until then
 };
-
-/// Whether a replica may be dropped within beats (S2, S3).
-[[nodiscard]] inline bool can_spare_replica(const placement& place, const replica_config& config) noexcept {
-  return place.follows_views() && !place.is_new_chain() && are_enough_copies(place.view().replicas.size() - 1, config);
-}
 
 /// The policy by which a chain repairs itself. A failed replica or learner is dropped. A node that asks to join is
 /// admitted while there are fewer replicas and learners than wanted. A node that fails repeatedly is kept out for a

@@ -18,6 +18,8 @@ enum class field : std::uint64_t {
   space = 9,
   older = 10,
   with_disk = 11,
+  damaged = 12,
+  unfit = 13,
   lacks_memory = 16
 };
 
@@ -108,7 +110,8 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   const bool has_effects = message.effects_max != effects_of_older_max;
   const bool has_space = message.space != space_report{};
   const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U) +
-                               (message.older.is_none() ? 0U : 1U) + (message.with_disk == 0 ? 0U : 1U);
+                               (message.older.is_none() ? 0U : 1U) + (message.with_disk == 0 ? 0U : 1U) +
+                               (message.marks == defect_marks{} ? 0U : 2U);
   writer header = begin(out, frame_kind::settings, epoch);
   header.put_varint(fields + (message.space.lacks_memory ? 1U : 0U));
   put_number(header, field::value_size_max, message.value_size_max);
@@ -132,6 +135,10 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
         .put_varint(2 * sizeof(std::uint64_t))
         .put(message.older);
   if (message.with_disk != 0) put_number(header, field::with_disk, message.with_disk);
+  if (message.marks != defect_marks{}) {
+    put_number(header, field::damaged, message.marks.damaged);
+    put_number(header, field::unfit, message.marks.unfit);
+  }
   if (message.tags.empty()) return;
   header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
   for (const std::uint64_t each : message.tags) header.put(each);
@@ -162,6 +169,8 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::lacks_memory: lacks_memory = take_number(value, is_sound) != 0; break;
       case field::older: result.older = take_older_node(value, is_sound); break;
       case field::with_disk: result.with_disk = take_number(value, is_sound); break;
+      case field::damaged: result.marks.damaged = take_number(value, is_sound); break;
+      case field::unfit: result.marks.unfit = take_number(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }

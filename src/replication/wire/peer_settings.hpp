@@ -35,6 +35,15 @@ enum class disks_in_chain : std::uint8_t {
   some = 2
 };
 
+/// The defects that replicas report of themselves. Each member has a bit for each replica; the head is bit 0.
+struct defect_marks {
+  std::uint64_t damaged = 0;  // its store cannot be read completely
+  std::uint64_t unfit = 0;    // it asks for a replacement
+
+  [[nodiscard]] defect_marks only(std::uint64_t bits) const noexcept { return {damaged & bits, unfit & bits}; }
+  friend bool operator==(const defect_marks&, const defect_marks&) noexcept = default;
+};
+
 /// Settings that a replica sends to its neighbours and clients. 0: not sent.
 struct peer_settings {
   std::uint64_t value_size_max = 0;
@@ -48,6 +57,7 @@ struct peer_settings {
   space_report space{};                              // of the sender and all replicas behind it
   node_id older{};              // one of them that runs an older release, if `effects_max` shows that
   std::uint64_t with_disk = 0;  // a bit for each replica of the view that is known to have a disk; the head is bit 0
+  defect_marks marks{};
 
   friend bool operator==(const peer_settings&, const peer_settings&) noexcept = default;
 };

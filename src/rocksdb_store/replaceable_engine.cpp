@@ -1,0 +1,115 @@
+#include "rocksdb_store/replaceable_engine.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <filesystem>
+#include <mutex>
+#include <shared_mutex>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+#include "replication/store/store_damage.hpp"
+
+namespace artillery::replication {
+namespace {
+
+/// Without CURRENT, RocksDB creates a new database and deletes all tables. With it, a missing manifest does not count
+/// as damage. In this order, the next start completes a move that a crash has interrupted.
+int order_of_move(const std::string& name) {
+  if (name == "CURRENT") return 1;
+  return name.starts_with("MANIFEST") ? 2 : 0;
+}
+
+/// The files stay within the directory, which may be a mount point.
+void move_database_aside(const std::filesystem::path& directory) {
+  std::vector<std::string> names;
+  for (const auto& each : std::filesystem::directory_iterator{directory}) {
+    if (each.is_regular_file() && each.path().filename() != "LOCK") names.push_back(each.path().filename().string());
+  }
+  if (names.empty()) return;
+  std::ranges::sort(names, {}, order_of_move);
+  std::filesystem::path folder;
+  for (int number = 1; folder.empty() || !std::filesystem::create_directory(folder); ++number)
+    folder = directory / ("damaged-" + std::to_string(number));
+  for (const std::string& each : names) std::filesystem::rename(directory / each, folder / each);
+}
+
+class replaceable_engine final : public engine {
+public:
+  replaceable_engine(std::string path, engine_opener open) : path_{std::move(path)}, open_{std::move(open)} {
+    try {
+      database_ = open_();
+    } catch (...) {
+      failure_ = std::current_exception();
+      if (!means_damage(failure_)) throw;
+    }
+  }
+
+  [[nodiscard]] stored fetch(std::string_view key) const override { return use()->fetch(key); }
+  [[nodiscard]] std::vector<object> read_range(std::string_view from, std::size_t bytes_max) const override {
+    return use()->read_range(from, bytes_max);
+  }
+  [[nodiscard]] std::vector<object> read_forwards(const key_range& range, std::size_t bytes_max) const override {
+    return use()->read_forwards(range, bytes_max);
+  }
+  [[nodiscard]] std::vector<object> read_backwards(const key_range& range, std::size_t bytes_max) const override {
+    return use()->read_backwards(range, bytes_max);
+  }
+  [[nodiscard]] std::size_t size() const override { return use()->size(); }
+  [[nodiscard]] version last_applied() const override { return use()->last_applied(); }
+  void write(std::span<const object> changes, const version& newest) override { use()->write(changes, newest); }
+  void sync() override { use()->sync(); }
+  void clear() override { use()->clear(); }
+  void reclaim_space() override { use()->reclaim_space(); }
+  [[nodiscard]] std::optional<engine_space> report_space() const noexcept override {
+    const std::shared_lock lock{mutex_};
+    return database_ == nullptr ? std::nullopt : database_->report_space();
+  }
+
+  [[nodiscard]] bool set_files_aside() override {
+    // The lock is not held meanwhile, since the event loop must not wait for the disk.
+    exchange(nullptr);
+    if (!is_moved_) move_database_aside(path_);
+    is_moved_ = true;
+    exchange(open_());
+    is_moved_ = false;
+    return true;
+  }
+
+private:
+  /// Keeps the database open for one call.
+  struct in_use {
+    std::shared_lock<std::shared_mutex> lock;
+    engine* database;
+    engine* operator->() const noexcept { return database; }
+  };
+
+  [[nodiscard]] in_use use() const {
+    std::shared_lock lock{mutex_};
+    if (failure_) std::rethrow_exception(failure_);
+    if (database_ == nullptr) throw std::runtime_error{"RocksDB: the database is being replaced"};
+    return {std::move(lock), database_.get()};
+  }
+
+  std::shared_ptr<engine> exchange(std::shared_ptr<engine> next) {
+    const std::lock_guard lock{mutex_};
+    failure_ = nullptr;
+    return std::exchange(database_, std::move(next));
+  }
+
+  const std::string path_;
+  const engine_opener open_;
+  bool is_moved_ = false;  // but the new database could not be created yet
+  mutable std::shared_mutex mutex_;
+  std::shared_ptr<engine> database_;
+  std::exception_ptr failure_;  // of the first opening
+};
+
+}  // namespace
+
+std::shared_ptr<engine> make_replaceable(std::string path, engine_opener open) {
+  return std::make_shared<replaceable_engine>(std::move(path), std::move(open));
+}
+
+}  // namespace artillery::replication
