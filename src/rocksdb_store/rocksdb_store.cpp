@@ -31,8 +31,8 @@
 #include "rocksdb_store/background_jobs.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
 #include "rocksdb_store/full_compaction.hpp"
+#include "rocksdb_store/io/replaceable_engine.hpp"
 #include "rocksdb_store/object_tally.hpp"
-#include "rocksdb_store/replaceable_engine.hpp"
 
 namespace artillery {
 namespace {

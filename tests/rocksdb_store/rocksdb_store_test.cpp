@@ -31,7 +31,7 @@
 #include "replication/store/store_damage.hpp"
 #include "replication/store/store_failure.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
-#include "rocksdb_store/replaceable_engine.hpp"
+#include "rocksdb_store/io/replaceable_engine.hpp"
 #include "support/scratch_directory.hpp"
 
 using namespace artillery;

@@ -1,4 +1,4 @@
-#include "rocksdb_store/replaceable_engine.hpp"
+#include "rocksdb_store/io/replaceable_engine.hpp"
 
 #include <algorithm>
 #include <exception>
