@@ -23,6 +23,11 @@ std::string tag_of_chain(chain_choice chain, std::size_t count) {
   return {};
 }
 
+/// A paused process makes no calls. The simulation refuses them, so the node cannot know of these failures.
+bool can_call(const machine& at) {
+  return !at.process->modules().is_paused();
+}
+
 }  // namespace
 
 node_load::node_load(world& where, std::vector<machine>& machines, node_checks& checks, detail::random random)
@@ -80,11 +85,11 @@ void node_load::write(machine& at, const std::string& key) {
   const auto what = replication::write::put(bytes{call.key}, bytes{call.value});
   at.process->call([&what](client_program& client, replication::request_id id, time_point now,
                            network_effects& out) { client.write(id, what, now + load_timeout, now, out); },
-                   [this, call](const call_answer& answer) {
+                   [this, call, is_made = can_call(at)](const call_answer& answer) {
                      answered_call done = call;
                      done.version = answer.write.version;
                      done.epoch = answer.write.version.epoch;
-                     outages_.on_result(machines_[call.machine], outage_checks::call::write, answer.error);
+                     if (is_made) outages_.on_result(machines_[call.machine], outage_checks::call::write, answer.error);
                      if (!answer.error) record(std::move(done));
                    },
                    checks_.chain());
@@ -93,10 +98,10 @@ void node_load::write(machine& at, const std::string& key) {
 void node_load::read(machine& at, const std::string& key) {
   at.process->read(
       bytes{key + tag_}, at.process->modules().now() + load_timeout,
-      [this, call = begin_call(at, key)](const call_answer& answer) {
+      [this, call = begin_call(at, key), is_made = can_call(at)](const call_answer& answer) {
         answered_call done = call;
         done.epoch = answer.read.as_of.epoch;
-        outages_.on_result(machines_[call.machine], outage_checks::call::read, answer.error);
+        if (is_made) outages_.on_result(machines_[call.machine], outage_checks::call::read, answer.error);
         if (answer.read.value) {
           done.version = answer.read.version;
           done.value = answer.read.value->text();
