@@ -63,20 +63,6 @@ def test_an_agent_whose_disk_hangs_answers_and_names_the_disk(cluster):
     cluster.wait_for_chain(head)
 
 
-def test_a_slow_disk_costs_its_replica_and_is_named(cluster):
-    head, middle, tail = cluster.found_as_in_lan()
-    with Traffic(head, [middle]) as traffic:
-        traffic.wait_until_busy()
-        middle.delay_syncs(3000)
-        cluster.wait_for_drop(middle, head)
-        traffic.wait_for_writes(30)
-        for asked in head, middle, tail:
-            wait_until_named(middle, asked)
-        wait_until("the log names the disk", lambda: "slow: a sync takes" in middle.log.read_text())
-        middle.delay_syncs(0)
-        cluster.wait_for_chain(head)
-
-
 def test_a_voter_with_a_slow_disk_suffices_for_a_failover(cluster):
     head, middle, tail = cluster.found_as_in_lan()
     middle.delay_syncs(1000)

@@ -2,6 +2,7 @@
 // (synced_copy.hpp).
 //   LD_PRELOAD=…/libpreloaded_disk.so DISK_FOLDER=<absolute path> DISK_COPIES=<folder elsewhere for the copies>
 // If DISK_DELAY_FILE is set, each sync takes two milliseconds, as on a disk, plus the milliseconds in that file.
+// Without DISK_COPIES, the disk only delays.
 #include <dlfcn.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
@@ -38,9 +39,9 @@ disk& the_disk() {
     auto* const one = new disk;
     const char* const folder = std::getenv("DISK_FOLDER");
     const char* const copies = std::getenv("DISK_COPIES");
-    if (folder != nullptr && copies != nullptr) {
+    if (folder != nullptr) {
       one->folder = std::string{folder} + '/';
-      one->copies = copies;
+      if (copies != nullptr) one->copies = copies;
       if (const char* const file = std::getenv("DISK_DELAY_FILE")) one->delay_file = file;
     }
     return one;
@@ -83,6 +84,7 @@ int synced(int file, int (*really)(int)) {
   if (!is_on_disk(file, about)) return really(file);
   disk& on = the_disk();
   if (!on.delay_file.empty()) take_time(on.delay_file);
+  if (on.copies.empty()) return really(file);
   const std::lock_guard lock{on.mutex};
   if (S_ISDIR(about.st_mode)) {
     chaos::copy_folder(file, on.copies);

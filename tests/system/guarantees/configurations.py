@@ -1,0 +1,22 @@
+"""The columns of the table."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Configuration:
+    name: str
+    chains: int = 0  # 0: one chain with its own voters
+    rocksdb: bool = False
+    etcd: bool = False
+    state_machine: str = ""  # where an embedded node keeps it: "memory" or "disk"
+
+
+CONFIGURATIONS = {each.name: each for each in (
+    Configuration("one"),
+    Configuration("one-rocksdb", rocksdb=True),
+    Configuration("many", chains=3),
+    Configuration("many-rocksdb-etcd", chains=3, rocksdb=True, etcd=True),
+    Configuration("machine-memory", state_machine="memory"),
+    Configuration("machine-disk", state_machine="disk"),
+)}

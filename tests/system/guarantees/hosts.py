@@ -1,0 +1,96 @@
+"""A node on a host of its own, and the faults of that host. A host is a network namespace and a tmpfs."""
+
+import errno
+import json
+import os
+import shutil
+
+from harness import Agent, Connection, check, run
+
+MIB = 1 << 20
+BRIDGE_ADDRESS = "10.9.0.254"
+
+
+def make_network():
+    """The caller must be in new namespaces for network and mounts."""
+    run("mount", "-t", "tmpfs", "run", "/run")
+    run("ip", "-batch", "-", input="link set lo up\nlink add br0 address 02:00:00:00:00:fe type bridge\n"
+        f"addr add {BRIDGE_ADDRESS}/24 dev br0\nlink set br0 up\n")
+
+
+class Host(Agent):
+    def __init__(self, processes, number, configuration, programs, disk_mib):
+        name = chr(ord("a") + number)
+        super().__init__(processes, name, programs.artillery, prefix=["nsenter", f"--net=/run/netns/{name}"])
+        self.configuration, self.programs = configuration, programs
+        self.host, self.link = f"10.9.0.{number + 1}", f"to-{name}"
+        self.disk, self.directory = self.directory, self.directory / "node"
+        self.data_socket = self.socket.with_suffix(".data") if configuration.state_machine else self.socket
+        self.delay_file = self.socket.with_suffix(".delay")
+        self.options += ["--cluster", "suite", "--expect", 3, "--insecure", "--log-level", "info"]
+        self.options += ["--chains", configuration.chains] if configuration.chains else []
+        self.options += ["--engine", "rocksdb"] if configuration.rocksdb else []
+        self.disk.mkdir()
+        run("mount", "-t", "tmpfs", "-o", f"size={disk_mib}m,mode=700", "disk", self.disk)
+        run("ip", "-batch", "-", input=f"netns add {name}\nlink add {self.link} type veth peer name eth0 netns {name}\n"
+            f"link set {self.link} master br0 up\n")
+        run("ip", "-n", name, "-batch", "-",
+            input=f"link set lo up\nlink set eth0 up\naddr add {self.host}/24 dev eth0\n")
+
+    def command_line(self):
+        if not self.configuration.state_machine:
+            return super().command_line()
+        database = self.disk / "data.sqlite" if self.configuration.state_machine == "disk" else ""
+        return [self.programs.embedded_node, json.dumps({
+            "cluster": "suite", "name": self.name, "directory": self.directory, "database": database,
+            "bind": self.address, "replication_port": self.replication_port, "seeds": self.seeds,
+            "socket": self.socket, "data_socket": self.data_socket}, default=str)]
+
+    def client(self):
+        return Connection(self.data_socket, timeout=7)
+
+    def limit_memory(self, mib):
+        self.prefix += ["prlimit", "--core=0", f"--data={mib * MIB}"]
+
+    def use_delay_file(self):
+        """From the next start on, each fsync takes the milliseconds in `delay_file`."""
+        self.environment |= {"LD_PRELOAD": self.programs.preloaded_disk, "DISK_FOLDER": self.disk,
+                             "DISK_DELAY_FILE": self.delay_file}
+
+    def limit_link(self, rate):
+        """Limits what the host receives. None removes the limit."""
+        queue = ["tbf", "rate", rate, "burst", "16k", "latency", "50ms"] if rate else []
+        run("tc", "qdisc", "add" if rate else "del", "dev", self.link, "root", *queue)
+
+    def set_connected(self, is_connected):
+        run("ip", "link", "set", self.link, *(["master", "br0"] if is_connected else ["nomaster"]))
+
+    def resize_disk(self, mib):
+        run("mount", "-o", f"remount,size={mib}m", self.disk)
+
+    def write_foreign_file(self, mib=1 << 20):
+        """Takes space as another program would, by default all of it."""
+        try:
+            with open(self.disk / "foreign", "ab", buffering=0) as file:
+                for _ in range(mib):
+                    file.write(bytes(MIB))
+        except OSError as error:
+            check(error.errno == errno.ENOSPC, str(error))
+
+    def delete_foreign_file(self):
+        (self.disk / "foreign").unlink()
+
+    def damage_disk(self):
+        """Inverts a sector in the middle of each large file of the node. SQLite has no checksums, and is spared."""
+        damaged = 0
+        for path in filter(os.path.isfile, self.directory.rglob("*")):
+            data = path.read_bytes().rstrip(b"\0")
+            if len(data) > 64 << 10:
+                middle, damaged = len(data) // 2, damaged + 1
+                with open(path, "r+b") as file:
+                    os.pwrite(file.fileno(), bytes(~each & 255 for each in data[middle:middle + 512]), middle)
+        check(damaged, f"{self.name} has no file to damage")
+
+    def wipe(self):
+        for path in self.disk.iterdir():
+            shutil.rmtree(path) if path.is_dir() else path.unlink()

@@ -1,0 +1,56 @@
+"""An operator who knows only what `artillery status` prints."""
+
+import re
+
+from harness import Failure, check, wait_until
+
+# A command is in backticks, or ends its sentence. One with a placeholder, such as NODE, does not match.
+COMMAND = re.compile(r"artillery ((?:chain|drain)(?: [a-z0-9-]+)+)(?=[`.;,]|$)")
+
+
+class Operator:
+    def __init__(self, cluster, notes, reads_findings):
+        """Agents up to 0.3 have no findings. Without `reads_findings`, only their texts and `can-stop` count."""
+        self._cluster, self._notes, self._reads_findings = cluster, notes, reads_findings
+
+    def problems(self, node):
+        status = node.ask("status", survey=True)
+        return [each for each in status.get("findings", []) if each["severity"] != "notice"]
+
+    def sees(self, *codes, at, about=None):
+        """Waits until the health report of `at` has one of these findings, and it names the node `about`."""
+        def is_reported():
+            found = self.problems(at)
+            check(any(each["code"] in codes and (not about or about.id[:8] in str(each)) for each in found),
+                  f"it has {[each['text'] for each in found]}")
+            return True
+
+        if self._reads_findings:
+            wait_until(f"{at.name} reports {' or '.join(codes)}", is_reported, interval=0.3, ignoring=(Failure,))
+
+    def sees_health(self, follows_advice=False):
+        """Waits until no running node has a problem, and any one could be stopped."""
+        def is_healthy():
+            nodes = self._cluster.running()
+            found = [f"{node.name}: {each['code']}: {each['text']}" for node in nodes for each in self.problems(node)
+                     if each["code"] != "table_warning"]  # it warns about the release of Debian's etcd
+            if not found and not (stop := nodes[0].ask("can_stop", timeout_ms=3000)).get("can_stop"):
+                found = [str(stop)]
+            if found and follows_advice:
+                self.follow_advice()
+            check(not found, "\n".join(found))
+            return True
+
+        wait_until("the cluster is healthy", is_healthy, 120, interval=0.3, ignoring=(Failure,))
+
+    def follow_advice(self):
+        """Runs the commands that each node prints. Consents if a command asks for it."""
+        for node in self._cluster.running():
+            printed = " ".join(node.run("status", codes=None).stdout.replace("\n ", " ").replace("\n", ". ").split())
+            for command in dict.fromkeys(COMMAND.findall(printed)):
+                done = node.run(*command.split(), codes=None)
+                if done.returncode == 8:
+                    done = node.run(*command.split(), "--yes", codes=None)
+                print(f"{node.name}$ artillery {command}: {done.returncode}\n{done.stdout}{done.stderr}")
+                if done.returncode == 0:
+                    self._notes.append(re.sub(r" [0-9a-f]{8,}", "", command))
