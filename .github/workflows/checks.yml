@@ -16,7 +16,29 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # A change gets .ci/run, and two short checks that need builds of their own. At night, each part is a job.
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        shell: bash
+        run: |
+          commands='[".ci/run", "./dev check sanitizers", "./dev check node-mutants"]'
+          if [[ "$GITHUB_EVENT_NAME" == schedule || "$GITHUB_EVENT_NAME" == workflow_dispatch ]]; then
+            commands="$(./dev check --list | jq -Rnc '[inputs | "./dev check " + split(" ")[0]]')"
+          fi
+          echo "commands=$commands" >>"$GITHUB_OUTPUT"
+
   checks:
+    name: ${{ matrix.command }}
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.plan.outputs.commands) }}
     runs-on: ubuntu-24.04
     # Tests make network namespaces and mounts, and start containers of their own.
     container:
@@ -25,7 +47,7 @@ jobs:
     timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 60 || 360 }}
     env:
       CCACHE_DIR: /ccache
-      CCACHE_MAXSIZE: 2G
+      CCACHE_MAXSIZE: 300M
       ARTILLERY_LINT_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
       - name: Install what the next steps need
@@ -43,16 +65,13 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: /ccache
-          key: ccache-${{ github.sha }}
-          restore-keys: ccache-
-      - name: Checks for each change
-        if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
-      - name: All checks
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: ./dev check
+          key: ccache-${{ matrix.command }}-${{ github.sha }}
+          restore-keys: ccache-${{ matrix.command }}-
+      - run: ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs
-          path: build/check/*.log
+          name: logs-${{ strategy.job-index }}
+          path: |
+            build/check/*.log
+            build/check/guarantees

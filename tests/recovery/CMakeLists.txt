@@ -21,7 +21,7 @@ function(recovery_test name)
   set_tests_properties("${name}" PROPERTIES
     ENVIRONMENT "${environment}" SKIP_RETURN_CODE 77 TIMEOUT 150 LABELS network)
   if(name MATCHES "054ca21f")
-    set_tests_properties("${name}" PROPERTIES FIXTURES_REQUIRED artillery_054ca21f)
+    set_tests_properties("${name}" PROPERTIES FIXTURES_REQUIRED artillery_054ca21f LABELS "upgrade;long")
   endif()
 endfunction()
 

@@ -5,11 +5,13 @@
 check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
-  "system         the system tier: installed package, released programs and data, networks, guides, crashes"
-  "seeds          the first quarter of the simulator's fixed seeds, the runs that failed once, the mutants of whole nodes"
-  "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
+  "system         the system tier: installed package, released programs and data, networks, guides, crashes, six cells of guarantees"
+  "seeds          the first quarter of the simulator's fixed seeds, and the runs that failed once"
   "format         ./dev format --check"
   "lint           ./dev lint"
+  "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
+  "node-mutants   the short form of mutants: those of whole nodes, many chains and shared state"
+  "guarantees     every fault scenario in every configuration, with real processes"
   "asan           the fast tier with clang++ and the address and undefined behaviour sanitizers"
   "tsan           the tests with threads under the thread sanitizer"
   "newer-headers  the files that depend most on a library, with conda-forge's newest version of it"
@@ -58,6 +60,13 @@ check_sanitizers() {
   test_programs tsan-short start_and_end_tests chains_tests admin_tests
 }
 
+check_guarantees() {
+  ((EUID == 0)) || skip "runs this check without root"
+  need_storage_peers
+  ./dev build quick embedded_node
+  python3 -B tests/system/guarantees/run.py
+}
+
 check_kubernetes() {
   ((EUID == 0)) || skip "runs this check without root"
   skip_without_conda
@@ -102,9 +111,15 @@ simulator=tests/sim/command/artillery_simulator
 
 check_seeds() {
   local kind status=0
-  ./dev build quick artillery_simulator artillery_mutants
+  ./dev build quick artillery_simulator
   for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 4)) || status=1; done
   "build/quick/$simulator" corpus || status=1
+  return "$status"
+}
+
+check_node_mutants() {
+  local kind status=0
+  ./dev build quick artillery_mutants
   for kind in nodes maps; do
     build/quick/tests/sim/command/artillery_mutants mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1
   done
@@ -239,10 +254,15 @@ check_workflow() {
 # ---- the command -----------------------------------------------------------------------------------------------------
 
 command_check() {
-  local names=("${check_parts[@]%% *}") name
+  local names=("${check_parts[@]%% *}") name runner=run_part
   if [[ "$*" == --list ]]; then
     printf '%s\n' "${check_parts[@]}"
     return
+  fi
+  if [[ "${1:-}" == --resume ]]; then
+    runner=resume_part
+    shift
+    [[ -n "$(checked_commit)" ]] || fail "--resume needs a git checkout without changes: commit or stash them"
   fi
   for name in "$@"; do
     [[ " ${names[*]} " == *" $name "* ]] || wrong_use "check has no part '$name'; it has: ${names[*]}"
@@ -251,7 +271,7 @@ command_check() {
   exec </dev/null
   mkdir -p "$logs"
   for name in "${names[@]}"; do
-    [[ "$wanted" != *" $name "* ]] || run_part "$name"
+    [[ "$wanted" != *" $name "* ]] || "$runner" "$name"
   done
   report_parts
   # Last, the closing lines of the main test run.

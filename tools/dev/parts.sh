@@ -14,6 +14,7 @@ allowed_skips=(
   "chaos_tests: a process finds what it had synced after a power cut, and perhaps more"            # needs root
   "consumer: the systemd unit is valid, and confines the agent"                                    # needs systemd-analyze
   "network: *"                                       # needs root, iproute2, nftables and network namespaces
+  guarantees "guarantees: */*"                       # need root, and namespaces
   split packages bare-debian debian-13 kubernetes    # need root, and namespaces
   newer-headers ports newest libcxx aarch64 workflow # need micromamba or conda
 )
@@ -50,10 +51,15 @@ without_progress() {
   grep -avE --line-buffered '^\[[0-9]+/[0-9]+, [0-9.]+ s\] |^ +Start +[0-9]+: |^ *[0-9]+/[0-9]+ Test +#[0-9]+: .* Passed ' || true
 }
 
+# Prints the commit, or nothing if the checkout differs from it.
+checked_commit() { [[ -n "$(git status --porcelain 2>&1)" ]] || git rev-parse HEAD; }
+
 # run_part <name>: runs the function check_<name>, keeps its output in a log, and notes its times.
 run_part() {
-  local name="$1" log="$logs/$1.log" verdict=ok status real user system TIMEFORMAT='%0R %0U %0S'
+  local name="$1" log="$logs/$1.log" verdict=ok status real user system commit TIMEFORMAT='%0R %0U %0S'
   printf '\n==== %s\n' "$name"
+  commit="$(checked_commit)"
+  rm -f "$logs/$name.passed"
   # The first command that fails ends a part. In a condition, bash would ignore `set -e`.
   set +e
   { time { (set -e && "check_${name//-/_}") 2>&1; }; } 2>"$logs/time" | tee "$log" | without_progress
@@ -68,6 +74,19 @@ run_part() {
   fi
   read -r real user system <"$logs/time" || true
   part_table+=("$(printf '%6d s %9d s  %-7s  %s' "${real:-0}" $((${user:-0} + ${system:-0})) "$verdict" "$name")")
+  if [[ "$verdict" == ok && -n "$commit" && "$commit" == "$(checked_commit)" ]]; then
+    printf '%s\n' "$commit" "${part_table[-1]}" >"$logs/$name.passed"
+  fi
+}
+
+# resume_part <name>: runs a part unless it has passed at this commit.
+resume_part() {
+  local record="$logs/$1.passed"
+  if [[ -s "$record" && "$(head -n 1 "$record")" == "$(checked_commit)" ]]; then
+    part_table+=("$(tail -n 1 "$record") (in an earlier run)")
+  else
+    run_part "$1"
+  fi
 }
 
 report_parts() {

@@ -33,6 +33,7 @@ command_test() {
     system | long) targets+=(artillery_products) arguments+=(-L "^$tier\$") ;;
     all) targets=() ;;
   esac
+  [[ "$tier" != system ]] || excluded+='|^long$' # a test also has the label of its folder
   if [[ "$preset" == tsan* ]]; then
     targets=(artillery_tsan_tests)
     arguments+=(-L '^tsan$')
