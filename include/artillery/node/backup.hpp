@@ -9,6 +9,7 @@
 #include "artillery/node.hpp"
 #include "artillery/replication/backup.hpp"
 #include "artillery/replication/engine.hpp"
+#include "artillery/replication/state_machine.hpp"
 
 /// @file
 /// Backups of a directory, and new chains that begin with a backup. docs/reference/node.md explains them.
@@ -57,6 +58,13 @@ using engine_opener = std::function<std::shared_ptr<const replication::engine>(c
 /// `errc::invalid_argument` (the directory has two logs, or contains `path`); those of `replication::backup_file`; or a
 /// system error.
 [[nodiscard]] directory_backup back_up_directory(const std::string& directory, const std::string& path,
+                                                 const replication::backup_progress& on_progress = {},
+                                                 const engine_opener& open_engine = {});
+/// Overload for a node whose state machine keeps its data on disk. Open `machine` with that node's data, and run no log
+/// with it. It may have to write a snapshot, which temporarily takes space beside `path`.
+/// Another error: `errc::foreign_data` if the index or the history id of `machine` does not fit the log in `directory`.
+[[nodiscard]] directory_backup back_up_directory(const std::string& directory, const std::string& path,
+                                                 replication::state_machine& machine,
                                                  const replication::backup_progress& on_progress = {},
                                                  const engine_opener& open_engine = {});
 /// Overload that passes the content of the file to `to`, piece by piece, on the calling thread. An error of `to` ends

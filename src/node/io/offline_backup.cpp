@@ -58,21 +58,21 @@ std::string cannot_write_backup(const std::string& path, std::error_code error) 
   return "cannot write " + path + ": " + why + ". Name another file";
 }
 
-}  // namespace
-
-directory_backup back_up_directory(const std::string& directory,
-                                   const std::function<std::error_code(const bytes& piece)>& to,
-                                   const replication::backup_progress& on_progress, const engine_opener& open_engine) {
+directory_backup back_up_to_sink(const std::string& directory,
+                                 const std::function<std::error_code(const bytes& piece)>& to,
+                                 const replication::backup_progress& on_progress,
+                                 const replication::outside_data& outside) {
   net::locked_directory lock;
   std::string log;
   replication::stored_backup made{replication::lock_for_backup(directory, lock)};
   if (!made.problem) made.problem = find_log(directory, log);
-  if (!made.problem) made = replication::back_up_replica(log, to, on_progress, open_engine);
+  if (!made.problem) made = replication::back_up_replica(log, to, on_progress, outside);
   return {made.problem.code, std::move(made.problem.explanation), std::move(made.info), made.committed, std::move(log)};
 }
 
-directory_backup back_up_directory(const std::string& directory, const std::string& path,
-                                   const replication::backup_progress& on_progress, const engine_opener& open_engine) {
+directory_backup back_up_to_file(const std::string& directory, const std::string& path,
+                                 const replication::backup_progress& on_progress,
+                                 const replication::outside_data& outside) {
   directory_backup result;
   if (is_inside(path, directory)) {
     result.error = errc::invalid_argument;
@@ -92,12 +92,32 @@ directory_backup back_up_directory(const std::string& directory, const std::stri
     report(reached.first, reached.second);  // lets the caller cancel
     return of_file;
   };
-  result = back_up_directory(directory, write, report, open_engine);
+  result = back_up_to_sink(directory, write, report, outside);
   if (!result.error) of_file = file.finish();
   if (!of_file) return result;
   result.error = of_file;
   result.explanation = cannot_write_backup(path, of_file);
   return result;
+}
+
+}  // namespace
+
+directory_backup back_up_directory(const std::string& directory,
+                                   const std::function<std::error_code(const bytes& piece)>& to,
+                                   const replication::backup_progress& on_progress, const engine_opener& open_engine) {
+  return back_up_to_sink(directory, to, on_progress, {open_engine});
+}
+
+directory_backup back_up_directory(const std::string& directory, const std::string& path,
+                                   const replication::backup_progress& on_progress, const engine_opener& open_engine) {
+  return back_up_to_file(directory, path, on_progress, {open_engine});
+}
+
+directory_backup back_up_directory(const std::string& directory, const std::string& path,
+                                   replication::state_machine& machine, const replication::backup_progress& on_progress,
+                                   const engine_opener& open_engine) {
+  return back_up_to_file(directory, path, on_progress,
+                         {open_engine, &machine, std::filesystem::path{path}.parent_path() / "."});
 }
 
 }  // namespace artillery

@@ -207,13 +207,17 @@ std::optional<machines::window_page> window_page_of(const query_result& result) 
 bool is_on_log(const machines::position& asked, const machines::position& last, const bytes& starts) {
   if (asked.index == 0 || asked == last) return true;
   if (asked.index > last.index || (asked.log != 0 && asked.log != last.log)) return false;
-  if (asked.epoch == 0) return true;
+  const std::uint64_t epoch = epoch_of_entry(asked.index, starts);
+  return asked.epoch == 0 || epoch == 0 || epoch == asked.epoch;
+}
+
+std::uint64_t epoch_of_entry(std::uint64_t index, const bytes& starts) {
   for (std::size_t i = starts.size() / epoch_start_size; i-- > 0;) {
     reader start{starts.view().subspan(i * epoch_start_size)};
     const auto epoch = start.take<std::uint64_t>();
-    if (start.take<std::uint64_t>() <= asked.index) return epoch == asked.epoch;
+    if (start.take<std::uint64_t>() <= index) return epoch;
   }
-  return true;  // it is older than all epochs that are remembered
+  return 0;
 }
 
 objection objection_to_release(const node_id& older) {

@@ -45,6 +45,8 @@ inline constexpr std::string_view window_bounds_key =
 
 /// L7: whether a log that ends at `last` has this position. `starts`: its object of `reserved_kind::epochs`.
 [[nodiscard]] bool is_on_log(const machines::position& asked, const machines::position& last, const bytes& starts);
+/// Returns 0 if the entry is older than all epochs that `starts` remembers.
+[[nodiscard]] std::uint64_t epoch_of_entry(std::uint64_t index, const bytes& starts);
 /// Returns the refusal of an append because this node runs an older release.
 [[nodiscard]] objection objection_to_release(const node_id& older);
 /// Adds the effects to the record; a refusal may have some, too. Throws `plan_refused` and `store_failure`.

@@ -40,7 +40,7 @@ backup_info backup_of_log(const std::string& path) {
   INFO(problem.explanation);
   REQUIRE_FALSE(problem);
   backup_info info;
-  REQUIRE_FALSE(log.back_up(machines::export_stored_files, [](const bytes&) { return std::error_code{}; }, info));
+  REQUIRE_FALSE(log.back_up(machines::stored_files_source(), [](const bytes&) { return std::error_code{}; }, info));
   return info;
 }
 

@@ -72,7 +72,7 @@ TEST_CASE("the saved objects of an engine and the records after them become one 
   SECTION("if they are intact") {
     REQUIRE_FALSE(saved.read(folder, {}));
     backup_info info;
-    REQUIRE_FALSE(saved.back_up(machines::export_stored_files, [](const bytes&) { return std::error_code{}; }, info));
+    REQUIRE_FALSE(saved.back_up(machines::stored_files_source(), [](const bytes&) { return std::error_code{}; }, info));
     CHECK(saved.committed() == version{1, 21});
     CHECK(info.last == version{1, 22});
     CHECK(info.objects == 19);

@@ -4,6 +4,7 @@
 
 #include <artillery/admin.hpp>
 #include <artillery/node.hpp>
+#include <artillery/node/backup.hpp>
 #include <artillery/replication/replicated_log.hpp>
 #include <asio/detached.hpp>
 #include <asio/local/stream_protocol.hpp>
@@ -107,7 +108,7 @@ public:
       }
     });
   }
-  bool recover() { return true; }  // `transact` has rolled back
+  bool recover_after_exception() override { return true; }  // `transact` has rolled back
   std::optional<std::string> get(std::string_view key) { return run("SELECT value FROM objects WHERE key = ?", {key}); }
 
 private:
@@ -178,8 +179,13 @@ node_config config_of(const json& settings) {
 }  // namespace
 
 int main(int argc, char** argv) try {
-  const json settings = json::parse(argc == 2 ? argv[1] : "");
+  const json settings = json::parse(argc >= 2 ? argv[1] : "");
   key_value_machine machine{settings.at("database").get<std::string>()};
+  if (argc == 3) {
+    const directory_backup made = back_up_directory(config_of(settings).directory, argv[2], machine);
+    std::cerr << made.explanation << '\n';
+    return made.error ? 1 : 0;
+  }
   asio::thread_pool pool{1};
   node here{pool.get_executor(), config_of(settings)};
   // These are small, so that little data needs snapshots.
@@ -199,6 +205,6 @@ int main(int argc, char** argv) try {
   admin.async_run(asio::detached);
   while (true) std::thread{serve, clients.accept(), std::ref(log), std::ref(machine)}.detach();
 } catch (const std::exception& error) {
-  std::cerr << error.what() << "\nusage: embedded_node SETTINGS, a JSON object as in hosts.py\n";
+  std::cerr << error.what() << "\nusage: embedded_node JSON_SETTINGS [BACKUP_TO_WRITE]; see hosts.py\n";
   return 1;
 }

@@ -49,6 +49,12 @@ class Host(Agent):
     def client(self):
         return Connection(self.data_socket, timeout=7)
 
+    def back_up_directory(self, path):
+        if self.configuration.state_machine == "disk":  # only its program can read it
+            run(*self.command_line(), path)
+        else:
+            run(self.program, "backup", path, "--dir", self.directory, "--yes")
+
     def limit_memory(self, mib):
         self.prefix += ["prlimit", "--core=0", f"--data={mib * MIB}"]
 

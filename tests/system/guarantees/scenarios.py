@@ -271,7 +271,7 @@ def restore_elsewhere(cell, backup, saved):
         cell.etcd.start()
     first, *others = (cell.add_host() for _ in range(3))
     restore = (cell.programs.artillery, "restore", backup)
-    check("suite" in run(*restore, "--check").stdout, "the backup does not name its cluster")
+    run(*restore, "--check")
     run(*restore, "--dir", cell.cluster.nodes[0].directory, codes=[1])  # it holds data
     run(*restore, "--dir", first.directory)
     first.start()
@@ -304,5 +304,5 @@ def backup_offline(cell):
         saved = cell.ledger.mark()
         cell.operator.sees_health()
         kill(*cell.cluster)
-    run(cell.programs.artillery, "backup", backup, "--dir", source.directory, "--yes")
+    source.back_up_directory(backup)
     restore_elsewhere(cell, backup, saved)

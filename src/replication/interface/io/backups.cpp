@@ -16,13 +16,12 @@ disk_problem lock_for_backup(const std::string& path, net::locked_directory& loc
 }
 
 stored_backup back_up_replica(const std::string& path, const std::function<std::error_code(const bytes& piece)>& to,
-                              const backup_progress& on_progress,
-                              const std::function<std::shared_ptr<const engine>(const std::string&)>& open_engine) {
+                              const backup_progress& on_progress, const outside_data& outside) {
   stored_log source;
-  stored_backup made{source.read(path, on_progress, open_engine)};
+  stored_backup made{source.read(path, on_progress, outside.open_engine)};
   if (made.problem) return made;
   made.committed = source.committed();
-  if (const auto error = source.back_up(machines::export_stored_files, to, made.info))
+  if (const auto error = source.back_up(machines::stored_files_source(outside.machine, outside.scratch), to, made.info))
     made.problem = {error, "the backup cannot be written: " + error.message()};
   if (!made.info.problem.empty()) made.problem.explanation = made.info.problem;
   return made;

@@ -17,6 +17,7 @@ namespace artillery::replication {
 
 class backup_reader;
 class engine;
+class state_machine;
 
 /// Locks the directory at `path`, so that no process starts in it during a backup.
 [[nodiscard]] disk_problem lock_for_backup(const std::string& path, net::locked_directory& lock);
@@ -27,11 +28,17 @@ struct stored_backup {
   version committed{};  ///< newest record that the log shows to be committed
 };
 
+/// Supplies what a replica does not keep in its directory.
+struct outside_data {
+  std::function<std::shared_ptr<const engine>(const std::string& log)> open_engine{};
+  state_machine* machine = nullptr;
+  std::string scratch{};  ///< folder for a temporary snapshot of `machine`
+};
+
 /// Passes a backup of the replica's directory at `path` to `to`, piece by piece. Changes nothing in the directory.
-[[nodiscard]] stored_backup back_up_replica(
-    const std::string& path, const std::function<std::error_code(const bytes& piece)>& to,
-    const backup_progress& on_progress,
-    const std::function<std::shared_ptr<const engine>(const std::string&)>& open_engine);
+[[nodiscard]] stored_backup back_up_replica(const std::string& path,
+                                            const std::function<std::error_code(const bytes& piece)>& to,
+                                            const backup_progress& on_progress, const outside_data& outside);
 
 /// Turns a backup into the directory of a new replica. It reads the file once, so that may be a pipe.
 class backup_restorer {

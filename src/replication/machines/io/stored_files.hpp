@@ -35,8 +35,8 @@ private:
   bool is_open_ = false;
 };
 
-/// The `log_group_source` for real files. It changes none of them.
-[[nodiscard]] backup_group export_stored_files(const std::string& path, const backup_window& window,
-                                               const std::function<bool(const bytes&)>& take);
+/// Returns the source for real files, which changes none of them. If they lack the state, `machine` writes a snapshot
+/// to a temporary file in the folder `scratch`.
+[[nodiscard]] log_group_source stored_files_source(state_machine* machine = nullptr, std::string scratch = {});
 
 }  // namespace artillery::replication::machines
