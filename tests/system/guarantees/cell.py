@@ -55,6 +55,12 @@ class Cell:
         return [[by_id.get(each) for each in chain["replicas"]]
                 for chain in asked.ask("status", survey=True)["chains"]["chains"]]
 
+    def mark_copy_of(self, node):
+        """Returns writes that `node` must have, since it was a replica after they were acknowledged."""
+        mark = self.ledger.mark()
+        self.wait_until(f"{node.name} is a replica", lambda: all(node in each for each in self.chains(node)))
+        return mark
+
     def load(self, nodes=None, **how):
         return Load(self.ledger, self.cluster.running() if nodes is None else nodes, **how)
 
@@ -88,7 +94,7 @@ class Cell:
 
     def continues_without(self, victim, *others):
         self.wait_until(f"no chain waits for {victim.name}",
-                        lambda: all(victim not in each for each in self.chains(others[0])))
+                        lambda: all(each and victim not in each for each in self.chains(others[0])))
         self.serves(*others)
 
     def write_blocks(self, node, mib):

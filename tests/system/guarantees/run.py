@@ -53,7 +53,8 @@ def play(given, scenario, configuration, folder):
             cell.finish()
         except Exception as error:
             print(processes.log_tails(150), traceback.format_exc(), sep="\n")
-            print(f"{str(error).splitlines()[0][:400]} (last error of a call: {cell.ledger.last_error or 'none'})")
+            cause = (str(error) or repr(error)).splitlines()[0][:400]
+            print(f"{cause} (last error of a call: {cell.ledger.last_error or 'none'})")
             return 1
     print(f"{cell.ledger.writes} writes, {cell.ledger.reads} reads", *dict.fromkeys(cell.notes), sep="; ")
     return 0

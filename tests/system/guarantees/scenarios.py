@@ -236,8 +236,7 @@ def majority_lost(cell):
     _, survivor, _ = cell.start()
     with cell.load():
         cell.progresses()
-        copied = cell.ledger.mark()
-        cell.operator.sees_health()
+        copied = cell.mark_copy_of(survivor)
         kill(*cell.cluster)
     cell.ledger.go_back_to(copied)
     survivor.start()
@@ -280,12 +279,17 @@ def restore_elsewhere(cell, backup, saved):
 
 @scenario
 def backup_online(cell):
-    _, middle, _ = cell.start()
+    """With many chains, a node without replicas takes the backup, and so has to fetch them all."""
+    _, asked, _ = cell.start()
+    if cell.configuration.chains:
+        asked = cell.add_host()
+        asked.options[asked.options.index("--expect") + 1] = 0
+        asked.start()
     backup = cell.processes.folder / "backup"
     with cell.load():
-        cell.write_blocks(middle, mib=40)
+        cell.write_blocks(asked, mib=40)
         saved = cell.ledger.mark()
-        middle.run("backup", backup)
+        asked.run("backup", backup, *(["--all"] if cell.configuration.chains else []))
         cell.progresses()
         kill(*cell.cluster)
     restore_elsewhere(cell, backup, saved)
@@ -301,8 +305,8 @@ def backup_offline(cell):
         cell.continues_without(source, head, middle)
         cell.write_blocks(head, mib=100)
         source.start()
-        saved = cell.ledger.mark()
         cell.operator.sees_health()
+        saved = cell.mark_copy_of(source)
         kill(*cell.cluster)
     source.back_up_directory(backup)
     restore_elsewhere(cell, backup, saved)
