@@ -82,10 +82,12 @@ void warn_of_little_space(const std::string& directory, std::uint64_t size) {
                          " to load its engine, or to compact its log. Add space before you start it.\n");
 }
 
-void back_up_into_folder(control::client& agent, const json& listed, const std::string& folder, bool only_tails,
-                         const common_options& common) {
+void back_up_into_folder(control::client& agent, const json& listed, const backup_options& options) {
+  const std::string& folder = options.file;
   const json& chains = listed.at("chains");
-  const bool writes_all = !only_tails && listed.value("fetches", false);
+  if (options.all_chains && !listed.value("fetches", false))
+    throw failure{exit_code::failed,
+                  "--all needs an agent of 0.4 or later. Run the command with --tails at all agents"};
   if (std::ranges::all_of(chains, [](const json& each) { return output::field_text(each, "tail").empty(); }))
     throw failure{exit_code::failed, "this agent knows no chain, so nothing was written. `artillery status` says why"};
   make_backup_folder(folder);
@@ -95,7 +97,7 @@ void back_up_into_folder(control::client& agent, const json& listed, const std::
   std::optional<failure> first_refusal;
   for (std::size_t i = 0; i < chains.size(); ++i) {
     const std::string name = "chain " + std::to_string(i);
-    if (!writes_all && !chains[i].value(only_tails ? "is_tail" : "is_here", false)) {
+    if (!options.all_chains && !chains[i].value(options.only_tails ? "is_tail" : "is_here", false)) {
       const std::string tail = output::field_text(chains[i], "tail");
       result["elsewhere"].push_back({{"chain", i}, {"tail", chains[i].value("tail", json{})}});
       lines.add(name, tail.empty() ? "not written: it is not founded"
@@ -104,7 +106,7 @@ void back_up_into_folder(control::client& agent, const json& listed, const std::
     }
     const std::string file = backup_file_of(folder, i);
     try {
-      json made = back_up_one_chain(agent, i, file, common.timeout);
+      json made = back_up_one_chain(agent, i, file, options.common.timeout);
       made["chain"] = i;
       lines.add(name, file + ": " + output::field_text(made, "objects") + " objects, " +
                           to_size_text(made.value("bytes", std::uint64_t{0})));
@@ -115,12 +117,12 @@ void back_up_into_folder(control::client& agent, const json& listed, const std::
       if (!first_refusal) first_refusal.emplace(why.code(), name + " was not written: " + why.what());
     }
   }
-  output::print(common.format, result, lines.text());
+  output::print(options.common.format, result, lines.text());
   if (first_refusal) throw failure{*first_refusal};
   if (result["elsewhere"].empty()) return;
   output::print_to_error("This agent has written " + std::to_string(result["files"].size()) + " of " +
                          std::to_string(chains.size()) +
-                         " chains. Run the command at the other agents, too, and collect all files in one folder.\n"
+                         " chains. Add --all, or run it at the other agents, too, and collect all files.\n"
                          "`artillery restore FOLDER --check` tells whether it is complete.\n");
 }
 

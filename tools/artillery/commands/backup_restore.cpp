@@ -48,7 +48,7 @@ exit_code run_backup(const backup_options& options) {
   if (options.chain) request["chain"] = *options.chain;
   control::message first = client.request(std::move(request), options.common.timeout);
   if (first.head.contains("chains")) {
-    back_up_into_folder(client, first.head, options.file, options.only_tails, options.common);
+    back_up_into_folder(client, first.head, options);
     return exit_code::done;
   }
   const json backup = receive_backup(client, std::move(first), options.file, options.common.timeout);
@@ -122,8 +122,8 @@ void add_backup_command(CLI::App& app, std::optional<command>& chosen) {
       R"(The backup contains every write that was acknowledged before the command. Reads and writes continue. Run it at any
 agent that has a replica. FILE appears only when it is complete and on the disk; an existing one is then replaced.
 
-With many chains, any agent will do. FILE is a folder, and gets one file for each chain. If a chain fails, the others
-are still written, and the command then fails.
+With many chains, FILE is a folder, and gets one file for each chain of this agent. With --all, it gets a complete
+backup, at any agent. If a chain fails, the others are still written, and the command then fails.
 
 With --dir no agent is needed. The backup has what one replica had in its directory, which may be less than the chain
 has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and ends with 8.
@@ -132,7 +132,7 @@ With many chains, repeat it for the directories of other nodes: the folder keeps
 Examples:
   artillery backup shop.backup
   artillery backup - | zstd > shop.backup.zst
-  artillery backup /mnt/backups/monday           with many chains
+  artillery backup /mnt/backups/monday --all     with many chains
   artillery backup shop.backup --dir /var/lib/artillery --yes
   artillery restore shop.backup --check          check the file, and show what is in it)");
   backup->add_option("FILE", options->file, "File to write; - writes to standard output")
@@ -158,6 +158,8 @@ Examples:
                            ->excludes(directory);
   backup->add_flag("--tails", options->only_tails, "With many chains: write only those whose tail is this agent")
       ->excludes(directory, chain);
+  backup->add_flag("--all", options->all_chains, "With many chains: write all, also those of other agents")
+      ->excludes(directory, chain, "--tails");
   add_timeout_option(*backup, options->common);
   add_common_options(*backup, options->common);
   backup->callback([options, &chosen] { chosen = make_command<run_backup>(*options); });

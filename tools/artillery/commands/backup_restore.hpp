@@ -24,6 +24,7 @@ struct backup_options {
   bool confirmed = false;                ///< --yes was given
   std::optional<std::size_t> chain;      ///< of many
   bool only_tails = false;
+  bool all_chains = false;
   std::string engine_directory;  ///< empty: where an agent keeps its engine
 };
 
