@@ -68,9 +68,6 @@ class Host(Agent):
         queue = ["tbf", "rate", rate, "burst", "16k", "latency", "50ms"] if rate else []
         run("tc", "qdisc", "add" if rate else "del", "dev", self.link, "root", *queue)
 
-    def set_connected(self, is_connected):
-        run("ip", "link", "set", self.link, *(["master", "br0"] if is_connected else ["nomaster"]))
-
     def resize_disk(self, mib):
         run("mount", "-o", f"remount,size={mib}m", self.disk)
 

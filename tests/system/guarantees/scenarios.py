@@ -158,11 +158,11 @@ def disk_damaged(cell):
     with cell.load():
         tail.kill()
         tail.damage_disk()
-        tail.set_connected(False)  # or the finding would end before the operator sees it
+        tail.limit_link("2mbit")  # or the finding would end before the operator sees it
         tail.start()
         cell.continues_without(tail, head, middle)
         cell.operator.sees("data_damaged", "store_failing", "log_problem", at=tail)
-        tail.set_connected(True)
+        tail.limit_link(None)
         cell.operator.sees_health()
 
 
