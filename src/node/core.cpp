@@ -109,6 +109,7 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
     case ticket::owner::findings: return remote_.on_reply(std::move(reply));
+    case ticket::owner::root: return root_.on_reply(reply);
     case ticket::owner::census: leave_.on_census(reply); return replace_.on_census(reply);
   }
 }

@@ -30,7 +30,8 @@ struct ticket {
     stop_check,
     survey,
     census,
-    findings
+    findings,
+    root
   };
 
   owner to{};
@@ -151,6 +152,7 @@ struct leave_register {};
 /// Writes to the node's directory that it is part of the chain with this genesis.
 struct store_genesis {
   std::uint64_t genesis;
+  std::optional<ticket> reply{};
 };
 
 // --- the client, and the user's reads and writes ---

@@ -203,14 +203,15 @@ void action_runner::perform(action::leave_register& /*what*/) {
 }
 
 void action_runner::perform(action::store_genesis& what) {
+  auto write = modules_.directory->writer_of({what.genesis, modules_.config.cluster});
+  if (what.reply) return joined_file_.run(std::move(write), reply_with_error(what.reply));
   const auto written = [this](std::error_code error) {
     if (!error) return;
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +
                                          ": the file 'register/joined' cannot be written: " +
                                          explain_disk_error(error) + ". It is tried again after the next start");
   };
-  joined_file_.run(modules_.directory->writer_of({what.genesis, modules_.config.cluster}),
-                   on_strand_.even_if_stopped(written));
+  joined_file_.run(std::move(write), on_strand_.even_if_stopped(written));
 }
 
 // --- the client, and the user's reads and writes ---

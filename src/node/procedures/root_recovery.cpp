@@ -18,6 +18,7 @@ constexpr duration root_returns_within = std::chrono::seconds{10};
 constexpr duration root_restart_timeout = std::chrono::seconds{10};
 /// No event reports that the register was left.
 constexpr duration register_leave_interval = std::chrono::milliseconds{200};
+constexpr duration root_store_interval = std::chrono::seconds{5};
 
 /// Returns the roots of the members that have the newest table that was rebuilt from `own`.
 std::set<std::uint64_t> roots_of_rebuilt_table(const node_step& step, std::uint64_t own) {
@@ -57,12 +58,31 @@ std::optional<std::uint64_t> root_recovery::leave_if_replaced(node_step& step, c
     if (own == 0 || roots.empty() || roots.contains(own)) return std::nullopt;
     next_root_ = *roots.begin();
     step.log(log_level::warning, "the table of views was rebuilt in another root, so this node joins that root");
-    step.act(action::store_genesis{next_root_});
+    stores_at_ = step.now;
+    store_result_.reset();
   }
+  if (step.settings.has_directory && !store_next_root(step)) return std::nullopt;
   if (step.facts.votes.genesis == 0 && step.facts.votes.voted_genesis == 0) return std::exchange(next_root_, 0);
   step.act(action::leave_register{});
   step.wake_at(step.now + register_leave_interval);
   return std::nullopt;
+}
+
+/// Returns whether the directory names the next root. That must precede the join: a node that restarts with the rebuilt
+/// table and the former root would never leave that root.
+bool root_recovery::store_next_root(node_step& step) {
+  if (store_result_) {
+    if (!*store_result_) return true;
+    step.log(log_level::error, "the file 'register/joined' cannot be written: " + store_result_->message() +
+                                   ". Repair the disk or free space, so that this node can join the new root");
+    store_result_.reset();
+    stores_at_ = step.now + root_store_interval;
+  }
+  if (stores_at_ && step.has_reached(*stores_at_)) {
+    stores_at_.reset();
+    step.act(action::store_genesis{next_root_, ticket{ticket::owner::root}});
+  }
+  return false;
 }
 
 }  // namespace artillery::detail

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <system_error>
 
 #include "node/node_step.hpp"
 #include "node/procedures/chain_bootstrap.hpp"
@@ -24,16 +25,21 @@ public:
   /// once, when this node may join it.
   [[nodiscard]] std::optional<std::uint64_t> leave_if_replaced(node_step& step, const chain_bootstrap& chain,
                                                                std::uint64_t table);
+  void on_reply(const node_reply& reply) noexcept { store_result_ = reply.error; }
 
   /// Whether the node must use no root for now.
   [[nodiscard]] bool is_leaving() const noexcept { return next_root_ != 0; }
   [[nodiscard]] const root_state& state() const noexcept { return state_; }
 
 private:
+  [[nodiscard]] bool store_next_root(node_step& step);
+
   time_point started_at_;
   root_state state_;
   bool revives_ = false;
   std::uint64_t next_root_ = 0;
+  std::optional<time_point> stores_at_;  // no value while `next_root_` is being written
+  std::optional<std::error_code> store_result_;
 };
 
 }  // namespace artillery::detail

@@ -319,6 +319,11 @@ void node_process::perform(const action::force_from_copy& what) {
   });
 }
 
+void node_process::perform(const action::store_genesis& what) {
+  machine_.directory.genesis = what.genesis;
+  if (what.reply) modules_.reply(modules_.expect_reply(reply_to(what.reply)), {});
+}
+
 void node_process::perform(const action::leave_register& /*what*/) {
   modules_.with_register([](quorum_core& voters, time_point, auto& out) { voters.leave_register(out); });
 }

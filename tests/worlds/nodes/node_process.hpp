@@ -89,7 +89,7 @@ private:
   void perform(const detail::action::force_register& what);
   void perform(const detail::action::force_from_copy& what);
   void perform(const detail::action::leave_register& what);
-  void perform(const detail::action::store_genesis& what) { machine_.directory.genesis = what.genesis; }
+  void perform(const detail::action::store_genesis& what);
   void perform(const detail::action::start_client& what);
   void perform(const detail::action::move_client& what);
   void perform(const detail::action::bind_client& what);
