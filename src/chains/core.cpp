@@ -205,6 +205,9 @@ bool core::take_replies(step& at) {
       has_new_copy = take_rows(request, reply, at) || has_new_copy;
       continue;
     }
+    // etcd reports a fallen revision only to the open calls, and this write may be the only one.
+    if (halt_.empty() && request >= reads_count_from_ && reply.error == errc::table_mismatch)
+      halt(table_guard::check_error(reply), at);
     authority_.on_written(request, !reply.error && reply.applied, at);
     planner_.on_written(request, copy_, at);
     table_writes_.on_written(reply, at.now());
