@@ -1,13 +1,10 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "chains/placement/host_list.hpp"
 #include "chains/step.hpp"
@@ -19,19 +16,6 @@ namespace artillery::chains {
 
 /// Every node with many chains answers a query on this topic with `encode_report`.
 inline constexpr std::string_view survey_topic = "artillery.chains";
-
-struct replica_report {
-  std::size_t chain = 0;
-  std::uint64_t epoch = 0;  ///< in which it is a replica; 0: none
-  chains::usage usage{};
-  bool has_failed = false;
-  bool is_reading = false;  ///< its folder, so that its data is not known yet
-  /// Newest record of its copy; none without a whole copy. No value in an answer of 0.3.
-  std::optional<replication::version> last{};
-  bool is_disk_blocked = false;
-};
-using node_report = std::vector<replica_report>;
-using survey_answers = std::map<node_id, node_report>;
 
 [[nodiscard]] node_report report_of(const facts& here);
 [[nodiscard]] bytes encode_report(const node_report& report);

@@ -45,4 +45,11 @@ void find_fuller_copies(const node_id& self, const survey_answers& answers, stat
   }
 }
 
+std::optional<held_copy> copy_beyond(const replication::version& last, std::size_t chain, const node_id& self,
+                                     const survey_answers& answers, const std::vector<host_status>& hosts) {
+  const replica_report own = report_from(self, chain, answers);
+  if (!own.last || !is_fuller(*own.last, last)) return fuller_than({.last = last}, chain, self, answers, hosts);
+  return fuller_than(own, chain, self, answers, hosts).value_or(held_copy{self, own.last->seq});
+}
+
 }  // namespace artillery::chains

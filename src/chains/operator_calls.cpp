@@ -64,7 +64,7 @@ std::optional<call_result> operator_calls::survey(call_id call, open_call& open,
   (*open.answers)[at.settings.id] = report_of(at.facts);
   status known = status_of(at.settings, copy.rows(), hosts, &*open.answers, at.now());
   if (!open.refusal.empty()) known.health.findings.push_back(refused_write_finding(at.settings.id, open.refusal));
-  return call_result{call, open.error, {}, std::move(known)};
+  return call_result{call, open.error, {}, std::move(known), {}, *std::move(open.answers)};
 }
 
 void operator_calls::on_answers(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {

@@ -158,12 +158,26 @@ using any_action =
                  action::set_tag, action::ask_members, action::answer_query>;
 
 /// The end of a user's call.
+struct replica_report {
+  std::size_t chain = 0;
+  std::uint64_t epoch = 0;  ///< in which it is a replica; 0: none
+  chains::usage usage{};
+  bool has_failed = false;
+  bool is_reading = false;  ///< its folder, so that its data is not known yet
+  /// Newest record of its copy; none without a whole copy. No value in an answer of 0.3.
+  std::optional<replication::version> last{};
+  bool is_disk_blocked = false;
+};
+using node_report = std::vector<replica_report>;
+using survey_answers = std::map<node_id, node_report>;
+
 struct call_result {
   call_id call = 0;
   std::error_code error{};
   std::string text{};         ///< the cause of the error; of a survey or stop check, why no node should be stopped
   chains::status surveyed{};  ///< of a survey
   rebuild_report rebuilt{};
+  survey_answers answers{};  ///< of a survey
 };
 
 struct output {

@@ -114,7 +114,6 @@ TEST_CASE("a lost chain takes only its own backup, and a doubtful one only with 
   known.chains.resize(2);
   chain_status& lost = known.chains[1];
   lost.view.epoch = epoch + 3;
-  lost.last_here = 10;
   REQUIRE_FALSE(checks.check_header(backup));
   REQUIRE_FALSE(checks.check_content(backup, epoch, known));
 
@@ -132,10 +131,20 @@ TEST_CASE("a lost chain takes only its own backup, and a doubtful one only with 
     CHECK(checks.check_content(backup, epoch + 4, known).code == errc::invalid_argument);
   }
   SECTION("a later copy, or an unknown one") {
-    lost.fuller_copy = GENERATE(held_copy{{1, 1}, 11}, held_copy{{1, 1}});
-    CHECK(checks.check_content(backup, epoch, known).code == errc::stale_epoch);
+    const node_id self{1, 1};
+    const node_id holder = GENERATE(node_id{1, 1}, node_id{1, 2});
+    known.hosts = {{.id = holder, .is_present = true, .has_answered = true}};
+    const auto check_with = [&](replication::version last) {
+      return checks.check_copies(backup.last, self, {{holder, {{.chain = 1, .last = last}}}}, known.hosts);
+    };
+    CHECK(check_with({epoch, 11}).code == errc::stale_epoch);
+    CHECK(check_with({epoch + 1, 9}).code == errc::stale_epoch);
+    CHECK_FALSE(check_with({epoch, 10}));
+    CHECK_FALSE(check_with({epoch - 1, 99}));
+    known.hosts.push_back({.id = {1, 3}, .is_present = true, .has_answered = false});
+    CHECK(check_with({epoch, 5}).code == errc::stale_epoch);
     checks.how.allows_older_copy = true;
-    CHECK_FALSE(checks.check_content(backup, epoch, known));
+    CHECK_FALSE(check_with({epoch, 11}));
   }
   SECTION("a replica that has returned") {
     lost.copies = 1;

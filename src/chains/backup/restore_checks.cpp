@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "artillery/replication/slots.hpp"
+#include "chains/fuller_copy.hpp"
 #include "replication/chain/branch_history.hpp"
 
 namespace artillery::chains {
@@ -14,17 +15,6 @@ constexpr const char* other_cluster_remedy =
 
 replication::disk_problem restore_refusal(errc code, const std::string& cause, const std::string& remedy) {
   return {code, cause + "; nothing was changed. " + remedy};
-}
-
-/// Describes a running node's copy that may reach beyond the record `last`. Empty if there is none.
-std::string later_copy(const chain_status& known, const std::vector<host_status>& hosts, std::uint64_t last) {
-  if (known.fuller_copy && known.fuller_copy->last.value_or(last + 1) > last) {
-    const auto holder = std::ranges::find(hosts, known.fuller_copy->node, &host_status::id);
-    const std::string name = holder == hosts.end() ? to_string(known.fuller_copy->node) : holder->name;
-    if (!known.fuller_copy->last) return name + " has not reported how far its copy reaches";
-    return name + " has a copy up to record " + std::to_string(*known.fuller_copy->last);
-  }
-  return known.last_here > last ? "this node has a copy up to record " + std::to_string(known.last_here) : "";
 }
 
 }  // namespace
@@ -85,10 +75,22 @@ replication::disk_problem restore_checks::check_content(const replication::backu
         "the backup is of another cluster, or from before this one was restored or its table was rebuilt",
         other_cluster_remedy);
   }
-  const std::string later = how.allows_older_copy ? "" : later_copy(known, surveyed.hosts, backup.last.seq);
-  if (later.empty()) return {};
+  return {};
+}
+
+replication::disk_problem restore_checks::check_copies(const replication::version& last, const node_id& self,
+                                                       const survey_answers& answers,
+                                                       const std::vector<host_status>& hosts) const {
+  const auto copy = copy_beyond(last, chain, self, answers, hosts);
+  if (!copy || how.allows_older_copy) return {};
+  const auto holder = std::ranges::find(hosts, copy->node, &host_status::id);
+  std::string later = holder == hosts.end() ? to_string(copy->node) : holder->name;
+  if (copy->node == self) later = "this node";
+  later += copy->last ? " has a copy up to record " + std::to_string(*copy->last)
+                      : " has not reported how far its copy reaches";
+  if (copy->last && *copy->last <= last.seq) later += " of a later epoch";
   return restore_refusal(errc::stale_epoch,
-                         "the backup ends with record " + std::to_string(backup.last.seq) + ", but " + later,
+                         "the backup ends with record " + std::to_string(last.seq) + ", but " + later,
                          "To continue with that copy, run `artillery chain restart --chain " + std::to_string(chain) +
                              "` there. To use the backup, add --older-copy (`allows_older_copy`)");
 }

@@ -3,8 +3,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "artillery/chains/backup.hpp"
+#include "chains/step.hpp"
 #include "replication/storage/disk_problem.hpp"
 
 namespace artillery::chains {
@@ -24,6 +26,10 @@ struct restore_checks {
   /// Includes `check_chain`. `epoch` is the latest one in the backup.
   [[nodiscard]] replication::disk_problem check_content(const replication::backup_info& backup, std::uint64_t epoch,
                                                         const status& surveyed) const;
+  /// Compares a backup that ends with `last` with the copies of the running nodes.
+  [[nodiscard]] replication::disk_problem check_copies(const replication::version& last, const node_id& self,
+                                                       const survey_answers& answers,
+                                                       const std::vector<host_status>& hosts) const;
 };
 
 }  // namespace artillery::chains

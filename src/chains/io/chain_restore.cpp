@@ -47,7 +47,7 @@ private:
   }
 
   void close_replica(const call_result& found) {
-    const disk_problem problem = staged_->check(found.surveyed);
+    const disk_problem problem = staged_->check(found);
     if (problem || staged_->checks().how.is_dry_run) return end(problem);
     driver_->swap_replica({replica_swaps::kind::close, chain_}, then(&chain_restore::install));
   }

@@ -20,8 +20,9 @@ public:
   /// Reads the whole backup. Writes the folder, except in a dry run.
   [[nodiscard]] replication::disk_problem write(replication::backup_reader& from);
   /// Returns why the chain may not continue with what `write` has read. It does not block.
-  [[nodiscard]] replication::disk_problem check(const status& surveyed) const {
-    return checks_.check_content(result_.info, epoch_, surveyed);
+  [[nodiscard]] replication::disk_problem check(const call_result& survey) const {
+    if (auto problem = checks_.check_content(result_.info, epoch_, survey.surveyed)) return problem;
+    return checks_.check_copies(result_.info.last, node_, survey.answers, survey.surveyed.hosts);
   }
   /// Makes it the chain's folder. No replica may use that.
   [[nodiscard]] replication::disk_problem install();
