@@ -180,6 +180,7 @@ std::string advise_drain(const status& known) {
 std::string advise_restart(const status& known, const host_list& hosts) {
   std::set<node_id> lost;
   std::string restarts;
+  std::string restores;
   std::size_t count = 0;
   for (std::size_t i = 0; i < known.chains.size(); ++i) {
     if (known.chains[i].copies != 0 || ++count > advised_commands_max) continue;
@@ -187,11 +188,14 @@ std::string advise_restart(const status& known, const host_list& hosts) {
     if (std::ranges::none_of(wanted, [&](const node_id& each) { return hosts.is_present(each); }))
       lost.insert(wanted.begin(), wanted.end());
     restarts += (count == 1 ? "`" : ", `") + ("artillery chain restart --chain " + std::to_string(i)) + '`';
+    restores += (count == 1 ? "`" : ", `") + ("artillery chain restore --chain " + std::to_string(i)) + " FILE`";
   }
   const std::string drains = drain_commands(known, [&lost](const node_id& each) { return lost.contains(each); });
   return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +
          (drains.empty() ? "" : drains + ", and then ") + restarts +
-         " at the node with the most complete copy; other nodes refuse. Without a copy, a chain begins empty";
+         " at the node with the most complete copy; other nodes refuse. Without a copy, a chain begins empty. If a "
+         "backup is newer than all copies, do not restart the chain, but run " +
+         restores;
 }
 
 /// Each affected chain gets a finding. The text names all of them, so that a status shows it once.

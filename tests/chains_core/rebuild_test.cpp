@@ -150,7 +150,8 @@ TEST_CASE("the remedy for lost chains has the id of each node and the number of 
   REQUIRE(known.health.find(finding_code::chain_unavailable) != nullptr);
   CHECK_THAT(known.health.find(finding_code::chain_unavailable)->remedy,
              Contains("`artillery drain " + to_string(all.b) + " --no-wait`") &&
-                 Contains("`artillery chain restart --chain 1`"));
+                 Contains("`artillery chain restart --chain 1`") &&
+                 Contains("`artillery chain restore --chain 1 FILE`"));
 }
 
 }  // namespace

@@ -68,6 +68,7 @@ public:
   sim::ideal_table table;
   chains::table_reply read_reply;  ///< without the rows
   std::string write_error;
+  errc write_code = errc::outcome_unknown;  ///< with a `write_error`
   std::optional<chains::core> core;
 
 private:
@@ -77,7 +78,7 @@ private:
       core->on_reply(read->request, read_reply);
     } else if (const auto* write = std::get_if<chains::action::write_table>(&what)) {
       core->on_reply(write->request, write_error.empty() ? chains::table_reply{.applied = table.write(write->what)}
-                                                         : chains::table_reply{errc::outcome_unknown, write_error});
+                                                         : chains::table_reply{write_code, write_error});
     } else if (const auto* asked = std::get_if<chains::action::ask_members>(&what)) {
       std::vector<membership::answer> answers;
       for (const node_id& each : asked->members)

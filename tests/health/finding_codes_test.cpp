@@ -347,6 +347,16 @@ TEST_CASE("a replica is advised as the voter in place of a spare node that has l
   CHECK_THAT(health.find(vote_lost)->remedy, Catch::StartsWith("Let d ("));
 }
 
+TEST_CASE("a node stops its chains if only a write finds that the table went back", "[health]") {
+  chains_host node;
+  node.run_for(2s);
+  REQUIRE(node.core->is_formed());
+  node.write_error = "etcd's revision fell";
+  node.write_code = errc::table_mismatch;
+  CHECK_FALSE(node.why_not_to_stop().empty());  // it probes the table with a write
+  CHECK_FALSE(node.core->is_formed());
+}
+
 TEST_CASE("the advice for a lost root is a rebuild, and no restart", "[health]") {
   known_node node;
   node.settings.chains = 4;
