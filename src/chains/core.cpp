@@ -291,7 +291,8 @@ void core::publish_tag(step& at) {
   const bool is_broken =
       !store_problem_.empty() || (!at.facts.replicas.empty() && std::ranges::all_of(at.facts.replicas, has_failed));
   const bool is_offered = halt_.empty() && !departure_.is_leaving() && !is_broken;
-  std::string next = to_string(host_tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup()});
+  std::string next =
+      to_string(host_tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at)});
   if (std::exchange(tag_, next) != next) at.act(action::set_tag{std::move(next)});
   // No event reports a change of this node's own tags.
   const host_list::host* const self = hosts_.find(settings_.id);

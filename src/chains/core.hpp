@@ -14,6 +14,7 @@
 #include "chains/local_health.hpp"
 #include "chains/operator_calls.hpp"
 #include "chains/placement/departure.hpp"
+#include "chains/placement/fitness_watch.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/placement/replica_host.hpp"
 #include "chains/placement/restored_chains.hpp"
@@ -114,6 +115,7 @@ private:
   table_authority authority_;
   table_copy copy_;
   host_list hosts_;
+  fitness_watch fitness_;
   planner planner_;
   replica_host replicas_;
   replica_swaps swaps_;

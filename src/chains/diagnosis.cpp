@@ -13,6 +13,7 @@
 #include "chains/placement/planner.hpp"
 #include "chains/rebuild/rebuild_checks.hpp"
 #include "node/diagnosis/replica_findings.hpp"
+#include "replication/interface/store_remarks.hpp"
 
 namespace artillery::chains {
 
@@ -281,7 +282,7 @@ node_report report_of(const facts& here) {
                       !own.failure.empty(),
                       own.failure.empty() && now.view.epoch == 0,
                       has_copy ? replication::version{now.last_epoch, now.last} : replication::version{},
-                      is_replica && !now.disk_remark.empty()});
+                      is_replica && replication::is_storage_blocked(now)});
   }
   return report;
 }

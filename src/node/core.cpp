@@ -12,6 +12,7 @@
 #include "node/keys_tag.hpp"
 #include "node/peer_hints.hpp"
 #include "node/root_tags.hpp"
+#include "replication/interface/store_remarks.hpp"
 
 namespace artillery::detail {
 
@@ -232,7 +233,7 @@ void node_core::answer_queries(node_step& step) {
       answer = asks_for_copy ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0) : bytes{};
       if (asks_for_copy && step.is_chain_replica() && is_incomplete(here.machine))
         answer = chain_answers::answer_without_log(*here.machine);
-      if (asks_for_copy && step.is_chain_replica() && !here.disk_remark.empty())
+      if (asks_for_copy && step.is_chain_replica() && replication::is_storage_blocked(here))
         answer = bytes{std::string{chain_answers::disk_is_blocked}};
       if (asked.payload.text() == machine_census::question)
         answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};

@@ -1,11 +1,13 @@
 // The planner with ideal chains.
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <vector>
 
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
 #include "chains/diagnosis.hpp"
+#include "chains/placement/fitness_watch.hpp"
 #include "chains/placement/placement.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 #include "worlds/chains/placement_rules.hpp"
@@ -13,6 +15,7 @@
 namespace {
 
 using artillery::node_id;
+using artillery::chains::host_fitness;
 using artillery::sim::ideal_fleet;
 using Catch::Contains;
 
@@ -225,4 +228,60 @@ TEST_CASE("a lost node is replaced by one that still has the replica, if all oth
   const auto next = artillery::chains::placement{rows, fleet.hosts(), fleet.now()}.next_move();
   REQUIRE(next);
   CHECK(std::ranges::count(next->nodes, all[held.at(next->chain).back()]) == 1);
+}
+
+TEST_CASE("replicas leave a node with lasting trouble, and return after its rest", "[chains][placement]") {
+  ideal_fleet fleet{8, GENERATE(2U, 3U)};
+  const node_id sick = add_nodes(fleet, 4, GENERATE(0U, 3U))[1];
+  require_rest(fleet);
+  const std::uint64_t before = fleet.moves();
+  fleet.set_fitness(sick, host_fitness::cannot_join);
+  REQUIRE(fleet.settle());
+  fleet.set_fitness(sick, host_fitness::unfit);
+  CHECK(fleet.plan().empty());
+  CHECK(fleet.moves() == before);
+  for (const host_fitness each : {host_fitness::unfit, host_fitness::resting}) {
+    fleet.set_fitness(sick, each);
+    REQUIRE(fleet.settle());
+    CHECK(fleet.replicas_at(sick) == 0);
+  }
+  fleet.set_fitness(sick, host_fitness::fit);
+  require_rest(fleet);
+}
+
+TEST_CASE("nothing moves if no node is fit, or if all replicas of a chain have trouble", "[chains][placement]") {
+  ideal_fleet fleet{1, 2};
+  const std::vector<node_id> nodes = add_nodes(fleet, 3);
+  require_rest(fleet);
+  const node_id sound = nodes[GENERATE(0U, 1U, 2U)];
+  for (const node_id& each : nodes) fleet.set_fitness(each, each == sound ? host_fitness::fit : host_fitness::unfit);
+  REQUIRE(fleet.settle());
+  CHECK(fleet.moves() == 0);
+}
+
+TEST_CASE("a node rests longer after each lasting trouble", "[chains][placement]") {
+  using namespace std::chrono_literals;
+  const artillery::chains::settings settings{};
+  artillery::chains::facts facts{};
+  artillery::chains::output out;
+  artillery::chains::request_id request = 1;
+  artillery::chains::fitness_watch watch;
+  auto& replica = facts.replicas[0].status;
+  const auto after = [&](artillery::duration time, const char* disk_remark) {
+    facts.now += time;
+    replica.disk_remark = disk_remark;
+    artillery::chains::step at{settings, facts, out, request};
+    return watch.update(at);
+  };
+  CHECK(after(0s, "reading") == host_fitness::fit);
+  replica.view.epoch = 2;
+  CHECK(after(0s, "full") == host_fitness::cannot_join);
+  CHECK(after(1s, "") == host_fitness::fit);
+  replica.role = artillery::replication::role::head;
+  for (const auto rest : {10min, 20min}) {
+    CHECK(after(0s, "full") == host_fitness::unfit);
+    CHECK(after(11s, "") == host_fitness::resting);
+    CHECK(after(rest - 1s, "") == host_fitness::resting);
+    CHECK(after(1s, "") == host_fitness::fit);
+  }
 }

@@ -9,6 +9,7 @@
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/findings.hpp"
 #include "replication/client/timeout_streak.hpp"
+#include "replication/interface/store_remarks.hpp"
 #include "replication/machines/apply_lag.hpp"
 #include "sim/log_scene.hpp"
 
@@ -271,6 +272,19 @@ TEST_CASE("no node may stop while the view lists a replica that cannot write", "
   host.run_for(1s);
   host.facts.replicas[2].status.disk_remark = "No space left on device";
   CHECK_THAT(host.why_not_to_stop(), Catch::Contains("cannot write to its disk"));
+}
+
+TEST_CASE("no node may stop while the view lists a replica with a damaged store", "[health]") {
+  known_node node;
+  node.own.store_remark = "the store threw; ";
+  CHECK(node.health().find(stop_unsafe) == nullptr);
+  node.own.store_remark += artillery::replication::damaged_store_remark;
+  CHECK(node.health().find(stop_unsafe) != nullptr);
+
+  chains_host host;
+  host.run_for(1s);
+  host.facts.replicas[2].status.store_remark = node.own.store_remark;
+  CHECK_THAT(host.why_not_to_stop(), Catch::Contains("store is damaged"));
 }
 
 TEST_CASE("in a large cluster, a node watches an outage by asking only the member that reported it", "[health]") {

@@ -160,6 +160,24 @@ TEST_CASE("a chain of two keeps its slow replica, and names it", "[replication]"
   CHECK_FALSE(chain.names_as_slow(1, 0));
 }
 
+TEST_CASE("a spare replaces the slow replica of a chain of two", "[replication]") {
+  const std::size_t slow = GENERATE(0U, 1U);
+  steady_chain chain{2, 1};
+  chain.disk(slow).delay_syncs(GENERATE(600ms, 1000ms));
+  chain.write_for(20s);
+  CHECK_FALSE(chain.is_replica(slow));
+  CHECK(chain.new_views() == 3);  // admitted, promoted, dropped
+  CHECK(chain.write_for(1s) < 100ms);
+}
+
+TEST_CASE("a chain of two takes no spare if both its disks are slow", "[replication]") {
+  steady_chain chain{2, 1};
+  chain.disk(0).delay_syncs(GENERATE(500ms, 1000ms));
+  chain.disk(1).delay_syncs(700ms);
+  chain.write_for(30s);
+  CHECK(chain.new_views() == 0);
+}
+
 TEST_CASE("a machine that is sick by turns does not make the chain flap", "[replication]") {
   constexpr std::uint64_t views_of_two_drops = 5;  // dropped, admitted, promoted, dropped, admitted
   steady_chain chain;

@@ -33,8 +33,10 @@ std::optional<std::string_view> find_tag(const membership::member& of, std::stri
 }  // namespace
 
 std::string to_string(const host_tag& tag) {
+  const bool is_fit = tag.fitness == host_fitness::fit;
   return std::to_string(tag.port) + ' ' + std::to_string(tag.cluster) + (tag.is_offered ? " 1" : " 0") +
-         (tag.backup == 0 ? "" : ' ' + std::to_string(tag.backup));
+         (tag.backup == 0 && is_fit ? "" : ' ' + std::to_string(tag.backup)) +
+         (is_fit ? "" : ' ' + std::to_string(static_cast<int>(tag.fitness)));
 }
 
 void host_list::update(const std::vector<membership::member>& members, std::size_t count, time_point now) {
@@ -58,6 +60,9 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     known.tag.cluster = take_number<std::uint64_t>(text);
     known.tag.is_offered = take_number<int>(text) == 1;
     known.tag.backup = take_number<std::uint64_t>(text);
+    known.tag.fitness = std::min(host_fitness{take_number<std::uint8_t>(text)}, host_fitness::unfit);
+    const host* const before = find(each.id);
+    known.worsened_at = before == nullptr || before->tag.fitness < known.tag.fitness ? now : before->worsened_at;
     known.at = each.at.with_port(known.tag.port);
     known.reached_at = each.reached_at.is_none() ? known.at : each.reached_at.with_port(known.tag.port);
     known.runs = runs && known.tag.port != 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -12,12 +13,23 @@
 
 namespace artillery::chains {
 
+/// Whether a node has trouble: a full or slow disk, a damaged or stalled store, or too little memory.
+enum class host_fitness : std::uint8_t {
+  fit,
+  resting,      ///< it had lasting trouble a short time ago
+  cannot_join,  ///< only replicas outside their chains have trouble
+  unfit         ///< a replica that serves has trouble
+};
+/// Replicas move away from a node whose trouble has lasted this long.
+inline constexpr duration unfit_patience = std::chrono::seconds{10};
+
 /// What a node publishes in `node_config::chains_tag`, after the number of chains.
 struct host_tag {
   std::uint16_t port = 0;     ///< of its replicas; 0: it hosts none
   std::uint64_t cluster = 0;  ///< the id in its directory; 0: none yet
   bool is_offered = true;     ///< false if it leaves, has stopped its chains, or can run no replica
   std::uint64_t backup = 0;   ///< see `stored_layout`
+  host_fitness fitness = host_fitness::fit;
 };
 [[nodiscard]] std::string to_string(const host_tag& tag);
 
@@ -32,7 +44,8 @@ public:
     host_tag tag;
     bool is_present = false;
     time_point absent_since{};
-    bool runs = false;  ///< with a port for replicas, even if it is not offered
+    bool runs = false;         ///< with a port for replicas, even if it is not offered
+    time_point worsened_at{};  ///< when `tag.fitness` last became worse
   };
 
   void update(const std::vector<membership::member>& members, std::size_t count, time_point now);

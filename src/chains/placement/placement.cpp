@@ -18,9 +18,15 @@ bool placement::node_load::is_busy() const noexcept {
   return is_present && moves >= moves_max;
 }
 
-placement::placement(const table_rows& table, const host_list& hosts, time_point lost_before)
+placement::placement(const table_rows& table, const host_list& hosts, time_point lost_before, time_point unfit_before)
     : table_{table}, hosts_{hosts}, lost_before_{lost_before} {
   for (const auto& [id, row] : table.nodes) nodes_[id] = {row.zone, hosts.is_present(id), row.is_draining};
+  for (auto& [id, node] : nodes_) {
+    if (!node.is_present) continue;
+    const host_list::host& known = hosts.all().at(id);
+    node.fitness = known.tag.fitness;
+    node.needs_relief = node.fitness >= host_fitness::cannot_join && known.worsened_at <= unfit_before;
+  }
   for (const auto& [chain, wanted] : table.wanted) {
     const replication::view& view = table.view_of(chain);
     chains_[chain] = {wanted.nodes, !is_in_place(view, wanted)};
@@ -99,6 +105,7 @@ std::optional<planned_move> placement::next_move() const {
   if (is_frozen()) return std::nullopt;
   auto next = add_copy();
   if (!next) next = replace_node();
+  if (!next) next = relieve_node();
   // Until all nodes that must go are replaced, the counts of the others do not show what is needed.
   const auto is_replaced = [](const auto& each) {
     return each.second.moves != 0 && !each.second.chains.empty() && each.second.is_draining;
@@ -141,6 +148,28 @@ std::optional<planned_move> placement::replace_node() const {
       const auto to = best_partner(others_than(id, chain), id, !node.is_present);
       if (auto next = to ? move(chain, id, *to) : std::nullopt) return next;
       if (auto next = node.is_present ? std::nullopt : keep_replica(chain, id)) return next;
+    }
+  }
+  return std::nullopt;
+}
+
+/// Moves replicas only to fit nodes. If all replicas of a chain have trouble, its load or its size is the cause.
+std::optional<planned_move> placement::relieve_node() const {
+  const auto is_sound = [this](const replication::member& each) {
+    return nodes_.at(each.id.node).is_present && nodes_.at(each.id.node).fitness != host_fitness::unfit;
+  };
+  for (const auto& [id, node] : nodes_) {
+    if (!node.needs_relief) continue;
+    for (const std::size_t chain : node.chains) {
+      const replication::view& view = table_.view_of(chain);
+      const bool serves = has_replica_at(view, id);
+      if (!must_go(id, chain) || (serves && node.fitness != host_fitness::unfit)) continue;
+      const auto to = best_partner(others_than(id, chain), id);
+      if (to && is_fit(*to) && std::ranges::any_of(view.replicas, is_sound)) {
+        if (auto next = move(chain, id, *to)) return next;
+      } else if (auto next = serves ? std::nullopt : keep_replica(chain, id)) {
+        return next;
+      }
     }
   }
   return std::nullopt;
@@ -191,7 +220,7 @@ std::optional<planned_move> placement::spread_over_zones() const {
       const std::size_t crowd = in_zone_of(from, others);
       if (std::ranges::none_of(zones, [&](const std::string& zone) { return has_fewer(zone, crowd); })) continue;
       const auto to = best_partner(others, from);
-      if (!to || in_zone_of(*to, others) >= crowd) continue;
+      if (!to || !is_fit(*to) || in_zone_of(*to, others) >= crowd) continue;
       if (auto next = move(chain, from, *to)) return next;
     }
   }
@@ -211,7 +240,8 @@ std::optional<planned_move> placement::balance_replicas() const {
       for (const std::size_t chain : nodes_.at(from).chains) {
         const std::vector<node_id> others = others_than(from, chain);
         const auto to = best_partner(others, from);
-        if (!to || nodes_.at(*to).chains.size() + 2 > load || in_zone_of(*to, others) > in_zone_of(from, others))
+        if (!to || !is_fit(*to) || nodes_.at(*to).chains.size() + 2 > load ||
+            in_zone_of(*to, others) > in_zone_of(from, others))
           continue;
         if (auto next = chains_.at(chain).is_moving ? std::nullopt : move(chain, from, *to)) return next;
         if (nodes_.at(*to).is_busy()) return std::nullopt;
@@ -243,7 +273,7 @@ std::size_t placement::in_zone_of(const node_id& node, const std::vector<node_id
       std::ranges::count_if(others, [&](const node_id& each) { return nodes_.at(each).zone == zone; }));
 }
 
-/// Prefers another zone, then fewer replicas. Among equals, new partners spread the load of a failed node.
+/// Prefers a fit node, another zone, then fewer replicas. Among equals, new partners spread the load of a failed node.
 std::optional<node_id> placement::best_partner(const std::vector<node_id>& others, const node_id& instead_of,
                                                bool is_urgent) const {
   std::map<node_id, std::size_t> shared;
@@ -255,14 +285,15 @@ std::optional<node_id> placement::best_partner(const std::vector<node_id>& other
   std::vector<const std::string*> zones;
   zones.reserve(others.size());
   for (const node_id& each : others) zones.push_back(&nodes_.at(each).zone);
-  std::optional<std::tuple<std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>> best;
+  std::optional<std::tuple<host_fitness, std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>> best;
   for (const auto& [id, node] : nodes_) {
     if (!node.has_room() || id == instead_of || std::ranges::count(others, id) != 0) continue;
     if (is_urgent && node.is_busy() && !node.has_replica) continue;
     const auto crowd =
         std::ranges::count_if(zones, [&zone = node.zone](const std::string* each) { return *each == zone; });
     const auto known = shared.find(id);
-    const std::tuple cost{crowd, node.chains.size(), node.is_busy(), known == shared.end() ? 0 : known->second, id};
+    const std::tuple cost{
+        node.fitness, crowd, node.chains.size(), node.is_busy(), known == shared.end() ? 0 : known->second, id};
     if (!best || cost < *best) best = cost;
   }
   return best ? std::optional{std::get<node_id>(*best)} : std::nullopt;

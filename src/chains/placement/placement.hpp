@@ -21,8 +21,9 @@ struct planned_move {
 /// (docs/internals/many-chains.md). It keeps references to its arguments.
 class placement {
 public:
-  /// Nodes that have been absent since `lost_before` are replaced.
-  placement(const table_rows& table, const host_list& hosts, time_point lost_before);
+  /// Nodes that have been absent since `lost_before` are replaced. So are those with trouble since `unfit_before`.
+  placement(const table_rows& table, const host_list& hosts, time_point lost_before,
+            time_point unfit_before = time_point::min());
 
   /// Chooses the nodes of a chain that has none. Returns nothing if there are too few with room.
   [[nodiscard]] std::optional<planned_move> place(std::size_t chain) const;
@@ -42,6 +43,8 @@ private:
     std::size_t heads = 0;
     std::size_t moves = 0;
     bool has_replica = false;  // in any view, wanted or not
+    host_fitness fitness = host_fitness::fit;
+    bool needs_relief = false;  // its trouble has lasted
 
     [[nodiscard]] bool has_room() const noexcept;
     [[nodiscard]] bool is_busy() const noexcept;
@@ -54,12 +57,14 @@ private:
 
   [[nodiscard]] std::optional<planned_move> add_copy() const;
   [[nodiscard]] std::optional<planned_move> replace_node() const;
+  [[nodiscard]] std::optional<planned_move> relieve_node() const;
   [[nodiscard]] std::optional<planned_move> spread_over_zones() const;
   [[nodiscard]] std::optional<planned_move> balance_replicas() const;
   [[nodiscard]] std::optional<planned_move> balance_heads() const;
 
   [[nodiscard]] bool leaves_room(const std::vector<node_id>& taken) const;
   [[nodiscard]] std::vector<node_id> emptiest(std::size_t count) const;
+  [[nodiscard]] bool is_fit(const node_id& node) const { return nodes_.at(node).fitness == host_fitness::fit; }
   [[nodiscard]] bool must_go(const node_id& node, std::size_t chain) const;
   [[nodiscard]] std::size_t in_zone_of(const node_id& node, const std::vector<node_id>& others) const;
   [[nodiscard]] std::optional<node_id> best_partner(const std::vector<node_id>& others, const node_id& instead_of,

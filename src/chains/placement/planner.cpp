@@ -76,7 +76,7 @@ table_update plan(const table_rows& table, const host_list& hosts, const setting
   if (!table.sources.empty() && table.views.size() >= own.count) update.replace_sources(table, {});
   if (!update.empty() || !table.sources.empty()) return update;
 
-  placement loads{table, hosts, now - own.replace_after};
+  placement loads{table, hosts, now - own.replace_after, now - unfit_patience};
   for (std::size_t chain = 0; chain < own.count && table.cluster.backup == 0 && !update.is_full(); ++chain) {
     const auto first = table.wanted.contains(chain) ? std::nullopt : loads.place(chain);
     if (!first) continue;

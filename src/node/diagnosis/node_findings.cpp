@@ -15,6 +15,7 @@
 #include "node/diagnosis/write_remark.hpp"
 #include "node/mutant.hpp"
 #include "node/node_names.hpp"
+#include "replication/interface/store_remarks.hpp"
 
 namespace artillery::detail {
 
@@ -213,7 +214,7 @@ void examine_stop(const examined_node& node, const finding_sink& found) {
   const auto note_blocked = [&](const node_id& who) {
     if (why.empty() && lists_node(chain.replicas, who)) why = explain_blocked_replica(node.lives.name_of(who));
   };
-  if (!node.facts.replica.disk_remark.empty()) note_blocked(node.settings.id);
+  if (replication::is_storage_blocked(node.facts.replica)) note_blocked(node.settings.id);
   for (const replica_figures& each : node.report.replicas) {
     if (each.is_disk_blocked && !node.lives.is_own(each.id)) note_blocked(each.id);
   }

@@ -107,7 +107,7 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
 }  // namespace
 
 std::string explain_blocked_replica(const std::string& name) {
-  return "the replica at " + name + " cannot write to its disk";
+  return "the replica at " + name + " cannot write to its disk, or its store is damaged";
 }
 
 finding broken_machine_finding(const replication::machine_status& of, const std::string& name) {

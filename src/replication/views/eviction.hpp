@@ -19,7 +19,7 @@ enum class eviction_reason : std::uint8_t {
   engine_stalled,  ///< writes wait for its engine, which finishes no batch
   log_blocked,     ///< L4: its replicated log cannot store entries
   machine_unfit,   ///< its state machine has failed, hangs or is slow
-  replaced         ///< it has recovered, but its replacement has joined
+  replaced         ///< it was unfit, and its replacement has joined
 };
 
 struct suspect {

@@ -52,7 +52,8 @@ void failure_detector::begin_epoch(const replica_step& step) {
 }
 
 defect_marks failure_detector::examine_self(const detector_step& step) {
-  const bool has_defect = step.durable.space().is_full() || own_defect(step.data, step.durable, step.attached);
+  const bool has_defect = step.durable.space().is_full() || probes_.is_own_disk_slow() ||
+                          own_defect(step.data, step.durable, step.attached);
   defective_since_ = has_defect ? std::optional{defective_since_.value_or(step.now)} : std::nullopt;
   // A replica that the chain can spare has left by then.
   const bool is_unfit = defective_since_ && *defective_since_ + step.config.failed_after <= step.now;

@@ -25,6 +25,10 @@ constexpr std::uint32_t strain_max = 100;
 /// Bytes that make a probe fill a packet, also with jumbo frames. The receiver ignores them.
 constexpr std::size_t probe_padding = 9216;
 
+duration very_late_after(const replica_config& config) noexcept {
+  return 2 * rounds_to_fail * std::max(config.beat_min, config.failed_after / 20);
+}
+
 }  // namespace
 
 void probe_rounds::begin_epoch(const replica_step& step) {
@@ -49,6 +53,7 @@ void probe_rounds::begin_epoch(const replica_step& step) {
   }
   peers_ = std::move(next);
   own_.cancel();
+  if (peers_.empty()) own_late_answers_ = 0;
   stalled_rounds_ = 0;
   client_ = client_wait::none;
   if (peers_.empty()) due_at_.reset();
@@ -61,7 +66,7 @@ void probe_rounds::poll(const probe_step& step) {
   if (client_ == client_wait::probed && std::ranges::none_of(peers_, is_awaited)) client_ = client_wait::none;
   const bool has_client = client_ != client_wait::none && !mutant(mutation::ignores_waiting_client);
   const bool is_busy = step.authority.is_busy(step.now);
-  const bool is_wanted = is_busy || has_client || has_doubts(step);
+  const bool is_wanted = is_busy || has_client || own_late_answers_ > 0 || has_doubts(step);
   const log& records = step.data.log();
   if (!is_wanted && records.empty()) return;
   beat_ = step.authority.detection_beat(step);
@@ -98,6 +103,7 @@ void probe_rounds::run_round(const probe_step& step) {
   for (peer& each : peers_) probe(each, step);
   own_.next_round();
   if (own_.open_since()) return;
+  judge_own_disk(step);
   const durability& disk = step.durable.disk();
   const bool doubts = std::any_of(peers_.begin(), peers_.end(),
                                   [](const peer& each) { return each.times.missed() == rounds_to_doubt; });
@@ -152,9 +158,25 @@ bool probe_rounds::was_very_late(const peer& whom, const replica_config& config)
     usual = std::max(usual, witness.times.longest());
     has_witness = true;
   }
-  const duration limit = 2 * rounds_to_fail * std::max(config.beat_min, config.failed_after / 20);
+  const duration limit = very_late_after(config);
   return has_witness && !own_.open_since() && whom.waited > std::max(limit, slower_max * usual) + whom.allowance &&
          !mutant(mutation::long_beat_hides_delay);
+}
+
+/// A chain of two has no witness against a peer. So each replica compares its own disk with the other's answers.
+void probe_rounds::judge_own_disk(const replica_step& step) noexcept {
+  const duration waited = std::exchange(own_waited_, {});
+  const auto is_far_faster = [&](const peer& other) {
+    return !other.is_learner && other.stream != 0 && other.times.missed() == 0 &&
+           waited > std::max(very_late_after(step.config), slower_max * other.times.longest()) + other.allowance;
+  };
+  const bool was_late = step.config.replicas_wanted == 2 && std::ranges::any_of(peers_, is_far_faster);
+  own_late_answers_ =
+      was_late ? std::min(own_late_answers_ + 1, 2 * late_answers_to_fail) : std::max(own_late_answers_, 1U) - 1;
+}
+
+bool probe_rounds::is_own_disk_slow() const noexcept {
+  return own_late_answers_ >= late_answers_to_fail;
 }
 
 void probe_rounds::judge(peer& whom, const replica_step& step) const {
@@ -204,7 +226,9 @@ void probe_rounds::on_reply(std::uint64_t stream, const probe_reply& reply, time
 }
 
 void probe_rounds::on_synced(const durability& disk, time_point now) noexcept {
-  if (disk.has(own_items_)) own_.answered(now);
+  if (!disk.has(own_items_)) return;
+  if (const auto since = own_.open_since()) own_waited_ = now - *since;
+  own_.answered(now);
 }
 
 /// Whether both this replica and the witness have answered a probe that was sent after the time of `whom` was over.
@@ -281,6 +305,7 @@ void probe_rounds::describe(replica_status& into) const {
 void probe_rounds::hash(detail::state_hash& into, time_point now) const {
   into.add(due_at_, now).add(commit_at_round_).add(stalled_rounds_).add(client_);
   own_.hash(into, now);
+  into.add(own_late_answers_).add(own_waited_.count());
   for (const peer& each : peers_) {
     into.add_name(each.stream).add(each.is_late).add(each.prompt_since, now).add(each.strain).add(each.is_slow);
     into.add(each.needs_padding).add(each.waited.count()).add(each.late_answers);

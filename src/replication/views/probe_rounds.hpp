@@ -38,6 +38,8 @@ public:
   /// A client has no answer. The head may hang, and then no record reaches this replica. Rounds run until all replicas
   /// have answered one.
   void note_waiting_client() noexcept { client_ = client_wait::reported; }
+  /// In a chain of two: whether this replica's disk keeps answering far later than the other replica.
+  [[nodiscard]] bool is_own_disk_slow() const noexcept;
   void on_reply(std::uint64_t stream, const probe_reply& reply, time_point now);
   void on_synced(const durability& disk, time_point now) noexcept;
   /// An operator wants all learners promoted that answer promptly now.
@@ -81,6 +83,7 @@ private:
   void plan_padding(const ledger& data);
   void run_round(const probe_step& step);
   void probe(peer& whom, const probe_step& step);
+  void judge_own_disk(const replica_step& step) noexcept;
   void judge(peer& whom, const replica_step& step) const;
   [[nodiscard]] std::uint32_t unseen_strain(const peer& whom, const replica_config& config) const noexcept;
   [[nodiscard]] bool was_very_late(const peer& whom, const replica_config& config) const noexcept;
@@ -97,6 +100,8 @@ private:
   std::optional<time_point> due_at_;
   std::uint64_t reported_in_ = 0;  // an epoch
   client_wait client_ = client_wait::none;
+  duration own_waited_{};  // like `peer::waited`
+  std::uint32_t own_late_answers_ = 0;
   probation probation_;
 };
 

@@ -36,6 +36,15 @@ void ideal_fleet::set_present(const node_id& node, bool is_present) {
   changed_at_ = now_;
 }
 
+void ideal_fleet::set_fitness(const node_id& node, chains::host_fitness fitness) {
+  chains::host_tag tag = hosts_.all().at(node).tag;
+  tag.fitness = fitness;
+  std::ranges::find(members_, node, &membership::member::id)->tags[std::string{node_config::chains_tag}] =
+      std::to_string(settings_.count) + ' ' + to_string(tag);
+  hosts_.update(members_, settings_.count, now_);
+  changed_at_ = now_ + chains::unfit_patience;
+}
+
 void ideal_fleet::set_draining(const node_id& node, bool is_draining) {
   chains::node_row row = rows_.nodes.at(node);
   row.is_draining = is_draining;

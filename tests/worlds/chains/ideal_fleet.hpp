@@ -26,6 +26,8 @@ public:
   /// Returns the id of the new node.
   node_id add(const std::string& zone = {});
   void set_present(const node_id& node, bool is_present);
+  /// The fleet is not at rest until the planner has had time to react.
+  void set_fitness(const node_id& node, chains::host_fitness fitness);
   /// The planner must have registered the node.
   void set_draining(const node_id& node, bool is_draining);
 
