@@ -39,7 +39,7 @@ def fail_busy_head(cell, fail, repair):
 
 def fail_idle_head(cell, fail, repair):
     head, *others = cell.start()
-    time.sleep(3)  # this is the idle time: the replicas stop probing each other
+    time.sleep(6)  # a chain counts as idle after five seconds
     fail(head)
     began = time.monotonic()
     check(cell.is_serving(others[1]), "the first call has failed")
