@@ -29,7 +29,8 @@ void local_health::update(const table_rows& table, const host_list& hosts, const
   dead_.clear();
   for (const auto& [chain, own] : at.facts.replicas) {
     const detail::examined_replica examined{
-        own.status, self, at.now(), table.cluster.copies, at.settings.store_bytes_max, chain, own.failure};
+        own.status, self,        at.now(), table.cluster.copies, at.settings.store_bytes_max,
+        chain,      own.failure, nullptr,  own.had_damaged_log};
     std::ranges::move(detail::examine_replica(examined, peers), std::back_inserter(findings_));
     // A replica that has ended, or reads its disk, does not follow the view. The table's copy follows it later.
     const bool follows = own.failure.empty() && own.status.view.epoch != 0;

@@ -50,6 +50,7 @@ struct hosted_facts {
   std::uint64_t objects = 0;       ///< needed only while `core::is_surveyed`
   std::string failure{};           ///< why the replica has ended or could not start; empty while it runs
   std::uint64_t engine_bytes = 0;  ///< of the files of `config::open_store`, some seconds ago
+  bool had_damaged_log = false;
 };
 
 /// The state of the driver at one moment.

@@ -74,6 +74,17 @@ TEST_CASE("chains whose replicas have all restarted without data are unavailable
   CHECK(host.health_after(1s).findings.empty());
 }
 
+TEST_CASE("the damaged log of a data chain is a warning until its replica has a new copy, and then a notice",
+          "[health]") {
+  chains_host host;
+  host.facts.replicas[2].had_damaged_log = true;
+  CHECK_FALSE(host.health_after(1s).is_healthy());
+  host.facts.replicas[2].status.has_copy = true;
+  const health_report repaired = host.health_after(1s);
+  CHECK(repaired.is_healthy());
+  CHECK(repaired.find(finding_code::data_damaged) != nullptr);
+}
+
 TEST_CASE("a node that misses other members does not make the rest unready", "[health]") {
   chains_host host{4};
   for (std::size_t i = 1; i < 4; ++i) host.fail(i);

@@ -149,6 +149,8 @@ void hosted_replicas::pull_events(std::size_t chain) {
   if (own == nullptr) return;
   own->async_next_event(on_strand_([this, chain](std::error_code error, const replication::event& what) {
     if (error) return;
+    if (what.what == replication::event::kind::data_set_aside && replicas_.contains(chain))
+      replicas_.at(chain).had_damaged_log = true;
     notify_.report(what);
     pull_events(chain);
   }));
@@ -261,6 +263,7 @@ void hosted_replicas::describe(facts& into, bool counts_objects) const {
   for (const auto& [chain, own] : replicas_) {
     hosted_facts& known = into.replicas[chain];
     known.failure = own.failure;
+    known.had_damaged_log = own.had_damaged_log;
     known.engine_bytes = own.engine_bytes;
     if (own.replica == nullptr) continue;
     known.status = own.replica->status();

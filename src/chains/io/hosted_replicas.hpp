@@ -61,6 +61,7 @@ private:
     std::uint64_t engine_bytes = 0;
     std::optional<action::start_replica> unopened{};  // its store is tried again
     bool is_released = false;                         // the replica has ended, and is destroyed
+    bool had_damaged_log = false;
   };
 
   void open_store(const action::start_replica& what);

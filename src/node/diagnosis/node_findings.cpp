@@ -46,10 +46,6 @@ void examine_directory(const examined_node& node, const finding_sink& found) {
     found.add(finding_code::vote_unwritable, "this node cannot vote, since it cannot write to its directory",
               "free space there, or see the log");
   for (const std::string& each : facts.unused_logs) found.add(finding_code::data_unused, explain_unused_log(each));
-  if (facts.had_damaged_log && !facts.replica.has_copy) {
-    found.add(finding_code::data_damaged, std::string{damaged_log_notice});
-    if (node.has_chain()) found.all.back().severity = finding_severity::notice;  // a spare node gets no new copy
-  }
   if (facts.lacked_log) found.add(finding_code::data_missing, std::string{missing_log_notice});
 }
 
@@ -254,7 +250,8 @@ std::vector<finding> examine_node(const examined_node& node) {
                              .now = node.facts.now,
                              .copies = node.settings.expect,
                              .store_bytes_max = node.settings.store_bytes_max,
-                             .log = node.facts.log ? &*node.facts.log : nullptr};
+                             .log = node.facts.log ? &*node.facts.log : nullptr,
+                             .had_damaged_log = node.facts.had_damaged_log};
   std::ranges::move(examine_replica(own, lookup_in(node.lives)), std::back_inserter(all));
   examine_figures(node, found);
   examine_directory(node, found);

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "node/chain_role.hpp"
+#include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/mutant.hpp"
@@ -33,6 +34,16 @@ void examine_storage(const examined_replica& own, const peer_lookup& peers, cons
   if (here.disk_remark.empty() && (here.disk.is_slow || here.disk.is_stalled))
     found.add(finding_code::replica_slow,
               explain_slow_machine({.id = own.node, .role = here.role, .disk = here.disk}, peers.name_of(own.node)));
+}
+
+/// The repair may take less than a second. A notice remains, since the disk may be failing.
+void examine_former_damage(const examined_replica& own, const finding_sink& found) {
+  if (!own.had_damaged_log) return;
+  const replication::view& chain = own.status.view;
+  const bool is_spare =
+      chain.epoch != 0 && chain.replicas.size() >= own.copies && !lists_node(chain.replicas, own.node);
+  found.add(finding_code::data_damaged, std::string{damaged_log_notice});
+  if (own.status.has_copy || is_spare) found.all.back().severity = finding_severity::notice;
 }
 
 void examine_learners(const examined_replica& own, const peer_lookup& peers, const finding_sink& found) {
@@ -126,6 +137,7 @@ std::vector<finding> examine_replica(const examined_replica& own, const peer_loo
   for (const std::string& each : own.status.alarms) found.add(finding_code::data_set_aside, each);
   if (own.failure.empty()) {
     examine_storage(own, peers, found);
+    examine_former_damage(own, found);
     examine_learners(own, peers, found);
     examine_releases(own, peers, found);
     examine_own_log(own, peers, found);

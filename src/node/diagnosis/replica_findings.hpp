@@ -27,6 +27,7 @@ struct examined_replica {
   std::optional<std::size_t> chain{};            ///< set for a data chain
   std::string failure{};                         ///< why it has ended or could not start
   const replication::log_status* log = nullptr;  ///< of its replicated log, if it has one
+  bool had_damaged_log = false;
 };
 
 /// Returns the problems of a replica, and of its store, disk, learners and state machine.

@@ -13,14 +13,18 @@ class Operator:
         """Agents up to 0.3 have no findings. Without `reads_findings`, only their texts and `can-stop` count."""
         self._cluster, self._notes, self._reads_findings = cluster, notes, reads_findings
 
+    def findings(self, node):
+        return node.ask("status", survey=True).get("findings", [])
+
     def problems(self, node):
-        status = node.ask("status", survey=True)
-        return [each for each in status.get("findings", []) if each["severity"] != "notice"]
+        """`table_warning` is about the old release of Debian's etcd."""
+        return [each for each in self.findings(node)
+                if each["severity"] != "notice" and each["code"] != "table_warning"]
 
     def sees(self, *codes, at, about=None):
         """Waits until the health report of `at` has one of these findings, and it names the node `about`."""
         def is_reported():
-            found = self.problems(at)
+            found = self.findings(at)
             check(any(each["code"] in codes and (not about or about.id[:8] in str(each)) for each in found),
                   f"it has {[each['text'] for each in found]}")
             return True
@@ -32,8 +36,7 @@ class Operator:
         """Waits until no running node has a problem, and any one could be stopped."""
         def is_healthy():
             nodes = self._cluster.running()
-            found = [f"{node.name}: {each['code']}: {each['text']}" for node in nodes for each in self.problems(node)
-                     if each["code"] != "table_warning"]  # it warns about the release of Debian's etcd
+            found = [f"{node.name}: {each['code']}: {each['text']}" for node in nodes for each in self.problems(node)]
             if not found and not (stop := nodes[0].ask("can_stop", timeout_ms=3000)).get("can_stop"):
                 found = [str(stop)]
             if found and follows_advice:

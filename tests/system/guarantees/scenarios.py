@@ -158,11 +158,9 @@ def disk_damaged(cell):
     with cell.load():
         tail.kill()
         tail.damage_disk()
-        tail.limit_link("2mbit")  # or the finding would end before the operator sees it
-        tail.start()
         cell.continues_without(tail, head, middle)
-        cell.operator.sees("data_damaged", "store_failing", "log_problem", at=tail)
-        tail.limit_link(None)
+        tail.start()
+        cell.operator.sees("data_damaged", at=tail)
         cell.operator.sees_health()
 
 
