@@ -276,10 +276,15 @@ object_tally read_tally(rocksdb::DB& db) {
 
 class rocksdb_engine final : public engine {
 public:
-  explicit rocksdb_engine(const rocksdb_options& options) {
-    make_private_directory(options.path);
+  enum class access : std::uint8_t { read, write };
+
+  rocksdb_engine(const rocksdb_options& options, access wanted) {
+    rocksdb::Options open = options_for(options, jobs_);
+    open.create_if_missing = wanted == access::write;
+    if (wanted == access::write) make_private_directory(options.path);
     std::unique_ptr<rocksdb::DB> opened;
-    const rocksdb::Status status = open_database(options_for(options, jobs_), options.path, opened);
+    const rocksdb::Status status = wanted == access::write ? open_database(open, options.path, opened)
+                                                           : open_database_to_read(open, options.path, opened);
     if (is_locked(status)) throw std::system_error{errc::directory_in_use, "RocksDB: " + status.ToString()};
     check(status);
     db_ = std::move(opened);
@@ -298,9 +303,6 @@ public:
     }
     if (compaction_.is_running()) rocksdb::CancelAllBackgroundWork(db_.get(), false);  // it may wait for a flush
   }
-
-  explicit rocksdb_engine(std::unique_ptr<rocksdb::DB> read_only)
-      : db_{std::move(read_only)}, tables_{db_->GetOptions().table_factory} {}
 
   [[nodiscard]] stored fetch(std::string_view key) const override {
     const auto row = std::make_shared<rocksdb::PinnableSlice>();
@@ -337,11 +339,7 @@ public:
     return range_reader{*db_, empty_, key_order::descending}.read(range, bytes_max);
   }
 
-  [[nodiscard]] std::size_t size() const override {
-    std::uint64_t keys = 0;
-    db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);
-    return static_cast<std::size_t>(keys);
-  }
+  [[nodiscard]] std::size_t size() const override { return static_cast<std::size_t>(tally().objects); }
 
   [[nodiscard]] version last_applied() const override {
     std::string row;
@@ -483,7 +481,11 @@ private:
 };
 
 std::shared_ptr<engine> open_even_if_damaged(const rocksdb_options& options) {
-  return make_replaceable(options.path, [options] { return std::make_shared<rocksdb_engine>(options); });
+  const auto open = [options](rocksdb_engine::access wanted) {
+    return std::make_shared<rocksdb_engine>(options, wanted);
+  };
+  return make_replaceable(options.path, std::bind_front(open, rocksdb_engine::access::write),
+                          std::bind_front(open, rocksdb_engine::access::read));
 }
 
 }  // namespace
@@ -495,11 +497,7 @@ std::shared_ptr<engine> open_rocksdb(const rocksdb_options& options) {
 }
 
 std::shared_ptr<const engine> open_rocksdb_to_read(const rocksdb_options& options) {
-  rocksdb::Options existing = options_for(options, std::make_shared<background_jobs>());
-  existing.create_if_missing = false;
-  std::unique_ptr<rocksdb::DB> opened;
-  check(open_database_to_read(existing, options.path, opened));
-  return std::make_shared<rocksdb_engine>(std::move(opened));
+  return std::make_shared<rocksdb_engine>(options, rocksdb_engine::access::read);
 }
 
 rocksdb_store::rocksdb_store(const rocksdb_options& options) : engine_store{open_even_if_damaged(options)} {}

@@ -362,3 +362,27 @@ TEST_CASE("a range does not count as empty where a write overlaps the scan that 
     CHECK_FALSE(scan.first_in(replication::key_range::only(key), key_order::ascending, 5));
   CHECK_FALSE(scan.first_in({}, key_order::ascending, 4));  // an older snapshot may have objects there
 }
+
+TEST_CASE("a database that opens on a full disk answers reads, and takes writes once there is space", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const rocksdb_options options{.path = scratch.file("objects")};
+  change_jobs(*open_rocksdb(options), 0, 3, bytes{"v"});
+  error_of_disk = ENOSPC;
+  std::shared_ptr<replication::engine> engine;
+  REQUIRE_FALSE(error_of([&] { engine = open_rocksdb(options); }));
+  CHECK(engine->fetch(job(2)).value == bytes{"v"});
+  CHECK(error_of([&] { change_jobs(*engine, 0, 4, bytes{"w"}); }) == std::errc::no_space_on_device);
+  error_of_disk = 0;
+  change_jobs(*engine, 0, 4, bytes{"w"});
+  CHECK(engine->size() == 4);
+}
+
+TEST_CASE("a database that has lost its file CURRENT counts as damaged, and keeps its tables", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const rocksdb_options options{.path = scratch.file("objects")};
+  change_jobs(*open_rocksdb(options), 0, 3, bytes{"v"});
+  std::filesystem::rename(options.path + "/CURRENT", scratch.file("CURRENT"));
+  CHECK(error_of([&] { static_cast<void>(open_rocksdb(options)); }) == errc::damaged_data);
+  std::filesystem::rename(scratch.file("CURRENT"), options.path + "/CURRENT");
+  CHECK(open_rocksdb(options)->fetch(job(2)).value == bytes{"v"});
+}

@@ -1,6 +1,7 @@
 #include "rocksdb_store/io/replaceable_engine.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <exception>
 #include <filesystem>
 #include <mutex>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "artillery/error.hpp"
 #include "replication/store/store_damage.hpp"
 
 namespace artillery::replication {
@@ -35,11 +37,23 @@ void move_database_aside(const std::filesystem::path& directory) {
   for (const std::string& each : names) std::filesystem::rename(directory / each, folder / each);
 }
 
+/// RocksDB would take such a directory for a new one, and delete its tables.
+void refuse_tables_without_current(const std::filesystem::path& directory) {
+  std::error_code error;
+  if (std::filesystem::exists(directory / "CURRENT", error) || error) return;
+  for (const auto& each : std::filesystem::directory_iterator{directory, error}) {
+    if (each.path().extension() == ".sst")
+      throw std::system_error{errc::damaged_data,
+                              "RocksDB: " + directory.string() + " has tables, but no file CURRENT"};
+  }
+}
+
 class replaceable_engine final : public engine {
 public:
-  replaceable_engine(std::string path, engine_opener open) : path_{std::move(path)}, open_{std::move(open)} {
+  replaceable_engine(std::string path, engine_opener open, const engine_opener& open_to_read)
+      : path_{std::move(path)}, open_{std::move(open)} {
     try {
-      database_ = open_();
+      open_first(open_to_read);
     } catch (...) {
       failure_ = std::current_exception();
       if (!means_damage(failure_)) throw;
@@ -58,10 +72,14 @@ public:
   }
   [[nodiscard]] std::size_t size() const override { return use()->size(); }
   [[nodiscard]] version last_applied() const override { return use()->last_applied(); }
-  void write(std::span<const object> changes, const version& newest) override { use()->write(changes, newest); }
-  void sync() override { use()->sync(); }
-  void clear() override { use()->clear(); }
-  void reclaim_space() override { use()->reclaim_space(); }
+  void write(std::span<const object> changes, const version& newest) override {
+    use_to_write()->write(changes, newest);
+  }
+  void sync() override { use_to_write()->sync(); }
+  void clear() override { use_to_write()->clear(); }
+  void reclaim_space() override {
+    if (!is_read_only_) use()->reclaim_space();
+  }
   [[nodiscard]] std::optional<engine_space> report_space() const noexcept override {
     const std::shared_lock lock{mutex_};
     return database_ == nullptr ? std::nullopt : database_->report_space();
@@ -92,15 +110,32 @@ private:
     return {std::move(lock), database_.get()};
   }
 
+  [[nodiscard]] in_use use_to_write() {
+    if (is_read_only_) exchange(open_());
+    return use();
+  }
+
+  void open_first(const engine_opener& open_to_read) try {
+    refuse_tables_without_current(path_);
+    database_ = open_();
+  } catch (const std::system_error& error) {
+    if (error.code() != std::errc::no_space_on_device || !open_to_read || !std::filesystem::exists(path_ + "/CURRENT"))
+      throw;
+    database_ = open_to_read();
+    is_read_only_ = true;
+  }
+
   std::shared_ptr<engine> exchange(std::shared_ptr<engine> next) {
     const std::lock_guard lock{mutex_};
     failure_ = nullptr;
+    is_read_only_ = false;
     return std::exchange(database_, std::move(next));
   }
 
   const std::string path_;
   const engine_opener open_;
   bool is_moved_ = false;  // but the new database could not be created yet
+  std::atomic<bool> is_read_only_{false};
   mutable std::shared_mutex mutex_;
   std::shared_ptr<engine> database_;
   std::exception_ptr failure_;  // of the first opening
@@ -108,8 +143,8 @@ private:
 
 }  // namespace
 
-std::shared_ptr<engine> make_replaceable(std::string path, engine_opener open) {
-  return std::make_shared<replaceable_engine>(std::move(path), std::move(open));
+std::shared_ptr<engine> make_replaceable(std::string path, engine_opener open, engine_opener open_to_read) {
+  return std::make_shared<replaceable_engine>(std::move(path), std::move(open), open_to_read);
 }
 
 }  // namespace artillery::replication
