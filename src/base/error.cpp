@@ -80,9 +80,7 @@ const char* describe(errc code) noexcept {
     case errc::newer_format: return "a file was written by a newer version";
     case errc::foreign_data: return "a file belongs to another chain or another node";
     case errc::chain_in_use: return "a replica of the chain answers, so the chain is not restarted";
-    case errc::store_failed:
-      return "the replica's store failed; the replica's log says why and for which key (make room, or refuse such "
-             "objects in store::admits)";
+    case errc::store_failed: return "the replica's store failed; the replica's log says why and for which key";
     case errc::last_copy: return "no other node has a complete copy of the chain's data; this node continues to run";
     case errc::unknown_key:
       return "the peer uses another cluster key, or has retired the key of this node: give both the same key file";

@@ -361,7 +361,10 @@ void core::add_own_problems(chains::status& into, time_point now) const {
   found.add(finding_code::disk_blocked, store_problem_);
   all.insert(all.end(), local_.findings().begin(), local_.findings().end());
   if (std::string problem = table_problem(now); !problem.empty()) {
-    std::erase_if(all, [](const finding& each) { return detail::field_of(each.code) == detail::status_field::chain; });
+    std::erase_if(all, [](const finding& each) {
+      return detail::field_of(each.code) == detail::status_field::chain || each.code == finding_code::too_few_nodes ||
+             each.code == finding_code::nodes_absent;
+    });
     const finding_code code = halt_.empty() ? finding_code::table_unavailable : finding_code::table_mismatch;
     all.insert(all.begin(), detail::make_finding(code, settings_.id, std::move(problem)));
   } else if (const std::string refusal = table_writes_.refusal(now); !refusal.empty()) {
