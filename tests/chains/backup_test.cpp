@@ -91,7 +91,7 @@ TEST_CASE("a node backs up a chain that it does not hold, and continues it with 
   std::size_t lost = 0;
   while (chains.at(lost).wanted.front() != all["c"].self().id) ++lost;
   const std::string key = key_in(lost, 3);
-  all.put("a", key, "saved");
+  for (std::size_t i = 0; i < 3; ++i) all.put("a", key_in(i, 3), "saved");  // a view exists before its replica serves
   const std::vector<std::string> files = back_up(all, "a");
   CHECK_FALSE(artillery::chains::check_backups(files).error);
   const version newest = all.put("a", key, "later");

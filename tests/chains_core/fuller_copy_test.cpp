@@ -23,10 +23,10 @@ std::optional<held_copy> compared_with(const std::optional<bytes>& answer) {
   return known.chains.front().fuller_copy;
 }
 
-/// Leaves out the three bytes that 0.3 does not send.
+/// Leaves out the four bytes that 0.3 does not send.
 bytes answer_of_older_release(std::uint64_t objects) {
   const bytes whole = encode_report({{.usage = {.objects = objects}}});
-  return whole.slice(0, whole.size() - 3);
+  return whole.slice(0, whole.size() - 4);
 }
 
 TEST_CASE("copies of a lost chain rank by their epoch, and then by their length") {

@@ -34,7 +34,7 @@ public:
   explicit seen_at_the_head(std::size_t length) : chain{length} {
     chain.put("k", "old");
     chain.world.cut(chain.host(0), chain.host(1));
-    written = chain.begin_put("k", "new", 300ms);
+    written = chain.begin_put("k", "new", 100ms);  // it ends before a new head could get a retry
     chain.world.run_for(20ms);
     const auto seen = chain.read_after({}, "k", eventual, routing::to(chain.node(0)));
     REQUIRE(seen.result.value == bytes{"new"});

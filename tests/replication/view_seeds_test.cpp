@@ -8,7 +8,9 @@
 TEST_CASE("simulated chains with changing views recover from random faults and pass all checks",
           "[replication][views][seeds]") {
   std::map<std::string, std::uint64_t> sums;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  std::vector<std::uint64_t> seeds{224, 243};  // only one seed in a hundred repeats a partial series
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) seeds.push_back(seed);
+  for (const std::uint64_t seed : seeds) {
     const auto result = artillery::sim::run_view_seed(seed);
     INFO("seed " << seed);
     INFO((result.violations.empty() ? std::string{} : result.violations.front()));
