@@ -97,6 +97,15 @@ def scans(client):
     check(seen == sorted(b"s%d" % i for i in range(200)), "a scan returns each key once while keys are erased")
 
 
+def is_reset(link):
+    """Does not read: the agent publishes in steps, and a reader could keep up with them."""
+    try:
+        link.sendall(b"PING\r\n")
+    except ConnectionError:
+        return True
+    return False
+
+
 def notifications(client):
     client.config_set("notify-keyspace-events", "KEA")
     with client.pubsub() as events:
@@ -110,7 +119,7 @@ def notifications(client):
         check(deaf.recv(1), "PSUBSCRIBE")
         for _ in range(4):
             client.mset({f"{i:01000}": 1 for i in range(250)})
-        check(len(deaf.makefile("rb").read()) < 80_000_000, "a subscriber that does not read is disconnected")
+        wait_until("a subscriber that does not read is disconnected", lambda: is_reset(deaf))
     client.config_set("notify-keyspace-events", "")
 
 

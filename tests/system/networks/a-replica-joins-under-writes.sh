@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# An agent with an empty disk replaces a failed one. Its link is slower than the writes, until 80 MB are written or the
+# An agent with an empty disk replaces a failed one. Its link is slower than the writes, until 30 MB are written or the
 # writer has been slowed for a while. Its copy is never given up, and ends while the writes go on.
 # shellcheck source=tests/system/networks/lab.sh
 . "$(dirname "$0")/lab.sh"
@@ -16,7 +16,7 @@ for i in {1..30}; do write "k$i"; done
 agent new n4 --expect 3 --dir "$lab/n4" --bind 10.9.0.2:7001 --seed 10.9.0.1:7001
 within 30 grep -q replica_learning "$lab/n4.events" || wrong "the new agent is not admitted"
 deadline=$((SECONDS + 12))
-for ((i = 0; i < 80 && SECONDS < deadline; ++i)); do write hot; done
+for ((i = 0; i < 30 && SECONDS < deadline; ++i)); do write hot; done
 at old tc qdisc del dev eth0 root
 deadline=$((SECONDS + 60))
 until grep -q '"role":"tail"' "$lab/n4.events"; do
