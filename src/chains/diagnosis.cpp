@@ -13,7 +13,6 @@
 #include "chains/placement/planner.hpp"
 #include "chains/rebuild/rebuild_checks.hpp"
 #include "node/diagnosis/replica_findings.hpp"
-#include "replication/interface/store_remarks.hpp"
 
 namespace artillery::chains {
 
@@ -73,6 +72,7 @@ std::map<node_id, host_status> hosts_of(const table_rows& table, const host_list
 void add_answers(const survey_answers& answers, const host_list& hosts, std::map<node_id, host_status>& all,
                  status& into) {
   std::vector<std::map<std::uint64_t, std::size_t>> serving(into.chains.size());
+  std::map<std::size_t, std::vector<std::string>> blocked;
   for (const auto& [id, report] : answers) {
     const auto host = all.find(id);
     if (host == all.end()) continue;
@@ -86,8 +86,7 @@ void add_answers(const survey_answers& answers, const host_list& hosts, std::map
       // The table may have got a later view since this answer.
       if (each.epoch != 0 && has_replica_at(into.chains[each.chain].view, id)) serving[each.chain].try_emplace(0, 1);
       if (each.is_disk_blocked && has_replica_at(into.chains[each.chain].view, id))
-        detail::finding_sink{into.health.findings, id, each.chain}.add(
-            finding_code::stop_unsafe, detail::explain_blocked_replica(hosts.name_of(id)));
+        blocked[each.chain].push_back(hosts.name_of(id));
       if (each.has_failed) {
         detail::finding_sink{into.health.findings, id, each.chain}.add(
             finding_code::replica_failed,
@@ -98,6 +97,10 @@ void add_answers(const survey_answers& answers, const host_list& hosts, std::map
   }
   for (std::size_t i = 0; i < serving.size(); ++i)
     into.chains[i].copies = serving[i].empty() ? 0 : serving[i].rbegin()->second;
+  for (const auto& [chain, names] : blocked) {
+    detail::finding_sink{into.health.findings, {}, chain}.add(
+        finding_code::stop_unsafe, detail::explain_blocked_replicas(names, into.chains[chain].view.replicas.size()));
+  }
 }
 
 std::string explain_founding(const settings& own, const table_rows& table, const host_list& hosts,
@@ -282,7 +285,7 @@ node_report report_of(const facts& here) {
                       !own.failure.empty(),
                       own.failure.empty() && now.view.epoch == 0,
                       has_copy ? replication::version{now.last_epoch, now.last} : replication::version{},
-                      is_replica && replication::is_storage_blocked(now)});
+                      is_replica && now.is_storage_blocked()});
   }
   return report;
 }

@@ -12,7 +12,6 @@
 #include "node/keys_tag.hpp"
 #include "node/peer_hints.hpp"
 #include "node/root_tags.hpp"
-#include "replication/interface/store_remarks.hpp"
 
 namespace artillery::detail {
 
@@ -230,11 +229,11 @@ void node_core::answer_queries(node_step& step) {
     std::optional<bytes> answer;
     if (asked.topic == node_config::ping_topic) {
       const bool asks_for_copy = asked.payload.text() == chain_answers::question;
-      answer = asks_for_copy ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0) : bytes{};
+      answer = asks_for_copy
+                   ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0, here.is_storage_blocked())
+                   : bytes{};
       if (asks_for_copy && step.is_chain_replica() && is_incomplete(here.machine))
         answer = chain_answers::answer_without_log(*here.machine);
-      if (asks_for_copy && step.is_chain_replica() && replication::is_storage_blocked(here))
-        answer = bytes{std::string{chain_answers::disk_is_blocked}};
       if (asked.payload.text() == machine_census::question)
         answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};
       if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};

@@ -64,6 +64,7 @@ public:
 
   chains::settings settings;
   chains::facts facts;
+  std::optional<chains::facts> facts_of_others;  ///< if they differ
   std::vector<membership::member> members;
   sim::ideal_table table;
   chains::table_reply read_reply;  ///< without the rows
@@ -82,7 +83,7 @@ private:
     } else if (const auto* asked = std::get_if<chains::action::ask_members>(&what)) {
       std::vector<membership::answer> answers;
       for (const node_id& each : asked->members)
-        answers.push_back({each, chains::encode_report(chains::report_of(facts))});
+        answers.push_back({each, chains::encode_report(chains::report_of(facts_of_others.value_or(facts)))});
       core->on_survey(asked->call, {}, answers);
     }
   }

@@ -9,7 +9,6 @@
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/findings.hpp"
 #include "replication/client/timeout_streak.hpp"
-#include "replication/interface/store_remarks.hpp"
 #include "replication/machines/apply_lag.hpp"
 #include "sim/log_scene.hpp"
 
@@ -262,29 +261,23 @@ TEST_CASE("a new view hides a series of timeouts only until the next timeout", "
   CHECK(node.health().find(write_unanswered) != nullptr);
 }
 
-TEST_CASE("no node may stop while the view lists a replica that cannot write", "[health]") {
+TEST_CASE("no node may stop while only some replicas can write", "[health]") {
   known_node node;
-  CHECK(node.health().find(stop_unsafe) == nullptr);
-  node.own.disk_remark = "No space left on device";
+  node.report.replicas = {{.id = {0, 2}, .is_disk_blocked = true}};
   CHECK(node.health().find(stop_unsafe) != nullptr);
 
   chains_host host;
   host.run_for(1s);
-  host.facts.replicas[2].status.disk_remark = "No space left on device";
+  host.facts_of_others = host.facts;
+  SECTION("a full disk") {
+    host.facts.replicas[2].status.disk_remark = "No space left on device";
+  }
+  SECTION("a damaged store") {
+    host.facts.replicas[2].status.has_store_defect = true;
+  }
   CHECK_THAT(host.why_not_to_stop(), Catch::Contains("cannot write to its disk"));
-}
-
-TEST_CASE("no node may stop while the view lists a replica with a damaged store", "[health]") {
-  known_node node;
-  node.own.store_remark = "the store threw; ";
-  CHECK(node.health().find(stop_unsafe) == nullptr);
-  node.own.store_remark += artillery::replication::damaged_store_remark;
-  CHECK(node.health().find(stop_unsafe) != nullptr);
-
-  chains_host host;
-  host.run_for(1s);
-  host.facts.replicas[2].status.store_remark = node.own.store_remark;
-  CHECK_THAT(host.why_not_to_stop(), Catch::Contains("store is damaged"));
+  host.facts_of_others.reset();
+  CHECK(host.why_not_to_stop().empty());
 }
 
 TEST_CASE("in a large cluster, a node watches an outage by asking only the member that reported it", "[health]") {

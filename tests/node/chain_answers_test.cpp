@@ -50,7 +50,8 @@ TEST_CASE("no node can be stopped safely if another one does not answer, has res
   CHECK_THAT(missing_after(3, {}), Catch::Contains("do not answer"));
   CHECK_THAT(missing_after(3, {"5", "0"}), Catch::Contains("needs a complete copy"));
   CHECK_THAT(missing_after(2, {"5", "0"}), Catch::Contains("needs a complete copy"));
-  CHECK_THAT(missing_after(3, {"5", std::string{chain_answers::disk_is_blocked}}), Catch::Contains("cannot write"));
+  CHECK_THAT(missing_after(3, {"5", std::string{chain_answers::answer_of(5, true).text()}}),
+             Catch::Contains("cannot write"));
   CHECK(missing_after(3, {"5", "4"}) == "the chain is changing");
   CHECK(missing_after(3, {"6", "5"}) == "the chain is changing");
 }

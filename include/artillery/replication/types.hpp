@@ -705,6 +705,11 @@ struct replica_status {
   std::string store_remark = {};
   /// Use and limit of `replica_config::memory`, in words. Empty while less than 90 % of it is used, and copies fit.
   std::string memory_remark = {};
+  /// True while the store is damaged, or its engine hangs. `store_remark` then says which.
+  bool has_store_defect = false;
+
+  /// Whether its disk or its store keeps this replica from carrying the chain without the others.
+  [[nodiscard]] bool is_storage_blocked() const noexcept { return has_store_defect || !disk_remark.empty(); }
 
   /// Returns when the lease would end if it had the view's full length. A busy replica's short lease may lapse for a
   /// moment, so use this time to judge whether the authority answers. It gives no right to read.

@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <chrono>
 
-#include "replication/interface/store_remarks.hpp"
-
 namespace artillery::chains {
 
 namespace {
 
 host_fitness fitness_of(const replication::replica_status& here) noexcept {
   const bool is_starting = here.view.epoch == 0 || here.is_passive;
-  const bool has_trouble = replication::is_storage_blocked(here) || here.disk.is_slow || !here.memory_remark.empty();
+  const bool has_trouble = here.is_storage_blocked() || here.disk.is_slow || !here.memory_remark.empty();
   if (is_starting || !has_trouble) return host_fitness::fit;
   const bool serves = here.role != replication::role::none && here.role != replication::role::learner;
   return serves ? host_fitness::unfit : host_fitness::cannot_join;

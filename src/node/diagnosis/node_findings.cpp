@@ -15,7 +15,6 @@
 #include "node/diagnosis/write_remark.hpp"
 #include "node/mutant.hpp"
 #include "node/node_names.hpp"
-#include "replication/interface/store_remarks.hpp"
 
 namespace artillery::detail {
 
@@ -207,13 +206,11 @@ void examine_stop(const examined_node& node, const finding_sink& found) {
   if (why.empty() && chain.replicas.size() <= node.settings.replicas_min)
     why = "writes would stop: `replicas_min` is " + std::to_string(node.settings.replicas_min) +
           ", and the chain has " + std::to_string(chain.replicas.size()) + " replicas";
-  const auto note_blocked = [&](const node_id& who) {
-    if (why.empty() && lists_node(chain.replicas, who)) why = explain_blocked_replica(node.lives.name_of(who));
-  };
-  if (replication::is_storage_blocked(node.facts.replica)) note_blocked(node.settings.id);
+  std::vector<std::string> blocked;
   for (const replica_figures& each : node.report.replicas) {
-    if (each.is_disk_blocked && !node.lives.is_own(each.id)) note_blocked(each.id);
+    if (each.is_disk_blocked && lists_node(chain.replicas, each.id)) blocked.push_back(node.lives.name_of(each.id));
   }
+  if (why.empty()) why = explain_blocked_replicas(blocked, chain.replicas.size());
   if (why.empty()) return;
   // Waiting does not help a node that cannot join.
   const auto older = std::ranges::find(found.all, finding_code::older_release, &finding::code);

@@ -1,5 +1,4 @@
 #include "node/diagnosis/replica_answer.hpp"
-#include "replication/interface/store_remarks.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -61,7 +60,7 @@ private:
 }  // namespace
 
 replica_answer replica_answer_of(const replication::replica_status& here) {
-  return {here.last, here.stored, here.disk, replication::is_storage_blocked(here), here.delays, here.machine};
+  return {here.last, here.stored, here.disk, here.is_storage_blocked(), here.delays, here.machine};
 }
 
 std::string to_string(const replica_answer& answer) {

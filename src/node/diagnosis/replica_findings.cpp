@@ -117,8 +117,9 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
 
 }  // namespace
 
-std::string explain_blocked_replica(const std::string& name) {
-  return "the replica at " + name + " cannot write to its disk, or its store is damaged";
+std::string explain_blocked_replicas(const std::vector<std::string>& names, std::size_t replicas) {
+  if (names.empty() || names.size() >= replicas) return {};
+  return "the replica at " + names.front() + " cannot write to its disk, or its store is damaged";
 }
 
 finding broken_machine_finding(const replication::machine_status& of, const std::string& name) {

@@ -54,7 +54,8 @@ struct examined_replica {
   return failed_at && now < *failed_at + std::chrono::seconds{5};
 }
 
-/// Returns why no node should stop while the view lists a replica that cannot write.
-[[nodiscard]] std::string explain_blocked_replica(const std::string& name);
+/// Returns why no node should stop while the replicas with these names cannot write: the chain depends on its others.
+/// Empty if all `replicas` are blocked, so that full disks can be enlarged one node at a time.
+[[nodiscard]] std::string explain_blocked_replicas(const std::vector<std::string>& names, std::size_t replicas);
 
 }  // namespace artillery::detail

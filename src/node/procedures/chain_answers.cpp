@@ -9,8 +9,8 @@
 
 namespace artillery::detail {
 
-bytes chain_answers::answer_of(std::uint64_t epoch) {
-  return bytes{std::to_string(epoch)};
+bytes chain_answers::answer_of(std::uint64_t epoch, bool is_blocked) {
+  return bytes{(is_blocked && epoch != 0 ? "0" : "") + std::to_string(epoch)};
 }
 
 bytes chain_answers::answer_without_log(replication::machine_state state) {
@@ -35,14 +35,16 @@ void chain_answers::take(const node_id& from, std::string_view answer) {
   const auto [rest, error] = std::from_chars(answer.data(), answer.data() + answer.size(), epoch);
   const bool is_number = error == std::errc{} && rest == answer.data() + answer.size();
   epochs_[from] = is_number ? std::optional{epoch} : std::nullopt;
-  if (answer == disk_is_blocked) blocked_ = from;
+  if (epoch != 0 && answer.starts_with('0')) blocked_.insert(from);
   for (const auto state : {replication::machine_state::absent, replication::machine_state::catching_up}) {
     if (answer == answer_without_log(state).text()) without_log_[from] = state;
   }
 }
 
 std::string chain_answers::why_not_to_stop(std::size_t wanted, const chain_lives& lives) const {
-  if (blocked_) return explain_blocked_replica(lives.name_of(*blocked_));
+  std::vector<std::string> blocked;
+  for (const node_id& each : blocked_) blocked.push_back(lives.name_of(each));
+  if (std::string why = explain_blocked_replicas(blocked, chain_.replicas.size()); !why.empty()) return why;
   std::vector<node_id> silent;
   std::vector<node_id> without_copy;
   for (const node_id& each : nodes()) {

@@ -7,7 +7,6 @@
 
 #include "base/assert.hpp"
 #include "base/codec/crc32c.hpp"
-#include "replication/interface/store_remarks.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/model/short_deadlines.hpp"
 #include "replication/mutant.hpp"
@@ -178,10 +177,13 @@ void ledger::describe(replica_status& into) const {
   into.expiring_objects = lifetimes_.objects();
   into.client_sessions = lifetimes_.sessions();
   into.has_copy = is_whole_ && log_.last_seq() != 0 && !lacks_records();
+  into.has_store_defect = is_damaged_ || trouble_.is_stalled();
   if (is_damaged_) {
-    into.store_remark = damaged_store_remark;
+    into.store_remark =
+        "the store is damaged. This replica gets a new copy once enough intact replicas serve. If there is none, "
+        "restore a backup";
   } else if (trouble_.is_stalled()) {
-    into.store_remark = stalled_store_remark;
+    into.store_remark = "the store or its engine is slow or hangs: writes have waited for it for 10 s. Check its disk";
   }
 }
 

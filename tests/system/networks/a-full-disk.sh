@@ -30,7 +30,7 @@ within 20 grep -q disk_free "$lab/b.events" || wrong "no event reports the end"
 [ "$(grep -c 'is full' "$lab/b.log")" -le 2 ] || wrong "the log repeats the problem"
 
 write_until_refused k-many
-is_whole || wrong "equal disks that are full cost a replica"
+call status --name a | grep -q '^replicas.* → .* → ' || wrong "equal disks that are full cost a replica"
 call del --prefix k-some --name a >/dev/null || wrong "full disks stop an erasure"
 within 20 is_written k-again || wrong "writes do not go on after a part was erased"
 
