@@ -386,3 +386,13 @@ TEST_CASE("a database that has lost its file CURRENT counts as damaged, and keep
   std::filesystem::rename(scratch.file("CURRENT"), options.path + "/CURRENT");
   CHECK(open_rocksdb(options)->fetch(job(2)).value == bytes{"v"});
 }
+
+TEST_CASE("a database that a crash has left half set aside ends up whole in one folder", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const rocksdb_options options{.path = scratch.file("objects")};
+  change_jobs(*open_rocksdb(options), 0, 3, bytes{"v"});
+  std::filesystem::create_directory(options.path + "/damaged-partial");
+  std::filesystem::rename(options.path + "/CURRENT", options.path + "/damaged-partial/CURRENT");
+  CHECK(open_rocksdb(options)->size() == 0);
+  CHECK(open_rocksdb_to_read({.path = options.path + "/damaged-1"})->fetch(job(2)).value == bytes{"v"});
+}

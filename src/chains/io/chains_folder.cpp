@@ -40,6 +40,17 @@ std::string free_name(const std::string& start) {
   return start + std::to_string(number);
 }
 
+/// An engine sets damaged files aside within its own folder. Moves them up, where they count as saved data.
+std::error_code lift_saved_data(const fs::path& engine) {
+  std::error_code error;
+  if (!is_there(engine)) return error;
+  for (const fs::path& each : entries_of(engine, error)) {
+    if (!error && is_saved_data(each.filename()))
+      fs::rename(each, free_name(engine.parent_path() / "damaged-engine-"), error);
+  }
+  return error;
+}
+
 /// Deletes the folder, or gives it a free name that begins with `saved` if it has saved data.
 std::error_code clear_folder(const std::string& folder, const std::string& saved) {
   if (!is_there(folder)) return {};
@@ -116,6 +127,7 @@ std::string chains_folder::store_cluster(std::uint64_t id) const {
 
 std::string chains_folder::erase(std::size_t chain) const {
   std::error_code error = clear_erased(chain);
+  if (!error) error = lift_saved_data(engine_of(chain));
   std::error_code unlisted;
   const bool keeps_data = std::ranges::any_of(entries_of(path_of(chain), unlisted),
                                               [](const fs::path& each) { return is_saved_data(each.filename()); });

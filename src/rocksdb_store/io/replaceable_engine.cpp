@@ -1,6 +1,5 @@
 #include "rocksdb_store/io/replaceable_engine.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <exception>
 #include <filesystem>
@@ -16,25 +15,24 @@
 namespace artillery::replication {
 namespace {
 
-/// Without CURRENT, RocksDB creates a new database and deletes all tables. With it, a missing manifest does not count
-/// as damage. In this order, the next start completes a move that a crash has interrupted.
-int order_of_move(const std::string& name) {
-  if (name == "CURRENT") return 1;
-  return name.starts_with("MANIFEST") ? 2 : 0;
-}
+/// If a crash leaves this folder behind, the next start completes the move.
+constexpr const char* unfinished_move = "damaged-partial";
 
 /// The files stay within the directory, which may be a mount point.
 void move_database_aside(const std::filesystem::path& directory) {
-  std::vector<std::string> names;
-  for (const auto& each : std::filesystem::directory_iterator{directory}) {
-    if (each.is_regular_file() && each.path().filename() != "LOCK") names.push_back(each.path().filename().string());
+  namespace fs = std::filesystem;
+  std::vector<fs::path> names;
+  for (const auto& each : fs::directory_iterator{directory}) {
+    if (each.is_regular_file() && each.path().filename() != "LOCK") names.push_back(each.path().filename());
   }
-  if (names.empty()) return;
-  std::ranges::sort(names, {}, order_of_move);
-  std::filesystem::path folder;
-  for (int number = 1; folder.empty() || !std::filesystem::create_directory(folder); ++number)
-    folder = directory / ("damaged-" + std::to_string(number));
-  for (const std::string& each : names) std::filesystem::rename(directory / each, folder / each);
+  const fs::path folder = directory / unfinished_move;
+  if (names.empty() && !fs::exists(folder)) return;
+  fs::create_directory(folder);
+  for (const fs::path& each : names) fs::rename(directory / each, folder / each);
+  fs::path finished;
+  for (int number = 1; finished.empty() || fs::exists(finished); ++number)
+    finished = directory / ("damaged-" + std::to_string(number));
+  fs::rename(folder, finished);
 }
 
 /// RocksDB would take such a directory for a new one, and delete its tables.
@@ -116,6 +114,8 @@ private:
   }
 
   void open_first(const engine_opener& open_to_read) try {
+    if (std::error_code unknown; std::filesystem::exists(path_ + '/' + unfinished_move, unknown))
+      move_database_aside(path_);
     refuse_tables_without_current(path_);
     database_ = open_();
   } catch (const std::system_error& error) {
