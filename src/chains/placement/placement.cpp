@@ -164,7 +164,10 @@ std::optional<planned_move> placement::relieve_node() const {
       const replication::view& view = table_.view_of(chain);
       const bool serves = has_replica_at(view, id);
       if (!must_go(id, chain) || (serves && node.fitness != host_fitness::unfit)) continue;
-      const auto to = best_partner(others_than(id, chain), id);
+      const std::vector<node_id> others = others_than(id, chain);
+      const auto to = best_partner(others, id);
+      // With two copies, the writes wait for this replica, which is worse than a shared zone.
+      if (to && serves && others.size() > 1 && in_zone_of(*to, others) > in_zone_of(id, others)) continue;
       if (to && is_fit(*to) && std::ranges::any_of(view.replicas, is_sound)) {
         if (auto next = move(chain, id, *to)) return next;
       } else if (auto next = serves ? std::nullopt : keep_replica(chain, id)) {
