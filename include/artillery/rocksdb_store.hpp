@@ -41,7 +41,7 @@ public:
 [[nodiscard]] std::shared_ptr<replication::engine> open_rocksdb(const rocksdb_options& options);
 
 /// Opens an existing database for `back_up_directory`, also after a crash. It changes no file, and takes no lock, so no
-/// replica may use the database meanwhile. Throws like the constructor of `rocksdb_store`.
+/// replica may use the database meanwhile. Throws like `open_rocksdb`.
 [[nodiscard]] std::shared_ptr<const replication::engine> open_rocksdb_to_read(const rocksdb_options& options);
 
 }  // namespace artillery

@@ -106,7 +106,8 @@ public:
   /// continues there. Throw if that is not possible yet: the call is retried after a pause. Return false if only a
   /// snapshot or a restart can repair the state.
   ///
-  /// The state may go back as far as in a power cut. Reads whose barrier passed before this call must then fail.
+  /// Only at a node with a directory may the state go back, as far as in a power cut. Reads whose barrier passed before
+  /// this call must then fail.
   [[nodiscard]] virtual bool recover_after_exception() { return false; }
 
 protected:

@@ -31,8 +31,8 @@ public:
     const position claimed = done.history.value_or(history_id{}).position_at(index);
     if (index == 0 || !is_on_log(claimed, window.bounds.last, window.epoch_starts))
       return {errc::foreign_data,
-              "no backup was made, since the state machine, at entry " + std::to_string(index) +
-                  ", does not fit the log in this directory. Use the directory and the state machine of one replica"};
+              "no backup was made, since the state machine is empty, of another history, or ahead of the log in this "
+              "directory. Use the directory and the state machine of one replica"};
     done = calls.run({.what = machine_job::kind::write_snapshot,
                       .at = {window.bounds.last.log, epoch_of_entry(index, window.epoch_starts), index}});
     return done.error ? disk_result{done.error, done.problem} : run(disk::accept_written{});
