@@ -92,3 +92,13 @@ TEST_CASE("writers keep a third of their rate, and all of it if that does not he
   for (int second = 0; second < 4; ++second) CHECK(writes_in_a_second() == 1000);
   CHECK(writes_in_a_second() > 2900);
 }
+
+TEST_CASE("the assured rate does not fall while the writers wait for another chain", "[replication][throttle]") {
+  using std::chrono::milliseconds;
+  artillery::replication::rate_floor floor;
+  floor.measure(30, milliseconds{1000});
+  floor.measure(1, milliseconds{9000});
+  CHECK(floor.next_in() == milliseconds{100});
+  floor.limit_interval(milliseconds{10});
+  CHECK(floor.next_in() == milliseconds{10});
+}

@@ -185,7 +185,8 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
                         .falls_behind = stagnates || kept > step.config.backlog_bytes_max / 2,
                         .has_recovered = !feed.is_fed() && kept < step.config.backlog_bytes_max / 4,
                         .is_near = is_near,
-                        .probation = feed.probation},
+                        .probation = feed.probation,
+                        .shares_writers = step.config.is_one_of_many},
                        pause_max + 2 * feed.its_disk.sync_time(), step.now);
 }
 

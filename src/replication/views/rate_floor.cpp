@@ -10,6 +10,7 @@ void rate_floor::measure(std::uint64_t records, duration passed) noexcept {
   for (; measured_for_ > measured_max; measured_for_ /= 2) records_ -= records_ / 2;
   records_ += records;
   measured_for_ += passed;
+  if (records_ != 0 && measured_for_ >= measured_max / 2) interval_max_ = interval();
 }
 
 void rate_floor::advance(std::uint64_t acknowledged, duration passed) noexcept {
@@ -26,11 +27,11 @@ duration rate_floor::next_in() const noexcept {
 }
 
 void rate_floor::hash(detail::state_hash& into) const {
-  into.add(records_).add(measured_for_.count()).add(assured_).add(unspent_.count());
+  into.add(records_).add(measured_for_.count()).add(assured_).add(unspent_.count()).add(interval_max_.count());
 }
 
 duration rate_floor::interval() const noexcept {
-  return std::max(3 * measured_for_ / static_cast<duration::rep>(records_), duration{1});
+  return std::clamp(3 * measured_for_ / static_cast<duration::rep>(records_), duration{1}, interval_max_);
 }
 
 }  // namespace artillery::replication

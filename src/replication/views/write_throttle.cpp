@@ -47,6 +47,8 @@ void write_throttle::watch_writers(const facts& seen, time_point now) noexcept {
   // Only the load that has put the learner behind counts, and not the quiet time before it.
   const bool was_level = !is_needed_ && before_.position >= before_.commit;
   if (was_level) floor_ = {};
+  constexpr duration shared_interval_max = std::chrono::milliseconds{10};
+  if (seen.shares_writers) floor_.limit_interval(shared_interval_max);
   floor_.measure(seen.commit - before_.commit, was_level ? duration{0} : passed);
 }
 

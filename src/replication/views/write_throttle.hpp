@@ -23,16 +23,17 @@ public:
 
   /// The state of the learner and the tail.
   struct facts {
-    std::uint64_t commit = 0;    ///< of the tail
-    std::uint64_t position = 0;  ///< newest record that the learner has confirmed
-    std::uint64_t parts = 0;     ///< parts of a checkpoint that it has confirmed
-    time_point receiving_at{};   ///< when it last reported that a long frame is arriving
-    bool is_awaited = false;     ///< records are in flight to it
-    bool is_healthy = false;     ///< its disk is fast, and it accepts connections
-    bool falls_behind = false;   ///< begins the throttling
-    bool has_recovered = false;  ///< ends it
-    bool is_near = false;        ///< near enough for a promotion
-    duration probation{};        ///< which then takes at least this long
+    std::uint64_t commit = 0;     ///< of the tail
+    std::uint64_t position = 0;   ///< newest record that the learner has confirmed
+    std::uint64_t parts = 0;      ///< parts of a checkpoint that it has confirmed
+    time_point receiving_at{};    ///< when it last reported that a long frame is arriving
+    bool is_awaited = false;      ///< records are in flight to it
+    bool is_healthy = false;      ///< its disk is fast, and it accepts connections
+    bool falls_behind = false;    ///< begins the throttling
+    bool has_recovered = false;   ///< ends it
+    bool is_near = false;         ///< near enough for a promotion
+    duration probation{};         ///< which then takes at least this long
+    bool shares_writers = false;  ///< with other chains, which may already slow them
   };
 
   /// `stall_after`: the longest time for which writers wait for a learner that reports nothing.
