@@ -34,7 +34,7 @@ public:
   explicit seen_at_the_head(std::size_t length) : chain{length} {
     chain.put("k", "old");
     chain.world.cut(chain.host(0), chain.host(1));
-    written = chain.begin_put("k", "new", 100ms);  // it ends before a new head could get a retry
+    written = chain.begin_put("k", "new", 20ms);  // it ends before a new head could get a retry
     chain.world.run_for(20ms);
     const auto seen = chain.read_after({}, "k", eventual, routing::to(chain.node(0)));
     REQUIRE(seen.result.value == bytes{"new"});
@@ -46,7 +46,7 @@ public:
     chain.crash(0);
     chain.world.mend(chain.host(0), chain.host(1));
     REQUIRE(chain.becomes({1, 2}));
-    chain.world.run_for(500ms);  // the client's write reaches its deadline
+    chain.world.run_for(500ms);
   }
 
   simulated_healing_chain chain;
