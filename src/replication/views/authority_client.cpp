@@ -34,7 +34,11 @@ bool authority_client::on_view(const authority_view& answer, const replica_step&
       went_back_ = newest.epoch <= step.place.view().epoch && newest != step.place.view();
     reading_.reset();
     // A replica of the view notices a change when it renews its lease. All other nodes have to ask.
-    read_at_ = step.now + (!step.place.is_replica() ? step.config.silence_max / 4 : step.config.silence_max);
+    const duration interval = step.config.silence_max / (step.place.is_replica() ? 1 : 4);
+    read_at_ = step.now + interval;
+    // Those of one node ask at the same moments, so that one read of its table answers them all.
+    if (step.config.is_one_of_many && !step.place.is_replica() && interval > duration{0})
+      read_at_ -= read_at_.time_since_epoch() % interval;
   }
   return newest.chain == step.config.chain && !check_view(newest);
 }
