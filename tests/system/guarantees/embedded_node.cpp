@@ -148,7 +148,7 @@ std::string answer(const json& request, const std::string& body, replicated_log&
   }
   return json{{"ok", true}, {"body", value ? value->size() : 0}}.dump() + '\n' + value.value_or("");
 } catch (const std::exception& error) {
-  return json{{"ok", false}, {"message", error.what()}}.dump() + '\n';
+  return json{{"ok", false}, {"error", {{"message", error.what()}}}}.dump() + '\n';
 }
 
 void serve(unix_stream::socket link, replicated_log& log, key_value_machine& machine) {

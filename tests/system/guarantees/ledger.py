@@ -77,8 +77,8 @@ class Ledger:
         try:
             reply = operation(*arguments, timeout_ms=TIMEOUT_MS)
         except OSError as error:
-            reply = {"ok": False, "message": str(error)}
+            reply = {"ok": False, "error": {"message": str(error)}}
         if reply["ok"]:
             return reply
-        self.last_error = str(reply.get("message", reply))
+        self.last_error = reply["error"]["message"]
         return None

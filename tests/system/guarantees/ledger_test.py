@@ -10,7 +10,7 @@ class Store(dict):
 
     def put(self, key, value, **_):
         self[key] = value
-        return {"ok": self.answers}
+        return {"ok": self.answers, "error": {"message": "no answer"}}
 
     def get(self, key, **_):
         return {"ok": True, "value": super().get(key, b"")}

@@ -41,9 +41,13 @@ def fail_idle_head(cell, fail, repair):
     head, *others = cell.start()
     time.sleep(6)  # a chain counts as idle after five seconds
     fail(head)
-    began = time.monotonic()
-    check(cell.is_serving(others[1]), "the first call has failed")
-    cell.notes.append(f"first write after {time.monotonic() - began:.1f} s")
+    waits = []
+    with others[1].client() as client:
+        for tag in cell.tags:
+            began = time.monotonic()
+            check(cell.ledger.write(client, cell.ledger.new_key(tag=tag)), "the first write to a chain has failed")
+            waits.append(time.monotonic() - began)
+    cell.notes.append(f"first write after {max(waits):.1f} s")
     cell.continues_without(head, *others)
     cell.operator.sees(*NODE_IS_MISSING, at=others[0])
     repair(head)
