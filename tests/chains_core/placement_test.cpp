@@ -231,8 +231,12 @@ TEST_CASE("a lost node is replaced by one that still has the replica, if all oth
 }
 
 TEST_CASE("replicas leave a node with lasting trouble, and return after its rest", "[chains][placement]") {
-  ideal_fleet fleet{8, GENERATE(2U, 3U)};
-  const node_id sick = add_nodes(fleet, 4, GENERATE(0U, 3U))[1];
+  const std::size_t copies = GENERATE(2U, 3U);
+  const std::size_t zones = GENERATE(0U, 3U);
+  ideal_fleet fleet{8, copies};
+  const node_id sick = add_nodes(fleet, 4, zones)[1];
+  // It is alone in its zone. While its replicas still serve, they do not move into the zone of another copy.
+  const std::size_t staying = copies == zones ? 8 : 0;
   require_rest(fleet);
   const std::uint64_t before = fleet.moves();
   fleet.set_fitness(sick, host_fitness::cannot_join);
@@ -243,7 +247,7 @@ TEST_CASE("replicas leave a node with lasting trouble, and return after its rest
   for (const host_fitness each : {host_fitness::unfit, host_fitness::resting}) {
     fleet.set_fitness(sick, each);
     REQUIRE(fleet.settle());
-    CHECK(fleet.replicas_at(sick) == 0);
+    CHECK(fleet.replicas_at(sick) == staying);
   }
   fleet.set_fitness(sick, host_fitness::fit);
   require_rest(fleet);
