@@ -238,7 +238,7 @@ TEST_CASE("a database above its limit refuses growth until objects are erased", 
 
 TEST_CASE("a damaged database is set aside, and continues empty", "[rocksdb]") {
   const support::scratch_directory folder;
-  const std::string path = folder.path();
+  const std::string& path = folder.path();
   auto database = open_rocksdb({.path = path});
   const bytes large{std::string(10'000, 'x')};
   database->write(std::vector<replication::object>{{bytes{"k"}, {.version = {1, 1}, .value = large}}}, {1, 1});

@@ -30,7 +30,8 @@ void snapshot_reader::read_to_file(const std::string& path) {
   if (struct stat before{}; ::stat(path.c_str(), &before) == 0)
     static_cast<void>(::fchmod(file.handle(), before.st_mode & 0777U));
   std::vector<std::byte> buffer(machines::file_chunk_size);
-  for (std::uint64_t size = 0; const std::size_t count = read(buffer);) {
+  std::uint64_t size = 0;
+  for (std::size_t count = read(buffer); count != 0; count = read(buffer)) {
     machines::throw_file_error(file.write({buffer.data(), count}), "write", fresh);
     size += count;
     if (size % machines::unsynced_bytes_max == 0) machines::throw_file_error(file.flush(), "sync", fresh);
