@@ -33,6 +33,7 @@
 #include "rocksdb_store/full_compaction.hpp"
 #include "rocksdb_store/io/replaceable_engine.hpp"
 #include "rocksdb_store/object_tally.hpp"
+#include "rocksdb_store/unlisted_tables.hpp"
 
 namespace artillery {
 namespace {
@@ -480,12 +481,29 @@ private:
   full_compaction compaction_;  // last, since its thread uses the other members
 };
 
+/// Whether a table with a later batch is missing from the manifest. Either that was cut short, or a crash has ended a
+/// flush. If the database is in use or cannot be read, opening it reports that.
+bool has_later_unlisted_table(const rocksdb_options& options) {
+  rocksdb::Options open = options_for(options, std::make_shared<background_jobs>());
+  open.create_if_missing = false;
+  rocksdb::FileLock* lock = nullptr;
+  if (!open.env->LockFile(options.path + "/LOCK", &lock).ok()) return false;
+  open.env->UnlockFile(lock).PermitUncheckedError();
+  std::unique_ptr<rocksdb::DB> db;
+  if (!open_database_to_read(open, options.path, db).ok()) return false;
+  std::string row;
+  const std::uint64_t listed = db->Get({}, newest_key, &row).ok() ? from_row(bytes{row}).version.seq : 0;
+  return std::ranges::any_of(read_unlisted_tables(*db, newest_key),
+                             [listed](const std::string& each) { return from_row(bytes{each}).version.seq > listed; });
+}
+
 std::shared_ptr<engine> open_even_if_damaged(const rocksdb_options& options) {
   const auto open = [options](rocksdb_engine::access wanted) {
     return std::make_shared<rocksdb_engine>(options, wanted);
   };
   return make_replaceable(options.path, std::bind_front(open, rocksdb_engine::access::write),
-                          std::bind_front(open, rocksdb_engine::access::read));
+                          std::bind_front(open, rocksdb_engine::access::read),
+                          std::bind_front(has_later_unlisted_table, options));
 }
 
 }  // namespace

@@ -40,6 +40,7 @@ namespace {
 
 std::atomic<int> error_of_disk{0};
 std::atomic<bool> fails_for_compactions_only{false};
+std::atomic<const char*> fails_for_files_named{""};
 
 std::error_code error_of(const std::function<void()>& call) {
   try {
@@ -78,6 +79,18 @@ std::uintmax_t size_of_tables(const std::string& directory) {
   return size;
 }
 
+std::filesystem::path manifest_in(const std::string& directory) {
+  std::string name;
+  std::ifstream{directory + "/CURRENT"} >> name;
+  return std::filesystem::path{directory} / name;
+}
+
+bool is_named(int file, std::string_view part) {
+  std::error_code ignored;
+  const auto path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file), ignored);
+  return path.filename().string().find(part) != std::string::npos;
+}
+
 std::string job(std::size_t number) {
   return "jobs/" + std::to_string(1'000'000 + number);
 }
@@ -105,7 +118,7 @@ extern "C" ssize_t write(int file, const void* data, std::size_t size) {
   ::pthread_getname_np(::pthread_self(), thread.data(), thread.size());
   const bool is_compaction = std::string_view{thread.data()} == "rocksdb:low";
   const int error = is_compaction || !fails_for_compactions_only ? error_of_disk.load() : 0;
-  if (error != 0 && file > STDERR_FILENO) {
+  if (error != 0 && file > STDERR_FILENO && is_named(file, fails_for_files_named.load())) {
     errno = error;
     return -1;
   }
@@ -154,6 +167,21 @@ TEST_CASE("a database goes on when there is space again after a full disk or a u
   engine->sync();
   engine->write(one_object("l", 2), {1, 2});
   CHECK(engine->last_applied().seq == 2);
+}
+
+TEST_CASE("a database goes on after the disk has filled at its manifest", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const auto engine = open_rocksdb({.path = scratch.file("objects")});
+  engine->write(one_object("k", 1), {1, 1});
+  for (const char* files : {"MANIFEST", "MANIFEST", ".sst", ".sst", "MANIFEST", ""}) {
+    fails_for_files_named = files;
+    error_of_disk = ENOSPC;
+    CHECK(error_of([&] { engine->sync(); }) == std::errc::no_space_on_device);
+  }
+  error_of_disk = 0;
+  engine->write(one_object("l", 2), {1, 2});
+  engine->sync();
+  CHECK(open_rocksdb_to_read({.path = scratch.file("objects")})->fetch("k").value == bytes{"value of k"});
 }
 
 TEST_CASE("a database that has space for writes only, not for compactions, says so after a while", "[rocksdb]") {
@@ -385,6 +413,34 @@ TEST_CASE("a database that has lost its file CURRENT counts as damaged, and keep
   CHECK(error_of([&] { static_cast<void>(open_rocksdb(options)); }) == errc::damaged_data);
   std::filesystem::rename(scratch.file("CURRENT"), options.path + "/CURRENT");
   CHECK(open_rocksdb(options)->fetch(job(2)).value == bytes{"v"});
+}
+
+TEST_CASE("a database whose manifest was cut short keeps its tables until the replica continues it", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const rocksdb_options options{.path = scratch.file("objects")};
+  auto database = open_rocksdb(options);
+  database->write(one_object("k", 1), {1, 1});
+  database->sync();
+  const std::uintmax_t end_of_first = std::filesystem::file_size(manifest_in(options.path));
+  database->write(one_object("l", 2), {1, 2});
+  database.reset();
+  const std::uintmax_t tables = size_of_tables(options.path);
+  std::filesystem::resize_file(manifest_in(options.path), end_of_first + GENERATE(0U, 5U));
+
+  CHECK(open_rocksdb(options)->last_applied().seq == 1);
+  CHECK(size_of_tables(options.path) == tables);
+  database = open_rocksdb(options);
+  SECTION("the log has the lost batch") {
+    database->write(one_object("l", 2), {1, 2});
+    CHECK(database->size() == 2);
+    database->clear();
+    CHECK_FALSE(std::filesystem::exists(options.path + "/damaged-1"));
+  }
+  SECTION("the replica needs a new copy") {
+    database->clear();
+    CHECK(database->size() == 0);
+    CHECK(size_of_tables(options.path + "/damaged-1") == tables);
+  }
 }
 
 TEST_CASE("a database that a crash has left half set aside ends up whole in one folder", "[rocksdb]") {

@@ -100,10 +100,13 @@ disk_problem engine_writer::join(chain_disk& disk, const dry_store& of_log, cons
                                       "or move the engine's files away: the log then fills an empty engine"};
     }
     if (fit == engine_fit::damaged) {
-      return {errc::damaged_data, "the storage engine and the log in " + where +
-                                      " do not belong together: the engine ends with record " +
-                                      std::to_string(has.seq) + ", and the log begins after record " +
-                                      std::to_string(found.data.base.seq) + " and ends with " + std::to_string(last)};
+      const std::string cause = "the storage engine and the log in " + where +
+                                " do not belong together: the engine ends with record " + std::to_string(has.seq) +
+                                ", and the log begins after record " + std::to_string(found.data.base.seq) +
+                                " and ends with " + std::to_string(last);
+      return {errc::damaged_data,
+              cause + ". Nothing was changed. Put back the engine's files that belong to this log, or restore a backup",
+              cause};
     }
     if (!needs_load(fit, found.data)) return {};
     if (disk_problem problem = load_engine(buffer_->behind(), disk, where, on_progress)) return problem;

@@ -48,10 +48,11 @@ void refuse_tables_without_current(const std::filesystem::path& directory) {
 
 class replaceable_engine final : public engine {
 public:
-  replaceable_engine(std::string path, engine_opener open, const engine_opener& open_to_read)
+  replaceable_engine(std::string path, engine_opener open, const engine_opener& open_to_read,
+                     const std::function<bool()>& may_have_lost_tables)
       : path_{std::move(path)}, open_{std::move(open)} {
     try {
-      open_first(open_to_read);
+      open_first(open_to_read, may_have_lost_tables);
     } catch (...) {
       failure_ = std::current_exception();
       if (!means_damage(failure_)) throw;
@@ -74,7 +75,9 @@ public:
     use_to_write()->write(changes, newest);
   }
   void sync() override { use_to_write()->sync(); }
-  void clear() override { use_to_write()->clear(); }
+  void clear() override {
+    if (!keeps_tables_ || !set_files_aside()) use_to_write()->clear();
+  }
   void reclaim_space() override {
     if (!is_read_only_) use()->reclaim_space();
   }
@@ -90,6 +93,7 @@ public:
     is_moved_ = true;
     exchange(open_());
     is_moved_ = false;
+    keeps_tables_ = false;
     return true;
   }
 
@@ -110,14 +114,17 @@ private:
 
   [[nodiscard]] in_use use_to_write() {
     if (is_read_only_) exchange(open_());
+    keeps_tables_ = false;
     return use();
   }
 
-  void open_first(const engine_opener& open_to_read) try {
+  void open_first(const engine_opener& open_to_read, const std::function<bool()>& may_have_lost_tables) try {
     if (std::error_code unknown; std::filesystem::exists(path_ + '/' + unfinished_move, unknown))
       move_database_aside(path_);
     refuse_tables_without_current(path_);
-    database_ = open_();
+    keeps_tables_ = may_have_lost_tables && may_have_lost_tables();
+    is_read_only_ = keeps_tables_;
+    database_ = keeps_tables_ ? open_to_read() : open_();
   } catch (const std::system_error& error) {
     if (error.code() != std::errc::no_space_on_device || !open_to_read || !std::filesystem::exists(path_ + "/CURRENT"))
       throw;
@@ -134,7 +141,8 @@ private:
 
   const std::string path_;
   const engine_opener open_;
-  bool is_moved_ = false;  // but the new database could not be created yet
+  bool is_moved_ = false;      // but the new database could not be created yet
+  bool keeps_tables_ = false;  // that the manifest does not list
   std::atomic<bool> is_read_only_{false};
   mutable std::shared_mutex mutex_;
   std::shared_ptr<engine> database_;
@@ -143,8 +151,9 @@ private:
 
 }  // namespace
 
-std::shared_ptr<engine> make_replaceable(std::string path, engine_opener open, engine_opener open_to_read) {
-  return std::make_shared<replaceable_engine>(std::move(path), std::move(open), open_to_read);
+std::shared_ptr<engine> make_replaceable(std::string path, engine_opener open, const engine_opener& open_to_read,
+                                         const std::function<bool()>& may_have_lost_tables) {
+  return std::make_shared<replaceable_engine>(std::move(path), std::move(open), open_to_read, may_have_lost_tables);
 }
 
 }  // namespace artillery::replication
