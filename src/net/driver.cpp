@@ -266,6 +266,10 @@ void driver_base::stop(std::error_code why) {
   own.run_done(why);
 }
 
+detail::completion<void(std::error_code)> driver_base::defer_end_of_run() {
+  return std::exchange(state_->run_done, {});
+}
+
 void driver_base::shut_down() noexcept {
   // Always posted: the object may be destroyed from within one of its own calls, such as a log sink.
   asio::post(executor(), [self = shared_from_this()] { self->stop(asio::error::operation_aborted); });

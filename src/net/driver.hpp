@@ -90,6 +90,8 @@ public:
   /// Stops the driver for good: closes all sockets, calls `on_stop`, and completes `run` with `why`. Further calls do
   /// nothing.
   void stop(std::error_code why);
+  /// Call this in `on_stop` to complete the run later, through the returned handler.
+  [[nodiscard]] detail::completion<void(std::error_code)> defer_end_of_run();
 
   /// Posts `stop(operation_aborted)` to the strand. The destructors of public objects call it. Any thread, also from
   /// within handlers.

@@ -135,11 +135,8 @@ void hosted_replicas::run(const action::start_replica& what, std::shared_ptr<rep
   clients_.set_replica(chain, own.replica);
   ++running_;
   const auto closed = [this, chain](std::error_code why) { on_ended(chain, why); };
-  replication::embedding::close_in_background(*own.replica,
-                                              {on_strand_.even_if_stopped(closed), port_->user_executor()});
-  const auto ended = [this, chain, kept = own.cancellation](std::error_code /*why*/) {
-    clients_.set_replica(chain, nullptr);
-  };
+  replication::embedding::await_release(*own.replica, {on_strand_.even_if_stopped(closed), port_->user_executor()});
+  const auto ended = [kept = own.cancellation](std::error_code /*why*/) {};
   own.replica->async_run(asio::bind_cancellation_slot(own.cancellation->slot(), on_strand_.even_if_stopped(ended)));
   pull_events(chain);
 }
@@ -148,7 +145,7 @@ void hosted_replicas::pull_events(std::size_t chain) {
   replication::replica* const own = find(chain);
   if (own == nullptr) return;
   own->async_next_event(on_strand_([this, chain](std::error_code error, const replication::event& what) {
-    if (error) return;
+    if (error) return clients_.set_replica(chain, nullptr);  // the run completes only when the disk is closed
     if (what.what == replication::event::kind::data_set_aside && replicas_.contains(chain))
       replicas_.at(chain).had_damaged_log = true;
     notify_.report(what);

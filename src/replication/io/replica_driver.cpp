@@ -345,7 +345,7 @@ void replica_driver::on_stop(std::error_code why) {
     front_.publish({});
     release_store();  // otherwise when the last copy or write has ended
   }
-  close_disk();
+  close_disk(why);
   events_.close(why);
   reads_.close(why);
   changes_.complete_all(why);
@@ -787,13 +787,19 @@ void replica_driver::disk_troubled(event::kind what, const std::string& explanat
   events_.push({what, core_.in_force().epoch, {}, 0});
 }
 
-/// Ends the reading, or writes what waits. Afterwards the directory is unlocked, and the store is not filled any more.
-void replica_driver::close_disk() {
+/// Ends the reading, or writes what waits. The run completes afterwards, when the directory is unlocked.
+void replica_driver::close_disk(std::error_code why) {
   space_.close();
-  const auto closed = [this, weak = weak_from_this()](bool has_closed) {
-    if (const auto alive = weak.lock()) disk_closed(has_closed);
+  const auto closed = [self = shared(), why](bool has_closed) {
+    self->disk_closed(has_closed);
+    self->run_done_(why);
   };
-  if (!on_closed_ || !disk_.close_detached(executor(), closed)) disk_closed(disk_.close());
+  std::unique_lock guard{mutex_};
+  // `let_go` has closed the disk already. And a detached thread must not hold the user's executor.
+  const bool closes_here = store_.is_detached() || options_.disk_on;
+  guard.unlock();
+  if (closes_here || !disk_.close_detached(executor(), closed)) return disk_closed(disk_.close());
+  run_done_ = defer_end_of_run();
 }
 
 void replica_driver::disk_closed(bool has_closed) {
@@ -878,7 +884,7 @@ void replica_driver::copied(copy_id which, std::optional<copied_range> result) {
 void replica_driver::release_store() noexcept {
   if (!is_over_ || store_.is_busy() || engine_.is_writing()) return;
   store_.release();
-  if (is_disk_closed_ && on_closed_) std::exchange(on_closed_, {})(stopped());
+  if (is_disk_closed_ && on_released_) std::exchange(on_released_, {})(stopped());
 }
 
 /// Called when the data on disk were read.

@@ -59,8 +59,8 @@ public:
   void use_shared_port(const endpoint& at) noexcept { shared_port_ = at; }
   /// See `embedding::prioritise_writes`.
   void prioritise_writes() noexcept { has_priority_ = true; }
-  /// See `embedding::close_in_background`.
-  void close_in_background(detail::completion<run_signature> done) { on_closed_ = std::move(done); }
+  /// See `embedding::await_release`.
+  void await_release(detail::completion<run_signature> done) { on_released_ = std::move(done); }
   void retire();
   void stay();
   /// See `core::forget_view`.
@@ -191,7 +191,7 @@ private:
   [[nodiscard]] disk_problem open_disk(chain_disk& disk, store& objects);
   [[nodiscard]] disk_problem report_saved_data();
   void disk_read(const disk_problem& problem);
-  void close_disk();
+  void close_disk(std::error_code why);
   void disk_closed(bool has_closed);
   void pass_usage(time_point now);
   void refresh_usage();
@@ -246,7 +246,8 @@ private:
   endpoint bound_;
   bool is_over_ = false;
   bool is_disk_closed_ = false;
-  detail::completion<run_signature> on_closed_;
+  detail::completion<run_signature> on_released_;
+  detail::completion<run_signature> run_done_;  // while the disk closes
 
   // also used on other threads, without the mutex
   read_front front_;

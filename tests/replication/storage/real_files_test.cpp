@@ -2,6 +2,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <asio/bind_cancellation_slot.hpp>
+#include <asio/io_context.hpp>
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
@@ -11,6 +13,7 @@
 #include <string>
 #include <system_error>
 
+#include "artillery/replication.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "catch.hpp"
 #include "replication/storage/io/chain_disk.hpp"
@@ -27,10 +30,15 @@ std::atomic<int> renames_left{-1};
 /// Number of syncs that a signal interrupts.
 std::atomic<int> interruptions{0};
 
+std::atomic<bool> do_syncs_hang{false};
+std::atomic<bool> has_sync_hung{false};
+
 }  // namespace
 
 /// These take the place of the system's functions, so that a test can let them fail.
 extern "C" int fdatasync(int file) {
+  if (do_syncs_hang) has_sync_hung = true;
+  do_syncs_hang.wait(true);
   if (interruptions > 0) {
     --interruptions;
     errno = EINTR;
@@ -45,6 +53,30 @@ extern "C" int renameat(int from, const char* name, int to, const char* new_name
   }
   if (renames_left > 0) --renames_left;
   return static_cast<int>(::syscall(SYS_renameat, from, name, to, new_name));
+}
+
+TEST_CASE("a replica that ends while its disk hangs leaves the event loop to other work", "[replication][storage]") {
+  const support::scratch_directory scratch;
+  asio::io_context io;
+  replica_config config;
+  config.chain = 1;
+  config.self = {{1, 2}, 1};
+  replica_options options;
+  options.directory = scratch.file("chain");
+  replica alone{io.get_executor(), config, options};
+  asio::cancellation_signal stop;
+  bool has_ended = false;
+  alone.async_run(asio::bind_cancellation_slot(stop.slot(), [&](std::error_code /*why*/) { has_ended = true; }));
+  do_syncs_hang = true;
+  while (!has_ended && !has_sync_hung) io.poll();
+  stop.emit(asio::cancellation_type::all);
+  io.poll();
+  CHECK_FALSE(has_ended);
+
+  do_syncs_hang = false;
+  do_syncs_hang.notify_all();
+  io.run();
+  CHECK(has_ended);
 }
 
 TEST_CASE("a signal that interrupts a sync does not end the log", "[replication][storage]") {

@@ -44,8 +44,8 @@ void prioritise_writes(const replica& own) {
   detail::replica_access::of(own)->prioritise_writes();
 }
 
-void close_in_background(const replica& own, detail::completion<run_signature> done) {
-  detail::replica_access::of(own)->close_in_background(std::move(done));
+void await_release(const replica& own, detail::completion<run_signature> done) {
+  detail::replica_access::of(own)->await_release(std::move(done));
 }
 
 void read(const client& through, bytes key, consistency level, const read_options& options,

@@ -63,9 +63,9 @@ void end_log(const replica& own, std::error_code why);
 [[nodiscard]] std::weak_ptr<net::driver_base> share_port(const replica& own, const endpoint& at);
 /// Lets the replica write while its disk is full for the other replicas there. Call this before the replica runs.
 void prioritise_writes(const replica& own);
-/// Lets the replica end without waiting for its disk. `done` gets the result of `async_run` once no thread uses the
-/// directory or the store, so that the destructor waits for nothing. Call this before the replica runs.
-void close_in_background(const replica& own, detail::completion<run_signature> done);
+/// `done` gets the result of `async_run` once no thread uses the directory or the store, so that the destructor waits
+/// for nothing. Call this before the replica runs.
+void await_release(const replica& own, detail::completion<run_signature> done);
 
 // --- a client ---
 
