@@ -56,8 +56,13 @@ public:
   /// Waits until a job ends, for 10 ms at most. Returns `error()`.
   [[nodiscard]] rocksdb::Status wait() {
     std::unique_lock guard{mutex_};
-    if (error_.ok()) changed_.wait_for(guard, std::chrono::milliseconds{10});
+    if (error_.ok()) changed_.wait_for(guard, poll_interval);
     return error_;
+  }
+  /// Like `wait`, but also waits after an error.
+  void pause() {
+    std::unique_lock guard{mutex_};
+    changed_.wait_for(guard, poll_interval);
   }
   /// Returns the last error, other than that of a compaction without space.
   [[nodiscard]] rocksdb::Status error() const {
@@ -77,6 +82,8 @@ public:
   [[nodiscard]] std::uint64_t compacted() const noexcept { return compacted_; }
 
 private:
+  static constexpr std::chrono::milliseconds poll_interval{10};
+
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   rocksdb::Status error_;

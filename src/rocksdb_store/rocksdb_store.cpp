@@ -381,6 +381,8 @@ public:
     rocksdb::FlushOptions options;
     options.allow_write_stall = true;  // otherwise this would wait for compactions, also if they lack space
     options.wait = false;
+    // A job reports its error before RocksDB records it. A flush that is requested in between would never run.
+    while (!jobs_->error().ok() && property_of(*db_, rocksdb::DB::Properties::kNumRunningFlushes) != 0) jobs_->pause();
     jobs_->clear_error();
     needs_flush_ = true;
     check(db_->Resume());
