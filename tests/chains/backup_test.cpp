@@ -1,10 +1,13 @@
 // Backups of many chains, and new clusters that begin with them.
 #include "artillery/chains/backup.hpp"
 
+#include <fstream>
+
 #include "artillery/node/backup.hpp"
 #include "chains/backup/restore_plan.hpp"
 #include "chains/backup/share_filter.hpp"
 #include "chains/fleet.hpp"
+#include "chains/io/staged_replica.hpp"
 #include "replication/model/reserved.hpp"
 
 namespace chains_test {
@@ -112,6 +115,44 @@ TEST_CASE("a node backs up a chain that it does not hold, and continues it with 
   REQUIRE_FALSE(restore(files[lost], {}));
   CHECK(all.read("b", key) == "saved");
   CHECK(all.put("b", key, "restored") > newest);
+}
+
+TEST_CASE("a restore does not take the space that other chains claim, also if its size is unknown") {
+  fleet all{2};
+  all.start_all({"a", "b", "c"});
+  for (std::size_t i = 0; i < 2; ++i) all.put("a", key_in(i, 2), "saved");
+  const std::string file = back_up(all, "a").front();
+  const std::string chains = all.folder("target") + "/chains";
+  std::filesystem::create_directories(chains);
+  asio::io_context target;
+  const artillery::net::strand strand{target.get_executor()};
+  space_account other{strand};
+  other.open(chains);
+  const auto restore = [&](backup_reader& from) {
+    artillery::chains::staged_replica staged{
+        {all.folder("target"), 2, true}, {"", 2, 0, {.allows_other_cluster = true}}, all["a"].self().id, false, strand};
+    const std::error_code error = staged.write(from).code;
+    if (!error) CHECK(other.usage().others.largest_copy == std::filesystem::file_size(file));
+    staged.clean_up();
+    CHECK(other.usage().others.count == 0);
+    CHECK(std::filesystem::is_empty(chains));
+    return error;
+  };
+  backup_reader with_room{file, {}};
+  CHECK_FALSE(restore(with_room));
+
+  std::ifstream content{file, std::ios::binary};
+  const backup_reader::source pipe = [&](artillery::bytes& piece) {
+    const bool has_begun = other.usage().others.count != 0;
+    if (has_begun) other.claim({.copy = disk_usage::unlimited});
+    char next = 0;
+    piece = content.get(next) ? artillery::bytes{std::string(1, next)} : artillery::bytes{};
+    return std::error_code{};
+  };
+  backup_reader losing_room{pipe, "pipe"};
+  CHECK(restore(losing_room) == errc::disk_full);
+  backup_reader without_room{file, {}};
+  CHECK(restore(without_room) == errc::disk_full);
 }
 
 TEST_CASE("files make a backup only if each chain of one cluster has exactly one") {

@@ -1,10 +1,13 @@
 // The directories of nodes with many chains.
 #include <atomic>
 #include <fstream>
+#include <set>
 #include <stdexcept>
 
 #include "artillery/replication/memory_store.hpp"
 #include "chains/fleet.hpp"
+#include "chains/io/chains_folder.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace chains_test {
 namespace {
@@ -92,6 +95,26 @@ TEST_CASE("a node whose stores cannot be opened counts as absent, and takes repl
   all.wait_for("d", [&](const status&) {
     return all["d"].try_read(key_in(0, 2)).found() || all["d"].try_read(key_in(1, 2)).found();
   });
+}
+
+TEST_CASE("deleting a replica keeps the files that its engine has set aside") {
+  namespace fs = std::filesystem;
+  support::scratch_directory scratch;
+  const artillery::chains::chains_folder folder{scratch.file("node"), 2, true};
+  const fs::path chains = scratch.file("node") + "/chains";
+  for (const char* each :
+       {"0/log", "0/engine/live", "0/engine/damaged-1/new", "0/damaged-engine-1/old", "1/engine/live"}) {
+    fs::create_directories((chains / each).parent_path());
+    std::ofstream{chains / each} << "data";
+  }
+  CHECK_THAT(folder.erase(0), Catch::Contains("saved-0-"));
+  CHECK(folder.erase(1).empty());
+
+  std::set<std::string> left;
+  for (const auto& each : fs::recursive_directory_iterator{chains}) {
+    if (each.is_regular_file()) left.insert(each.path().lexically_relative(chains).string());
+  }
+  CHECK(left == std::set<std::string>{"saved-0-1/damaged-engine-1/old", "saved-0-1/damaged-engine-2/new"});
 }
 
 }  // namespace

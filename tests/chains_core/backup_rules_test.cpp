@@ -150,10 +150,22 @@ TEST_CASE("a lost chain takes only its own backup, and a doubtful one only with 
     lost.copies = 1;
     CHECK(checks.check_content(backup, epoch, known).code == errc::chain_in_use);
   }
-  SECTION("no space for both log and engine") {
-    checks.how.size = 100;
-    CHECK_FALSE(checks.check_space(150, false));
-    CHECK(checks.check_space(150, true).code == errc::disk_full);
+  SECTION("no space for the log, its engine or compaction, and the claims of the other chains") {
+    constexpr std::uint64_t mib = std::uint64_t{1} << 20U;
+    checks.how.size = 100 * mib;
+    const auto fits = [&](const artillery::replication::disk_usage& disk, bool has_engine) {
+      return checks.check_space(disk, has_engine).code != errc::disk_full;
+    };
+    for (const bool has_engine : {false, true}) {
+      CHECK(fits({.free = 250 * mib}, has_engine));
+      CHECK_FALSE(fits({.free = 200 * mib}, has_engine));
+      CHECK_FALSE(fits({.free = 250 * mib, .others = {.unwritten = 50 * mib}}, has_engine));
+      CHECK_FALSE(fits({.free = 250 * mib, .others = {.largest_copy = 150 * mib}}, has_engine));
+      CHECK(fits({.free = 250 * mib, .others = {.largest_copy = 100 * mib}}, has_engine) == !has_engine);
+    }
+    CHECK(checks.claim(30 * mib, true).unwritten == 170 * mib);
+    checks.how.size = UINT64_MAX;
+    CHECK_FALSE(fits({.free = 250 * mib}, true));
   }
 }
 

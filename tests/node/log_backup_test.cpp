@@ -132,6 +132,41 @@ TEST_CASE("a machine on disk writes a snapshot for a backup", "[node][log][backu
   CHECK(one.restore(1).text() == on_disk.state.text());
 }
 
+TEST_CASE("a restore replaces a state machine with data only after consent", "[node][log][backup]") {
+  syncing_text_machine used;
+  std::vector<bytes> results;
+  const std::uint64_t index = GENERATE(1U, 5000U);  // behind the backup, and ahead of it
+  used.apply(std::vector<committed_entry>{{index, "precious"}}, results);
+  log_to_back_up one;
+  one.outgrow_journal();
+  REQUIRE_FALSE(one.back_up().first);
+  const std::string saved = one.source.text();
+  one.stop();
+  REQUIRE_FALSE(restore_backup(one.file, one.of.folder("new")).error);
+  node& restored = *one.of.start("new", 1).node;
+
+  const log_answer<> ended{one.of.all.context};
+  one.source.log.emplace(restored, used, small_log).async_run(ended);
+  CHECK(ended.error() == errc::foreign_data);
+  CHECK(used.state.text() == "precious");
+  CHECK_THAT(one.source.log->status().problem, Catch::Contains("alone/machine/restored"));
+
+  REQUIRE(std::filesystem::remove(one.of.folder("new") + "/alone/machine/restored"));
+  one.source.log.emplace(restored, used, small_log).async_run([](std::error_code) {});
+  one.source.barrier().result();
+  CHECK((used.state.text() == saved));
+}
+
+TEST_CASE("a memory budget below memory_bytes takes entries and objects", "[node][log][memory]") {
+  node_world::storing_nodes of;
+  node_config config = of.all.config(1);
+  config.memory = std::make_shared<memory_budget>(memory_limits{.objects_bytes_max = std::size_t{1} << 20U});
+  node_world::watched& host = of.all.start(config);
+  running_log log{of.all.context, *host.node};
+  for (int i = 0; i < 60; ++i) log.submit(std::string(50'000 + static_cast<std::size_t>(i), 'x')).result();
+  of.put(host, "key", "value");
+}
+
 TEST_CASE("a backup of a log without machines has the entries that were not trimmed", "[node][log][backup]") {
   log_to_back_up one{log_kind::alone};
   one.submit_many();

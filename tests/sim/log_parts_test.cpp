@@ -296,4 +296,39 @@ TEST_CASE("the window shrinks although a full chain refuses the entries", "[log]
   CHECK(out.appends.back().stored == 10);
 }
 
+TEST_CASE("the window yields to the memory budget of any replica", "[log]") {
+  noted_effects out;
+  log_context at{time_point{}, out};
+  const std::size_t own_budget = GENERATE(0U, 80'000U);
+  log_core core{{.has_machine = false, .budget_bytes = own_budget}};
+  core.set_chain({.epoch = 1, .replicas = {member{}}});
+  core.flush(at);
+  core.finished(out.last, {.stored = {.last = {1, 1, 10}, .synced = 10}}, at);
+  core.flush(at);
+  core.queried(out.last, {}, {.bounds = {.last = {1, 1, 10}, .weight = 90'000}, .epoch = 1, .has_position = true}, at);
+  core.flush(at);
+  if (own_budget != 0) {  // it needs no writer
+    REQUIRE(out.appends.size() == 1);
+    CHECK(out.appends.back().kept_weight == own_budget / 8);
+    return;
+  }
+
+  core.submit(7, "entry", {}, at);
+  const auto refuse_entry = [&] {
+    core.flush(at);
+    REQUIRE_FALSE(out.appends.back().packed.empty());
+    core.appended(out.appends.back().origin.number, {.error = errc::store_full}, at);
+    core.flush(at);
+    at.now += std::chrono::milliseconds{600};
+  };
+  refuse_entry();
+  CHECK(out.appends.back().packed.empty());
+  CHECK(out.appends.back().kept_weight == 0);
+  core.committed({.last = {1, 1, 10}, .first = 11}, {}, at);
+  refuse_entry();
+  CHECK(out.errors.empty());
+  refuse_entry();  // other objects fill the memory
+  CHECK(out.errors.at(7) == errc::store_full);
+}
+
 }  // namespace artillery::replication::machines

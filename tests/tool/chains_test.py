@@ -171,8 +171,32 @@ def operation():
     check(keys_at(c) == keys, "no object is lost")
 
 
+def a_folder_keeps_one_history(*agents):
+    def stop(running):
+        for agent in running:
+            agent.kill()
+        cluster.agents.clear()
+
+    def back_up(name, folder, code=0):
+        return run(artillery, "backup", folder, "--dir", f"{cluster.folder}/{name}", "--yes", codes=[code])
+
+    earlier, later = (pathlib.Path(cluster.folder, name) for name in ("earlier", "later"))
+    stop(agents)
+    for _ in range(2):  # files of the same history are no obstacle
+        back_up("a", earlier)
+    run(artillery, "restore", earlier, "--dir", f"{cluster.folder}/x")
+    restored = [start(name, "--chains", "3", expect="2") for name in "xy"]
+    fill(restored[0])
+    stop(restored)
+    back_up("x", later)
+    for name, folder in (("a", later), ("x", earlier)):
+        before = {file: file.read_bytes() for file in folder.iterdir()}
+        check("another cluster" in back_up(name, folder, code=1).stderr, "the refusal names its cause")
+        check(before == {file: file.read_bytes() for file in folder.iterdir()}, "the refusal changes no file")
+
+
 def backups():
-    a, _ = (start(name, "--chains", "3", expect="2") for name in "ab")
+    a, b = (start(name, "--chains", "3", expect="2") for name in "ab")
     large, folder = (pathlib.Path(cluster.folder, name) for name in ("large", "backups"))
     large.write_bytes(bytes(2 << 20))
     for key in fill(a):
@@ -187,6 +211,7 @@ def backups():
         unread.kill()
     check(sorted(file.name for file in folder.iterdir()) == ["chain-1.backup", "chain-2.backup"],
           "a chain that the agent refuses does not keep it from writing the others")
+    a_folder_keeps_one_history(a, b)
 
 
 def lost_chain():

@@ -50,13 +50,27 @@ replication::disk_problem restore_checks::check_header(const replication::backup
                          other_cluster_remedy);
 }
 
-replication::disk_problem restore_checks::check_space(std::uint64_t free_bytes, bool has_engine) const {
-  const std::uint64_t copies = has_engine ? 2 : 1;  // the engine is loaded from the restored log
-  if (how.size <= free_bytes / copies) return {};
-  return restore_refusal(errc::disk_full,
-                         "the restore needs " + std::to_string(((how.size >> 20U) + 1) * copies) +
-                             " MiB of disk space, but this node has " + std::to_string(free_bytes >> 20U) + " MiB",
-                         "Free space, or restore at another node");
+/// An engine is loaded from the restored log. Without an engine, the log needs room for its compaction.
+replication::space_claim restore_checks::claim(std::uint64_t written, bool has_engine) const noexcept {
+  const std::uint64_t size = std::min(how.size, replication::disk_usage::unlimited);
+  return {.used = written,
+          .unwritten = replication::excess_of(has_engine ? 2 * size : size, written),
+          .copy = has_engine ? 0 : size};
+}
+
+replication::disk_problem restore_checks::check_space(const replication::disk_usage& disk, bool has_engine) const {
+  const replication::space_claim own = claim(0, has_engine);
+  const replication::other_claims& others = disk.others;
+  const std::uint64_t for_copies =
+      std::max(others.still_to_copy, replication::excess_of(std::max(own.copy, others.largest_copy), others.copied));
+  const std::uint64_t needed = own.unwritten + others.unwritten + for_copies + disk.margin_with(others.used);
+  if (needed <= disk.free) return {};
+  return restore_refusal(
+      errc::disk_full,
+      "the restore needs at least " + std::to_string((needed >> 20U) + 1) +
+          " MiB of free disk space, including room for the compactions of this node's chains, but only " +
+          std::to_string(disk.free >> 20U) + " MiB are free",
+      "Free space, or restore at another node");
 }
 
 replication::disk_problem restore_checks::check_content(const replication::backup_info& backup, std::uint64_t epoch,

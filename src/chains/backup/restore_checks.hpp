@@ -7,6 +7,7 @@
 
 #include "artillery/chains/backup.hpp"
 #include "chains/step.hpp"
+#include "replication/chain/disk_usage.hpp"
 #include "replication/storage/disk_problem.hpp"
 
 namespace artillery::chains {
@@ -22,7 +23,10 @@ struct restore_checks {
   [[nodiscard]] replication::disk_problem check_chain(const status& surveyed) const;
   /// Needs only the beginning of the file.
   [[nodiscard]] replication::disk_problem check_header(const replication::backup_info& backup) const;
-  [[nodiscard]] replication::disk_problem check_space(std::uint64_t free_bytes, bool has_engine) const;
+  /// `disk` is the node's space budget without this restore. All its chains must still accept writes afterwards.
+  [[nodiscard]] replication::disk_problem check_space(const replication::disk_usage& disk, bool has_engine) const;
+  /// Returns what the restore claims of that budget when it has written so many bytes.
+  [[nodiscard]] replication::space_claim claim(std::uint64_t written, bool has_engine) const noexcept;
   /// Includes `check_chain`. `epoch` is the latest one in the backup.
   [[nodiscard]] replication::disk_problem check_content(const replication::backup_info& backup, std::uint64_t epoch,
                                                         const status& surveyed) const;

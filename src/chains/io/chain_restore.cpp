@@ -25,7 +25,7 @@ public:
       : driver_{std::move(at)},
         chain_{checks.chain},
         staged_{std::make_shared<staged_replica>(driver_->folder(), checks, driver_->configuration().id,
-                                                 driver_->has_engines())},
+                                                 driver_->has_engines(), driver_->strand())},
         path_{std::move(path)},
         supplier_{std::move(from)},
         done_{std::move(done)} {}

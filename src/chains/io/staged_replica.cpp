@@ -1,5 +1,6 @@
 #include "chains/io/staged_replica.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "net/file/durable_file.hpp"
@@ -23,8 +24,24 @@ disk_problem staged_replica::prepare_folder() {
     if (!error) std::filesystem::remove_all(path(), error);
     if (error) return {error, "the folder " + work.string() + " cannot be used: " + detail::explain_disk_error(error)};
   }
-  const std::filesystem::space_info space = std::filesystem::space(work.parent_path(), error);
-  return error ? disk_problem{} : checks_.check_space(space.available, has_engine_);
+  space_.open(work.parent_path());
+  return claim_space(0);
+}
+
+/// Checks the space at the start, and whenever the backup exceeds its expected size, as one from a pipe does.
+disk_problem staged_replica::claim_space(std::uint64_t bytes_read) {
+  const std::uint64_t written = checks_.how.is_dry_run ? 0 : bytes_read;
+  if (bytes_read == 0 || bytes_read > checks_.how.size) {
+    checks_.how.size = std::max(checks_.how.size, bytes_read);
+    std::error_code error;
+    const std::filesystem::path replica = folder_.path_of(checks_.chain);
+    const std::filesystem::space_info found = std::filesystem::space(replica.parent_path(), error);
+    if (!error && found.capacity != 0) free_ = std::min<std::uint64_t>(free_, found.available + written);
+    const replication::disk_usage disk{.free = free_, .others = space_.usage().others};
+    if (disk_problem problem = checks_.check_space(disk, has_engine_)) return problem;
+  }
+  if (!checks_.how.is_dry_run) space_.claim(checks_.claim(written, has_engine_));
+  return {};
 }
 
 disk_problem staged_replica::write(replication::backup_reader& from) {
@@ -32,6 +49,7 @@ disk_problem staged_replica::write(replication::backup_reader& from) {
   if (!problem) problem = checks_.check_header(from.info());
   if (from.size() != 0) checks_.how.size = from.size();
   if (!problem) problem = prepare_folder();
+  from.before_each_group([this, &from] { return claim_space(from.info().bytes); });
   replication::machines::backup_importer unused_log;
   if (!problem && checks_.how.is_dry_run) {
     problem = from.read([](const std::vector<replication::kept_item>&) { return disk_problem{}; }, unused_log);
@@ -48,6 +66,7 @@ disk_problem staged_replica::write(replication::backup_reader& from) {
 }
 
 disk_problem staged_replica::install() {
+  space_.close();  // the replica opens its own account
   const std::error_code error = folder_.replace(checks_.chain, path(), result_.former_folder);
   if (!error) return {};
   return {error,
@@ -58,6 +77,7 @@ void staged_replica::clean_up() {
   std::error_code ignored;  // the next start of the node tries again
   if (std::exchange(is_locked_, false)) std::filesystem::remove_all(folder_.restoring_of(checks_.chain), ignored);
   lock_ = {};
+  space_.close();
 }
 
 }  // namespace artillery::chains

@@ -7,6 +7,7 @@
 #include "chains/backup/restore_checks.hpp"
 #include "chains/io/chains_folder.hpp"
 #include "net/file/locked_directory.hpp"
+#include "replication/io/space_account.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 
 namespace artillery::chains {
@@ -14,8 +15,9 @@ namespace artillery::chains {
 /// The folder of a replica that is made from a backup, beside the replicas of a running node. The calls block.
 class staged_replica {
 public:
-  staged_replica(chains_folder folder, restore_checks checks, const node_id& node, bool has_engine)
-      : folder_{std::move(folder)}, checks_{std::move(checks)}, node_{node}, has_engine_{has_engine} {}
+  staged_replica(chains_folder folder, restore_checks checks, const node_id& node, bool has_engine,
+                 const net::strand& of)
+      : folder_{std::move(folder)}, checks_{std::move(checks)}, node_{node}, has_engine_{has_engine}, space_{of} {}
 
   /// Reads the whole backup. Writes the folder, except in a dry run.
   [[nodiscard]] replication::disk_problem write(replication::backup_reader& from);
@@ -34,12 +36,15 @@ public:
 
 private:
   [[nodiscard]] replication::disk_problem prepare_folder();
+  [[nodiscard]] replication::disk_problem claim_space(std::uint64_t bytes_read);
   [[nodiscard]] std::string path() const { return folder_.restoring_of(checks_.chain) + "/replica"; }
 
   chains_folder folder_;
   restore_checks checks_;
   node_id node_;
   bool has_engine_;
+  replication::space_account space_;
+  std::uint64_t free_ = replication::disk_usage::unlimited;  // the least that the disk had without this restore
   net::locked_directory lock_;
   bool is_locked_ = false;
   restore_result result_;

@@ -160,6 +160,7 @@ struct machine_job {
 struct machine_result {
   machine_job::kind of = machine_job::kind::sync;
   /// `errc::machine_failed`, or the error of a file. With `errc::damaged_data`, the machine was not called.
+  /// `errc::foreign_data`: a restored snapshot was not loaded, since the machine is not empty.
   std::error_code error{};
   std::string problem{};
   std::vector<bytes> results{};  ///< after an exception: those that were added before it

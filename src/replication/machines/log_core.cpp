@@ -51,6 +51,12 @@ std::string unchecked_state(std::uint64_t index) {
 
 }  // namespace
 
+/// The window may reach `log_append::overfull` times `memory_bytes`, and must leave memory for the other objects.
+log_core::log_core(const log_setup& setup) : setup_{setup} {
+  const std::size_t allowed = std::max<std::size_t>(setup.budget_bytes / 8, 1024);
+  if (setup.budget_bytes != 0) setup_.config.memory_bytes = std::min(setup.config.memory_bytes, allowed);
+}
+
 log_step log_core::make_step(const log_context& given) noexcept {
   return {given, setup_, chain_, last_ticket_, wakes_at_};
 }
@@ -108,18 +114,18 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
 }
 
 void log_core::appended(ticket which, const append_outcome& outcome, const log_context& given) {
-  if (which == shrinking_) {
-    shrinking_ = 0;
-    return;
-  }
-  if (outcome.error == errc::disk_full) is_chain_full_ = true;
+  const bool was_relief = relief_.finished(which);
+  // Only a replica is notified when the window shrinks.
+  if (outcome.error == errc::store_full || (was_relief && !peers_.is_at_replica())) follower_.doubt();
+  if (was_relief) return;
   if (outcome.error == errc::unsupported_version)
     older_release_ = outcome.problem.empty() ? older_release_advice : outcome.problem;
   if (!outcome.error) {
     older_release_.clear();
     follower_.note_trim(submissions_.trims_before(which));
   }
-  submissions_.appended(which, outcome, make_step(given));
+  const log_step step = make_step(given);
+  submissions_.appended(which, relief_.judge(outcome, follower_.bounds(), step), step);
   follower_.hint(submissions_.newest());
 }
 
@@ -214,6 +220,7 @@ void log_core::finished(machine_result result, const log_context& given) {
   const log_step step = make_step(given);
   const std::uint64_t next = applier_.applied() + 1;
   applier_.finished(result, log_, step);
+  if (result.error == errc::foreign_data) ending_ = {result.error, result.problem};
   if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
   if (result.of == machine_job::kind::apply && !result.error)
     submissions_.note_results(next, std::move(result.results));
@@ -367,7 +374,8 @@ void log_core::serve_calls(const machine_report& own, const log_step& step) {
   if (works()) submissions_.complete(applied(), applier_.problem(), step);
   if (has_failed) submissions_.skip_to(UINT64_MAX, problem(), step);
   submissions_.expire(problem(), step);
-  if (std::exchange(is_chain_full_, false)) shrink_window(own, step);
+  if (const auto goal = relief_.take_goal(follower_.bounds(), step))
+    relief_.shrink(next_append(own), *goal, follower_.bounds(), step);
   if (submissions_.sendable() > 0 && is_checked) send_entries(own, step);
   peers_.wait_for(submissions_.sendable() > 0 ? follower_.newest() + 1 : 0);
 
@@ -390,15 +398,6 @@ void log_core::send_entries(const machine_report& own, const log_step& step) {
   }
   const std::uint64_t allowed = peers_.allowed(own);
   submissions_.send(allowed - std::min(allowed, follower_.newest()), next_append(own), step);
-}
-
-/// A full chain refuses an append together with its erasures. It accepts one without entries.
-void log_core::shrink_window(const machine_report& own, const log_step& step) {
-  log_append what = next_append(own);
-  if (shrinking_ != 0 || what.stored < follower_.bounds().first || follower_.bounds().weight <= what.kept_weight)
-    return;
-  shrinking_ = step.next_ticket();
-  step.out.append(shrinking_, std::move(what), step.now + std::chrono::seconds{5});
 }
 
 log_append log_core::next_append(const machine_report& own) const {

@@ -24,6 +24,7 @@
 #include "replication/machines/machine_fitness.hpp"
 #include "replication/machines/peer_reports.hpp"
 #include "replication/machines/submissions.hpp"
+#include "replication/machines/window_relief.hpp"
 
 namespace artillery::replication::machines {
 
@@ -37,7 +38,7 @@ struct log_ending {
 /// note what has happened. Call `flush` at the start, after each group of inputs, and at the deadline.
 class log_core {
 public:
-  explicit log_core(const log_setup& setup) : setup_{setup} {}
+  explicit log_core(const log_setup& setup);
 
   // --- the user's calls ---
 
@@ -111,7 +112,6 @@ private:
   [[nodiscard]] std::optional<position> new_beginning() const noexcept;
   void serve_calls(const machine_report& own, const log_step& step);
   void send_entries(const machine_report& own, const log_step& step);
-  void shrink_window(const machine_report& own, const log_step& step);
   [[nodiscard]] log_append next_append(const machine_report& own) const;
 
   [[nodiscard]] bool has_started() const noexcept;
@@ -140,8 +140,6 @@ private:
   ticket last_ticket_ = 0;
   time_point wakes_at_ = time_point::max();
   bool holds_files_ = false;
-  bool is_chain_full_ = false;  // an append was just refused for that reason
-  ticket shrinking_ = 0;
   copy_facts facts_;
   std::optional<time_point> halted_since_;  // the journal cannot be continued
   std::optional<time_point> all_failed_at_;
@@ -162,6 +160,7 @@ private:
   donor donor_;
   peer_reports peers_;
   submissions submissions_;
+  window_relief relief_;
   barriers barriers_;
   entry_reads reads_;
   backup_source backup_;

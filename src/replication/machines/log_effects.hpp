@@ -70,8 +70,9 @@ struct log_context {
 struct log_setup {
   log_config config{};
   bool has_machine = true;
-  bool has_directory = true;    ///< its files outlast the process
-  std::uint64_t submitter = 1;  ///< random for each run, and not 0
+  bool has_directory = true;     ///< its files outlast the process
+  std::uint64_t submitter = 1;   ///< random for each run, and not 0
+  std::size_t budget_bytes = 0;  ///< `memory_limits::objects_bytes_max` of this node; 0: no limit
 
   /// Size of what is sent, read or written at once.
   [[nodiscard]] std::size_t piece_size() const noexcept { return config.memory_bytes / 8; }

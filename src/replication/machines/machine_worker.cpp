@@ -142,6 +142,18 @@ private:
   bytes_view unread_;
 };
 
+/// A backup may replace only an empty state machine. The mark ends before the load, which a crash may interrupt.
+void admit_restored_snapshot(state_machine& machine, files& folder) {
+  const std::uint64_t index = call_machine("last_applied", [&] { return machine.last_applied(); });
+  if (index == 0) return folder.remove(snapshot_names::restored);
+  throw job_failure{errc::foreign_data,
+                    "this node was restored from a backup, but its state machine already has entries up to " +
+                        std::to_string(index) +
+                        ". Nothing was erased. Move that data away, and start the node with an empty state machine. "
+                        "To let the backup replace that data instead, remove the file " +
+                        folder.path_of(snapshot_names::restored)};
+}
+
 }  // namespace
 
 machine_result machine_worker::run(const machine_job& job, const std::function<void()>& resume_applying) {
@@ -213,6 +225,7 @@ void machine_worker::load_snapshot(machine_result& result) {
   if (!info) throw damaged_snapshot(folder_, name);
   snapshot_access access{is_stopped_};
   access.supervise([&] { file_snapshot_reader{folder_, name, *info, access}.check_rest(); });
+  if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_);
   file_snapshot_reader in{folder_, name, *info, access};
   try {
     access.supervise([&] {

@@ -20,6 +20,8 @@ inline constexpr const char* receiving = "snapshot.receiving";
 inline constexpr const char* accepted = "snapshot.accepted";  ///< the journal may still need its reset
 inline constexpr const char* unloaded = "snapshot.unloaded";  ///< `must_load`; it replaces `loaded`
 inline constexpr const char* loaded = "snapshot";
+/// An empty file: the snapshot is from a backup, so it may lack data that the state machine has.
+inline constexpr const char* restored = "restored";
 }  // namespace snapshot_names
 
 inline constexpr std::size_t snapshot_trailer_size = 12;

@@ -109,7 +109,7 @@ objection check_store_admits(const bytes& key, const bytes& value, const store& 
           "the store does not accept entries of " + std::to_string(value.size()) + " bytes: " + error.message()};
 } catch (const store_failure& failure) {
   if (failure.why() != store_failure::kind::full) throw;
-  return {errc::store_full, "the store is full. Erase objects, raise store_bytes_max, or lower the log's memory_bytes"};
+  return {errc::store_full, "the store is full. Erase objects, or raise store_bytes_max"};
 }
 
 void put_epoch_start(const machines::batch& first, const store& objects, record& into) {

@@ -1,7 +1,9 @@
 // `backup --dir`: a backup from the files of a node that does not run.
 #include <poll.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <map>
 #include <system_error>
 
 #include "admin/reports/backup_json.hpp"
@@ -62,10 +64,39 @@ nlohmann::json stored_backup_json(const artillery::directory_backup& made, const
   return backup;
 }
 
-/// Whether `file` is an intact backup of the same chain as `own`, and ends later.
-bool has_later_backup(const std::string& file, const artillery::replication::backup_info& own) {
-  const artillery::replication::backup_result found = artillery::replication::check_backup(file);
-  return !found.error && found.info.chain == own.chain && found.info.last > own.last;
+/// A directory does not name its cluster. But an epoch grows by one with each view, and each history takes its first
+/// epoch from the time of day in microseconds. A copy without records has the epoch 0.
+bool are_of_one_history(const artillery::replication::backup_info& one,
+                        const artillery::replication::backup_info& other) {
+  constexpr std::uint64_t views_apart_max = 16'384;
+  const auto [earlier, later] = std::minmax(one.last.epoch, other.last.epoch);
+  return one.chain == other.chain && (earlier == 0 || later - earlier <= views_apart_max);
+}
+
+/// Returns the chains whose intact files stay, since the copy in the directory is older or unreadable, with that copy.
+/// Throws if a file is of another history.
+std::map<std::size_t, artillery::directory_backup> compare_with_folder(backup_options options,
+                                                                       const artillery::chains::stored_chains& stored,
+                                                                       int interrupts) {
+  options.confirmed = false;
+  std::map<std::size_t, artillery::directory_backup> unused;
+  for (const auto& [chain, folder] : stored.folders) {
+    const std::string file = backup_file_of(options.file, chain);
+    const artillery::replication::backup_result found = artillery::replication::check_backup(file);
+    if (found.error) continue;
+    const artillery::directory_backup own = back_up_stored_replica(options, folder, file, interrupts);
+    if (!own.error && !are_of_one_history(found.info, own.info)) {
+      throw failure{exit_code::failed, file +
+                                           " is of another cluster or chain, or a restore or a rebuild lies between "
+                                           "the two copies. It ends in epoch " +
+                                           std::to_string(found.info.last.epoch) +
+                                           ", and this directory's copy in epoch " +
+                                           std::to_string(own.info.last.epoch) +
+                                           "; nothing was changed. Name a new folder, or move that file away"};
+    }
+    if (own.error || found.info.last > own.info.last) unused.emplace(chain, own);
+  }
+  return unused;
 }
 
 void prepare_backup_folder(const backup_options& options, const std::string& directory) {
@@ -81,22 +112,21 @@ void prepare_backup_folder(const backup_options& options, const std::string& dir
 
 void back_up_stored_chains(const backup_options& options, const artillery::chains::stored_chains& stored,
                            int interrupts) {
-  backup_options dry_run = options;
-  dry_run.confirmed = false;
+  const auto unused = compare_with_folder(options, stored, interrupts);
   nlohmann::json result{{"folder", options.file}, {"count", stored.count}};
   for (const char* list : {"files", "kept", "failed", "missing"}) result[list] = nlohmann::json::array();
   output::listing lines;
   for (const auto& [chain, folder] : stored.folders) {
     const std::string name = "chain " + std::to_string(chain);
     const std::string file = backup_file_of(options.file, chain);
-    const bool compares = std::filesystem::exists(file);
-    artillery::directory_backup made = back_up_stored_replica(compares ? dry_run : options, folder, file, interrupts);
-    if (compares && !made.error && has_later_backup(file, made.info)) {
+    const bool stays = unused.contains(chain);
+    const artillery::directory_backup made =
+        stays ? unused.at(chain) : back_up_stored_replica(options, folder, file, interrupts);
+    if (stays && !made.error) {
       lines.add(name, file + " stays: it has a later copy");
       result["kept"].push_back(chain);
       continue;
     }
-    if (compares && !made.error && options.confirmed) made = back_up_stored_replica(options, folder, file, interrupts);
     if (made.error) {
       lines.add(name, "failed: " + made.explanation);
       result["failed"].push_back({{"chain", chain}, {"message", made.explanation}});

@@ -23,6 +23,12 @@ std::string machine_folder_of(const log_host& host) {
   return directory.empty() ? directory : machines::machine_folder_in(directory);
 }
 
+std::size_t budget_bytes_of(const log_host& host) {
+  if (host.own == nullptr) return 0;
+  const auto budget = detail::replica_access::of(*host.own)->configuration().memory;
+  return budget == nullptr ? 0 : budget->limits().objects_bytes_max;
+}
+
 /// The core has a limit for each of the four kinds, and explains it.
 std::size_t log_calls_max(const log_config& config) noexcept {
   return 4 * std::clamp<std::size_t>(config.waiting_max, 1024, SIZE_MAX / 4);
@@ -54,7 +60,8 @@ log_driver::log_driver(const log_host& host, state_machine* machine, const log_c
       core_{{.config = config,
              .has_machine = machine != nullptr,
              .has_directory = !folder_.empty(),
-             .submitter = detail::entropy() | 1U}} {}
+             .submitter = detail::entropy() | 1U,
+             .budget_bytes = budget_bytes_of(host)}} {}
 
 // --- life ---
 

@@ -5,6 +5,7 @@
 
 #include "replication/machines/io/folder_files.hpp"
 #include "replication/machines/machine_worker.hpp"
+#include "replication/machines/snapshot_file.hpp"
 #include "replication/model/log_window.hpp"
 
 namespace artillery::replication::machines {
@@ -15,6 +16,14 @@ namespace {
 std::string machine_folder_of_log(const std::string& path) {
   const std::filesystem::path folder = (std::filesystem::path{path} / "").parent_path();
   return machine_folder_in(folder.filename().string().starts_with("aside-") ? path + "/.." : path);
+}
+
+disk_problem mark_as_restored(files& folder) try {
+  folder.append(snapshot_names::restored, {});
+  folder.sync(snapshot_names::restored);
+  return {};
+} catch (const std::system_error& error) {
+  return {error.code(), error.what()};
 }
 
 /// A temporary snapshot of a state machine whose log does not run.
@@ -103,6 +112,8 @@ disk_problem backup_importer::flush() {
     if (!std::exchange(is_open_, true)) result = worker_->run(disk::open{});
     if (!result.error) result = worker_->run(each);
     if (result.error) return {result.error, result.problem};
+    if (!std::holds_alternative<disk::accept_received>(each)) continue;
+    if (disk_problem problem = mark_as_restored(*folder_)) return problem;
   }
   return {};
 }

@@ -179,6 +179,7 @@ disk_problem backup_reader::read(const std::function<disk_problem(std::vector<ke
     if (disk_problem problem = read_group(groups, is_last)) return problem;
     if (on_progress_) on_progress_(info_.bytes, size_);
     if (is_last) break;
+    if (disk_problem problem = before_group_ ? before_group_() : disk_problem{}) return problem;
     if (disk_problem problem = take(std::exchange(items_, {}))) return problem;
     if (disk_problem problem = groups.flush()) return problem;
   }

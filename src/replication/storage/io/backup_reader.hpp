@@ -34,6 +34,8 @@ public:
   /// the reader stops and returns it. Likewise, `groups` gets the replicated log.
   [[nodiscard]] disk_problem read(const std::function<disk_problem(std::vector<kept_item>)>& take,
                                   log_group_sink& groups);
+  /// Sets a function that `read` calls before it passes a group on. Its error stops the reader.
+  void before_each_group(std::function<disk_problem()> check) { before_group_ = std::move(check); }
 
   [[nodiscard]] const backup_info& info() const noexcept { return info_; }
   /// Size of the file. 0 if it is no regular file.
@@ -53,6 +55,7 @@ private:
 
   std::string path_;
   backup_progress on_progress_;
+  std::function<disk_problem()> before_group_;
   source source_;
   bytes unread_;  // the rest of its last piece
   int file_ = -1;
