@@ -99,6 +99,7 @@ void core::update(const facts& now, output& out) {
   started_at_ = std::min(started_at_, now.now);
   const bool has_new_copy = take_replies(at);
   const bool has_news = std::exchange(has_new_members_, false) || has_new_copy;
+  if (has_news && guard_.note_proofs(hosts_, at)) static_cast<void>(copy_.refresh(at));
   take_questions(at);
   if (!queries_.empty()) answer_surveys(at);
   update_rebuild(at);
@@ -159,7 +160,6 @@ inventory core::take_inventory(const inventory_question& asked, step& at) {
           seen_,
           !halt_.empty(),
           at.facts.root.is_divided,
-          settings_.stores_objects,
           rebuild_ ? rebuild_->rank() : 0,
           stored_copies(replicas_, at.facts)};
 }
@@ -229,6 +229,7 @@ bool core::take_rows(request_id request, const table_reply& reply, step& at) {
     if (problem.empty() && copy_.awaits(request)) problem = guard_.check_whole(request, rows, replicas_.stored());
     if (!problem.empty()) halt(std::move(problem), at);
   }
+  if (!halt_.empty()) guard_.seek_proof(request, reply.error ? nullptr : &rows, at);
   const table_rows* const usable = reply.error || !halt_.empty() ? nullptr : &rows;
   authority_.on_read(request, usable, at);
   return copy_.on_read(request, reply, usable, at);
@@ -239,12 +240,12 @@ void core::halt(std::string why, step& at) {
   at.log(log_level::error, halt_);
   at.act(action::halt{});
   authority_.reset(at);
-  replicas_.close_all(at);
+  replicas_.halt(at);
   routes_.clear();
   local_ = {};
 }
 
-/// Replicas and clients begin in a rebuilt table as after a restart of the node.
+/// Replicas and clients begin in a rebuilt table as after a restart of the node; those in memory, as after a force.
 void core::resume(step& at) {
   if (halt_.empty()) halt("the table of views was lost", at);
   halt_.clear();
@@ -258,6 +259,8 @@ void core::resume(step& at) {
 void core::take_questions(step& at) {
   for (auto& [next, stored_epoch] : std::exchange(questions_, {})) {
     guard_.note_epoch(next.chain, stored_epoch, at);
+    if (std::string problem = guard_.check_record(next.chain, table(), at); !problem.empty() && halt_.empty())
+      halt(std::move(problem), at);
     const bool follows_table = replicas_.on_question(next.chain) && halt_.empty();
     follows_table ? authority_.ask(std::move(next), at) : at.act(action::answer_replica{next.call});
   }
@@ -291,8 +294,8 @@ void core::publish_tag(step& at) {
   const bool is_broken =
       !store_problem_.empty() || (!at.facts.replicas.empty() && std::ranges::all_of(at.facts.replicas, has_failed));
   const bool is_offered = halt_.empty() && !departure_.is_leaving() && !is_broken;
-  std::string next =
-      to_string(host_tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at)});
+  std::string next = to_string(
+      host_tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at), guard_.proof()});
   if (std::exchange(tag_, next) != next) at.act(action::set_tag{std::move(next)});
   // No event reports a change of this node's own tags.
   const host_list::host* const self = hosts_.find(settings_.id);

@@ -27,7 +27,7 @@ struct halted_fleet {
 
   [[nodiscard]] std::string objection() const {
     auto first = objection_to_nodes(found, fleet.hosts(), own);
-    if (!first) first = objection_to_loss(found, fleet.hosts(), {}, at);
+    if (!first) first = objection_to_loss(found, {}, at);
     return first ? first->text : "";
   }
   [[nodiscard]] rebuild_plan plan() const { return plan_rebuild(found, fleet.rows(), fleet.hosts(), 1, at); }
@@ -99,7 +99,7 @@ TEST_CASE("a rebuild is refused with its cause", "[chains][rebuild]") {
   CHECK_THAT(after([](auto&, auto& b) { b.copies[1].is_read = false; }), Contains("still reads"));
 }
 
-TEST_CASE("a silent root is replaced only if it is lost, and no objects are in memory", "[chains][rebuild]") {
+TEST_CASE("a silent root is replaced only if it is lost", "[chains][rebuild]") {
   halted_fleet all;
   all.own.has_root = true;
   all.found.table.reset();
@@ -108,8 +108,6 @@ TEST_CASE("a silent root is replaced only if it is lost, and no objects are in m
   CHECK_THAT(all.objection(), Contains("Wait for it"));
   all.now.root.is_lost = true;
   CHECK(all.objection().empty());
-  all.found.nodes[all.b].stores_objects = false;
-  CHECK_THAT(all.objection(), Contains("objects in memory"));
   all.now.root.may_lack_key = true;
   CHECK_THAT(all.objection(), Contains("--other-clusters"));
 }

@@ -11,7 +11,9 @@ namespace {
 
 /// The nodes a, b and c on etcd, with one object in each chain.
 struct fleet_on_etcd : chains_test::fleet {
-  fleet_on_etcd(const etcd_cluster& servers, std::size_t count, duration lease = 1s) : fleet{count} {
+  fleet_on_etcd(const etcd_cluster& servers, std::size_t count, duration lease = 1s, bool has_disks = true)
+      : fleet{count} {
+    stores_objects = has_disks;
     chains.table = servers.connect();
     chains.lease = lease;
     start_all({"a", "b", "c"});
@@ -146,4 +148,45 @@ TEST_CASE("a node keeps the replicas that a restored etcd does not know of, also
   nodes.chains.table = servers.connect();
   for (const char* name : {"b", "c", "d"}) nodes.start(name);
   for (const char* name : {"b", "c", "d"}) nodes.check_halt(name, "went back in time");
+}
+
+TEST_CASE("a rebuild keeps the objects of nodes without disks", "[etcd]") {
+  if (lacks_etcd()) return;
+  etcd_cluster servers{1};
+  servers.start();
+  fleet_on_etcd nodes{servers, 3, 1s, false};
+  servers.run("etcdctl del --prefix /test/");
+  for (const char* name : {"a", "b", "c"}) nodes.wait_for_remark(name, "nothing was erased");
+  CHECK(nodes.read_error("a") == errc::table_mismatch);
+
+  nodes.must<artillery::chains::rebuild_report>(
+      [&](auto done) { artillery::chains::async_rebuild(nodes["a"], {.is_confirmed = true}, done); });
+  nodes.wait_until_whole("b");
+  for (std::size_t i = 0; i < 3; ++i) {
+    CHECK(nodes.read("b", key_in(i, 3)) == "precious");
+    nodes.put("b", key_in(i, 3), "new");
+  }
+}
+
+TEST_CASE("a stale node that starts first after a restore of etcd rolls no write back for good", "[etcd]") {
+  if (lacks_etcd()) return;
+  etcd_cluster servers{1};
+  servers.start();
+  fleet_on_etcd nodes{servers, 1};
+  nodes.wait_for_objects({"a", "b", "c"});
+  servers.run("etcdctl snapshot save old");
+  nodes.kill("c");
+  nodes.put("a", "key", "acknowledged");
+  for (const char* name : {"a", "b"}) nodes.kill(name);
+  servers.restore("old");
+  servers.start();
+  nodes.chains.table = servers.connect();
+  nodes.start("c");
+  REQUIRE(nodes.read("c", key_in(0, 1)) == "precious");
+
+  for (const char* name : {"a", "b"}) nodes.start(name);
+  for (const char* name : {"a", "b", "c"}) nodes.check_halt(name, "went back in time");
+  nodes.must<artillery::chains::rebuild_report>(
+      [&](auto done) { artillery::chains::async_rebuild(nodes["c"], {.is_confirmed = true}, done); });
+  CHECK(nodes.read("c", "key") == "acknowledged");
 }

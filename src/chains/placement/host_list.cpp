@@ -33,10 +33,12 @@ std::optional<std::string_view> find_tag(const membership::member& of, std::stri
 }  // namespace
 
 std::string to_string(const host_tag& tag) {
-  const bool is_fit = tag.fitness == host_fitness::fit;
-  return std::to_string(tag.port) + ' ' + std::to_string(tag.cluster) + (tag.is_offered ? " 1" : " 0") +
-         (tag.backup == 0 && is_fit ? "" : ' ' + std::to_string(tag.backup)) +
-         (is_fit ? "" : ' ' + std::to_string(static_cast<int>(tag.fitness)));
+  std::vector<std::uint64_t> rest{tag.backup, static_cast<std::uint64_t>(tag.fitness), tag.proof.chain, tag.proof.epoch,
+                                  tag.proof.incarnation};
+  while (!rest.empty() && rest.back() == 0) rest.pop_back();
+  std::string text = std::to_string(tag.port) + ' ' + std::to_string(tag.cluster) + (tag.is_offered ? " 1" : " 0");
+  for (const std::uint64_t each : rest) text += ' ' + std::to_string(each);
+  return text;
 }
 
 void host_list::update(const std::vector<membership::member>& members, std::size_t count, time_point now) {
@@ -61,6 +63,8 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     known.tag.is_offered = take_number<int>(text) == 1;
     known.tag.backup = take_number<std::uint64_t>(text);
     known.tag.fitness = std::min(host_fitness{take_number<std::uint8_t>(text)}, host_fitness::unfit);
+    known.tag.proof = {take_number<std::size_t>(text), take_number<std::uint64_t>(text),
+                       take_number<std::uint64_t>(text)};
     const host* const before = find(each.id);
     known.worsened_at = before == nullptr || before->tag.fitness < known.tag.fitness ? now : before->worsened_at;
     known.at = each.at.with_port(known.tag.port);

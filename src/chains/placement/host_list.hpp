@@ -9,6 +9,7 @@
 
 #include "artillery/clock.hpp"
 #include "artillery/membership/types.hpp"
+#include "chains/table/rollback_proof.hpp"
 #include "node/data_holders.hpp"
 
 namespace artillery::chains {
@@ -30,6 +31,7 @@ struct host_tag {
   bool is_offered = true;     ///< false if it leaves, has stopped its chains, or can run no replica
   std::uint64_t backup = 0;   ///< see `stored_layout`
   host_fitness fitness = host_fitness::fit;
+  rollback_proof proof{};  ///< of a node that has stopped its chains
 };
 [[nodiscard]] std::string to_string(const host_tag& tag);
 

@@ -57,8 +57,14 @@ void replica_host::close(std::size_t chain, step& at) {
   at.act(action::erase_replica{chain, false});
 }
 
-void replica_host::close_all(step& at) {
+void replica_host::halt(step& at) {
   for (const auto& [chain, own] : std::exchange(replicas_, {})) {
+    const auto here = at.facts.replicas.find(chain);
+    if (!at.settings.stores_objects && !own.is_erased && here != at.facts.replicas.end() &&
+        here->second.status.has_copy) {
+      set_retired(replicas_[chain] = {.retired_at = own.retired_at}, chain, false, at);
+      continue;
+    }
     (own.is_erased ? closing_ : stored_).insert(chain);
     read_.erase(chain);
     if (!own.is_erased) close(chain, at);

@@ -29,8 +29,9 @@ public:
   void suspend(std::size_t chain, step& at);
   /// Starts a replica with the chain's directory, even if this node is not wanted.
   void resume(std::size_t chain) { suspended_.erase(chain); }
-  /// Ends all replicas, and keeps their directories. A later `update` starts them again.
-  void close_all(step& at);
+  /// Ends the replicas, and keeps their directories. A later `update` starts them again. A replica with objects only
+  /// in memory keeps running. The caller must leave its questions unanswered, as in an outage of the table.
+  void halt(step& at);
   /// Starts a replica for each directory that has none, only to read it. It gets no view before `update` takes it over.
   void inspect(const host_list& hosts, step& at);
   /// Notes that a replica has read its directory. Returns whether the table may answer it.

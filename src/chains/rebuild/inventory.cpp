@@ -52,7 +52,7 @@ bytes encode_inventory(const inventory& own) {
   detail::writer out{encoded};
   const seen_table seen = own.seen.value_or(seen_table{});
   out.put(std::uint8_t{0}).put(inventory_format).put(own.cluster).put(own.rank).put(seen.cluster).put(seen.source);
-  for (const bool each : {own.seen.has_value(), own.has_halted, own.has_divided_root, own.stores_objects})
+  for (const bool each : {own.seen.has_value(), own.has_halted, own.has_divided_root})
     out.put(static_cast<std::uint8_t>(each));
   out.put_varint(own.copies.size());
   for (const auto& [chain, copy] : own.copies) {
@@ -68,7 +68,7 @@ std::optional<inventory> decode_inventory(bytes_view in) {
   inventory found{.cluster = body.take<std::uint64_t>(), .rank = body.take<std::uint64_t>()};
   const seen_table seen{body.take<std::uint64_t>(), body.take<std::uint64_t>()};
   if (body.take<bool>()) found.seen = seen;
-  for (bool* each : {&found.has_halted, &found.has_divided_root, &found.stores_objects}) *each = body.take<bool>();
+  for (bool* each : {&found.has_halted, &found.has_divided_root}) *each = body.take<bool>();
   for (std::size_t left = body.take_count(replication::chains_max, 6); left != 0; --left) {
     const auto chain = static_cast<std::size_t>(body.take_varint());
     found.copies[chain] = {

@@ -38,7 +38,6 @@ struct inventory {
   std::optional<seen_table> seen{};  ///< no value if its last read has failed
   bool has_halted = false;
   bool has_divided_root = false;
-  bool stores_objects = true;
   std::uint64_t rank = 0;  ///< of a confirmed rebuild that runs at the node; 0: none. The highest one continues
   std::map<std::size_t, stored_copy> copies{};  ///< by chain
 };

@@ -106,7 +106,7 @@ std::optional<rebuild_objection> rebuild_call::decide(const census& found, const
   if (written_ && found.newest_identity() == written_->cluster.id) return await_chains(found, hosts, at);
   auto objection = find_rival(found, hosts, at.settings.id);
   if (!objection) objection = objection_to_nodes(found, hosts, at.settings);
-  if (!objection && lost_table_ == 0) objection = objection_to_loss(found, hosts, how_, at);
+  if (!objection && lost_table_ == 0) objection = objection_to_loss(found, how_, at);
   if (objection) return objection;
   const rebuild_plan plan = plan_rebuild(found, former, hosts, drawn_, at);
   if (!plan.report.problem.empty()) return {{errc::not_serving, plan.report.problem, rebuild_objection::retry::never}};

@@ -60,8 +60,7 @@ std::optional<rebuild_objection> objection_to_node(const inventory& node, const 
   return std::nullopt;
 }
 
-std::optional<rebuild_objection> objection_to_new_root(const census& found, const host_list& hosts,
-                                                       const rebuild_options& how, const step& at) {
+std::optional<rebuild_objection> objection_to_new_root(const rebuild_options& how, const step& at) {
   const detail::root_state& root = at.facts.root;
   if (!at.settings.hosts_replicas)
     return {{errc::not_serving,
@@ -73,15 +72,6 @@ std::optional<rebuild_objection> objection_to_new_root(const census& found, cons
     return {{errc::unknown_key,
              "nodes with other keys run, and may be the missing voters of the root. Install the same key at all. If "
              "they belong to other clusters, add --other-clusters",
-             retry::never}};
-  }
-  for (const auto& [id, node] : found.nodes) {
-    if (node.stores_objects ||
-        std::ranges::all_of(node.copies, [](const auto& each) { return each.second.last.is_none(); }))
-      continue;
-    return {{errc::last_copy,
-             hosts.name_of(id) + " has objects in memory, which a rebuild would lose. To keep them, run `artillery "
-                                 "chain repair --force` at a replica of the root. Otherwise restart that node first",
              retry::never}};
   }
   return std::nullopt;
@@ -138,9 +128,8 @@ std::optional<rebuild_objection> objection_to_nodes(const census& found, const h
   return std::nullopt;
 }
 
-std::optional<rebuild_objection> objection_to_loss(const census& found, const host_list& hosts,
-                                                   const rebuild_options& how, const step& at) {
-  if (!found.table) return objection_to_new_root(found, hosts, how, at);
+std::optional<rebuild_objection> objection_to_loss(const census& found, const rebuild_options& how, const step& at) {
+  if (!found.table) return objection_to_new_root(how, at);
   const table_rows& table = *found.table;
   const auto is_behind = [&](const auto& each) {
     return detail::is_rebuilt_from(table.cluster.id, each.second.cluster);

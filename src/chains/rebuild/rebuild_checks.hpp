@@ -41,8 +41,8 @@ struct rebuild_objection {
 [[nodiscard]] std::optional<rebuild_objection> objection_to_nodes(const census& found, const host_list& hosts,
                                                                   const settings& own);
 /// Checks that the table is lost. Call it before any node is halted for the rebuild.
-[[nodiscard]] std::optional<rebuild_objection> objection_to_loss(const census& found, const host_list& hosts,
-                                                                 const rebuild_options& how, const step& at);
+[[nodiscard]] std::optional<rebuild_objection> objection_to_loss(const census& found, const rebuild_options& how,
+                                                                 const step& at);
 /// Returns the first few names.
 [[nodiscard]] std::string name_nodes(const std::set<node_id>& nodes, const host_list& hosts);
 

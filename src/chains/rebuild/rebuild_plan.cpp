@@ -21,10 +21,7 @@ using rebuilt_loads = std::map<node_id, rebuilt_load>;
 
 /// Returns all nodes with a replica of the chain, from the most complete copy on. Equal copies spread the heads.
 chain_source rank_copies(std::size_t chain, const census& found, const rebuilt_loads& loads) {
-  const auto last_at = [&](const node_id& id) {
-    const inventory& node = found.nodes.at(id);
-    return node.stores_objects ? node.copies.at(chain).last : replication::version{};
-  };
+  const auto last_at = [&](const node_id& id) { return found.nodes.at(id).copies.at(chain).last; };
   chain_source source;
   for (const auto& [id, load] : loads) {
     if (found.nodes.at(id).copies.contains(chain)) source.nodes.push_back(id);
@@ -61,19 +58,30 @@ cluster_row rebuilt_cluster(const census& found, const table_rows& former, std::
 
 void warn_of_nodes(const census& found, const table_rows& former, const host_list& hosts, rebuild_report& into) {
   std::set<node_id> missing;
-  std::set<node_id> in_memory;
   for (const auto& [id, each] : hosts.all()) {
     if (each.tag.port != 0) missing.insert(id);
   }
   for (const auto& [id, row] : (former.nodes.empty() && found.table ? *found.table : former).nodes) missing.insert(id);
-  for (const auto& [id, node] : found.nodes) {
-    missing.erase(id);
-    if (!node.stores_objects && !node.copies.empty()) in_memory.insert(id);
-  }
+  for (const auto& [id, node] : found.nodes) missing.erase(id);
   if (!missing.empty())
     into.warnings.push_back("these nodes are missing, and may have later writes: " + name_nodes(missing, hosts));
-  if (!in_memory.empty())
-    into.warnings.push_back("these nodes keep their objects in memory, and lose them: " + name_nodes(in_memory, hosts));
+}
+
+/// A chain that restarted under an older table has two branches, and both may have acknowledged writes.
+void warn_of_branches(const census& found, const table_rows& table, const host_list& hosts, rebuild_report& into) {
+  if (std::ranges::none_of(hosts.all(), [](const auto& each) { return each.second.tag.proof.epoch != 0; })) return;
+  for (const auto& [chain, lone] : table.lone_views) {
+    std::set<node_id> listed;
+    std::set<node_id> dropped;
+    for (const auto& [id, node] : found.nodes) {
+      if (node.copies.contains(chain) && node.copies.at(chain).last.epoch >= lone.epoch)
+        (lists(table.view_of(chain), id) ? listed : dropped).insert(id);
+    }
+    if (listed.empty() || dropped.empty()) continue;
+    into.warnings.push_back("chain " + std::to_string(chain) + " may have writes from before the table went back at " +
+                            name_nodes(dropped, hosts) + ", and other writes since at " + name_nodes(listed, hosts) +
+                            ". One side is set aside. To choose it, stop its nodes until the rebuild has finished");
+  }
 }
 
 void warn_of_chains(std::size_t copies, rebuild_report& into) {
@@ -117,6 +125,7 @@ rebuild_plan plan_rebuild(const census& found, const table_rows& former, const h
     plan.report.chains.push_back({holder, hosts.name_of(holder), source.last, copies});
   }
   warn_of_nodes(found, former, hosts, plan.report);
+  if (found.table) warn_of_branches(found, *found.table, hosts, plan.report);
   warn_of_chains(plan.cluster.copies, plan.report);
   return plan;
 }

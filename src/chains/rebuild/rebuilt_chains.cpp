@@ -31,7 +31,8 @@ replication::view rebuilt_view(std::size_t chain, const cluster_row& cluster, co
   first.lease = at.settings.lease;
   if (!is_usable || !own->has_copy) return replication::timed_first_view(std::move(first), epoch).value();
   first.epoch = epoch;
-  first.storage = replication::storage_mode::disk;
+  if (at.settings.stores_objects) first.storage = replication::storage_mode::disk;
+  replication::mark_as_not_empty(first);
   return first;
 }
 

@@ -16,6 +16,7 @@ namespace {
 constexpr std::uint8_t row_format = 1;
 constexpr std::size_t zone_size_max = 1024;
 constexpr std::string_view view_prefix = "view/";
+constexpr std::string_view alone_prefix = "alone/";
 constexpr std::string_view wanted_prefix = "wanted/";
 constexpr std::string_view node_prefix = "node/";
 constexpr std::string_view sources_key = "sources";
@@ -79,6 +80,10 @@ bool decode_row(const table_row& row, table_rows& into) {
     auto found = replication::decode_view_body(in.rest());
     if (!found || replication::check_view(*found)) return false;
     into.views[*chain] = {*std::move(found), row.version};
+  } else if (const auto restarted = chain_in(row.key, alone_prefix)) {
+    auto found = replication::decode_view_body(in.rest());
+    if (!found) return false;
+    into.lone_views[*restarted] = *std::move(found);
   } else if (const auto index = chain_in(row.key, wanted_prefix)) {
     into.wanted[*index] = {take_nodes(in), row.version};
   } else if (row.key.starts_with(node_prefix)) {
@@ -152,6 +157,7 @@ table_rows decode_rows(const std::vector<table_row>& rows, const node_id& self) 
   }
   if (!found.cluster.is_rebuilt()) return found;
   std::erase_if(found.views, [&](const auto& each) { return each.second.view.epoch < found.cluster.epoch_floor; });
+  std::erase_if(found.lone_views, [&](const auto& each) { return each.second.epoch < found.cluster.epoch_floor; });
   std::erase_if(found.wanted, [&](const auto& each) { return !found.views.contains(each.first); });
   return found;
 }
@@ -183,8 +189,11 @@ void table_update::replace_sources(const table_rows& before, const std::vector<c
 }
 
 void table_update::replace_view(std::size_t chain, const view_row& before, const replication::view& next) {
-  change(view_key(chain), before.version,
-         encode_row([&](detail::writer&, std::vector<std::byte>& row) { replication::encode_view_body(row, next); }));
+  const bytes body =
+      encode_row([&](detail::writer&, std::vector<std::byte>& row) { replication::encode_view_body(row, next); });
+  change(view_key(chain), before.version, body);
+  if (next.replicas.size() == 1 && before.view.replicas.size() > 1)
+    write_.changes.push_back({std::string{alone_prefix} + std::to_string(chain), body});
   for (const auto* members : {&before.view.replicas, &before.view.learners, &next.replicas, &next.learners}) {
     for (const replication::member& each : *members) touched_.insert(stamp_key(each.id.node));
   }

@@ -72,6 +72,8 @@ struct table_rows {
   std::string unreadable{};                   ///< key of a row that cannot be decoded
   std::map<std::string, row_write> writes{};  ///< of all rows, by key
   std::vector<chain_source> sources{};        ///< by chain, until a rebuild has finished
+  /// By chain: the latest view that dropped all replicas but one, as each restart does. Its readers name them.
+  std::map<std::size_t, replication::view> lone_views{};
 
   // These return an empty value for an absent row.
   [[nodiscard]] const replication::view& view_of(std::size_t chain) const noexcept;
@@ -98,7 +100,7 @@ public:
   /// Erases the row if there are no sources.
   void replace_sources(const table_rows& before, const std::vector<chain_source>& next);
   void mark_replaced(std::uint64_t cluster) { touched_.insert(replaced_key(cluster)); }
-  /// Also writes the stamps of all nodes in both views.
+  /// Also writes the stamps of all nodes in both views, and keeps a view for `table_rows::lone_views`.
   void replace_view(std::size_t chain, const view_row& before, const replication::view& next);
   /// Also writes the notices of all nodes in both rows, so that these read the table at once.
   void replace_wanted(std::size_t chain, const wanted_row& before, const std::vector<node_id>& next);

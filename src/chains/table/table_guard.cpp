@@ -1,17 +1,42 @@
 #include "chains/table/table_guard.hpp"
 
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
 #include "artillery/error.hpp"
 #include "chains/mutant.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/root_tags.hpp"
 #include "replication/interface/epochs.hpp"
 #include "replication/model/request.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::chains {
 
 namespace {
 
 constexpr const char* nothing_erased = ". This node has stopped its chains, and nothing was erased. ";
+
+/// Whether the table has dropped the replica before the epoch of its record. A dropped replica returns only under a
+/// new name, and so does a restored one. So the record was written in a view that the table has lost.
+bool is_of_lost_view(const rollback_proof& record, const node_id& node, const table_rows& rows) {
+  const replication::replica_id holder{node, record.incarnation};
+  const auto has_dropped = [&](const replication::view& view) {
+    return view.epoch <= record.epoch && !is_replica(view, holder) &&
+           std::ranges::find(view.readers, holder) != view.readers.end();
+  };
+  if (record.incarnation == 0 || mutant(chains_mutation::ignores_rollback)) return false;
+  const auto lone = rows.lone_views.find(record.chain);
+  return has_dropped(rows.view_of(record.chain)) || (lone != rows.lone_views.end() && has_dropped(lone->second));
+}
+
+std::string explain_lost_view(const rollback_proof& proof, const std::string& holder) {
+  return lost_table(
+      "the table of views went back in time: it has lost a view of chain " + std::to_string(proof.chain) +
+      " with the epoch " + std::to_string(proof.epoch) +
+      (proof.incarnation == 0 ? ", which " + holder + " has seen" : ", in which " + holder + " has stored writes"));
+}
 
 }  // namespace
 
@@ -33,6 +58,17 @@ void table_guard::note_epoch(std::size_t chain, std::uint64_t epoch, const step&
   if (!replication::is_epoch_of_restored(epoch)) epochs_[chain].raise(epoch, at);
 }
 
+bool table_guard::note_proofs(const host_list& hosts, const step& at) {
+  bool has_new = false;
+  for (const auto& [id, each] : hosts.all()) {
+    if (!each.runs || each.tag.proof.epoch == 0 || each.tag.cluster != cluster()) continue;
+    if (witnesses_[id].proof == each.tag.proof) continue;
+    witnesses_[id] = {each.name, each.tag.proof, at.next_request};
+    has_new = true;
+  }
+  return has_new;
+}
+
 std::string table_guard::check(request_id request, const table_rows& rows, std::uint64_t source, const step& at) {
   if (!rows.unreadable.empty()) {
     return "the row " + replication::text_of_key(rows.unreadable) + " of the table of views cannot be read" +
@@ -52,7 +88,42 @@ std::string table_guard::check(request_id request, const table_rows& rows, std::
     }
     epoch.raise(row.view.epoch, at);
   }
+  for (const auto& [chain, record] : records_) {
+    if (is_of_lost_view(record, at.settings.id, rows)) return explain_lost_view(record, "this node");
+  }
+  return check_witnesses(request, rows);
+}
+
+/// Each node checks a proof against its own table. So a node that merely reads the wrong table stops no other.
+std::string table_guard::check_witnesses(request_id request, const table_rows& rows) const {
+  for (const auto& [id, each] : witnesses_) {
+    const std::uint64_t epoch = rows.view_of(each.proof.chain).epoch;
+    const bool is_older = epoch != 0 && epoch < each.proof.epoch && request >= each.binds_from;
+    if (is_older || is_of_lost_view(each.proof, id, rows)) return explain_lost_view(each.proof, each.name);
+  }
   return {};
+}
+
+std::string table_guard::check_record(std::size_t chain, const table_rows& rows, const step& at) {
+  const auto hosted = at.facts.replicas.find(chain);
+  if (hosted == at.facts.replicas.end()) return {};
+  const replication::replica_status& here = hosted->second.status;
+  if (!here.has_copy || replication::is_epoch_of_restored(here.stored_epoch)) return {};
+  const rollback_proof& record = records_[chain] = {chain, here.last_epoch, here.self.incarnation};
+  return is_of_lost_view(record, at.settings.id, rows) ? explain_lost_view(record, "this node") : "";
+}
+
+void table_guard::seek_proof(request_id request, const table_rows* rows, step& at) {
+  constexpr duration search_timeout = std::chrono::seconds{5};
+  if (rows == nullptr || cluster() == 0 || rows->cluster.id != cluster()) return searched_.reset();
+  if (std::exchange(searched_, rows->changed) != rows->changed) static_cast<void>(at.read({}, search_timeout));
+  for (const auto& [chain, row] : rows->views) {
+    if (epochs_[chain].is_missed_by(row.view.epoch, request)) proof_ = {chain, epochs_[chain].value};
+  }
+  // A record is the better proof: it still holds when the table reaches the epoch again.
+  for (const auto& [chain, record] : records_) {
+    if (is_of_lost_view(record, at.settings.id, *rows)) proof_ = record;
+  }
 }
 
 /// Checks each row, since a write after the loss raises the version of `changed` again.

@@ -7,6 +7,7 @@
 
 #include "artillery/replication/slots.hpp"
 #include "replication/views/next_view.hpp"
+#include "worlds/chains/chains_process.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
@@ -57,7 +58,10 @@ void table_checks::check_rebuild(const chains::table_rows& next) {
         continue;
       }
       const replication::replica_status here = each.process->replica(chain)->core().status();
-      if (here.view.epoch != 0) fail(chain, "M7: " + each.config.name + " still follows the lost table");
+      // A replica in memory keeps its view. It may still receive records, but commits none without the others in it.
+      const bool is_kept = !each.config.store_objects && chains_process::of(each).has_halted();
+      if (is_kept && chains::has_replica_at(here.view, next.sources.at(chain).nodes.front())) continue;
+      if (here.view.epoch != 0 && !is_kept) fail(chain, "M7: " + each.config.name + " still follows the lost table");
       if (here.stored_epoch >= next.cluster.epoch_floor) fail(chain, "M7: the epochs do not rise");
       if (here.has_copy && std::tie(here.last_epoch, here.last) > std::tie(chosen_last.epoch, chosen_last.seq))
         fail(chain, "M7: " + each.config.name + " has a more complete copy than the chosen one");

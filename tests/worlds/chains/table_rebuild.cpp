@@ -109,7 +109,7 @@ void table_rebuild::follow_advice() {
   for (int attempt = 0; attempt < attempts_max && !is_finished() && is_advised(); ++attempt) {
     const std::vector<machine*> all = running_hosts();
     machine& at = attempt == 0 ? any_host() : *all[static_cast<std::size_t>(attempt) % all.size()];
-    // The objects of nodes without disks are given up.
+    // A restart opens failed replicas again.
     if (run(at, true).error == errc::last_copy) {
       for (machine* each : all) site_.cluster.kill(*each, false);
       for (machine* each : all) site_.cluster.start(*each);

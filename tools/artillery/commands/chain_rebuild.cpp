@@ -27,7 +27,7 @@ constexpr const char* rebuild_terms =
     R"(Each chain continues from the most complete copy at a running node. Acknowledged writes that only missing nodes have
 are lost to the chain. Such nodes join when they return, and set these writes aside. That includes nodes that still run
 behind a network partition. So start or reconnect all nodes that you can first.
-Nodes with --in-memory lose their objects, and a chain without a copy on a disk begins empty.)";
+A chain without a copy begins empty. Do not restart nodes with --in-memory: they would lose their copies.)";
 
 std::string rebuild_text(const json& report) {
   output::table table{{"CHAIN", "CONTINUES AT", "EPOCH", "LAST RECORD", "COPIES FOUND"}};
