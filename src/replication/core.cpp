@@ -61,6 +61,7 @@ void core::receive(const connection& from, const bytes& frame, const step_contex
   const replica_step step = make_step(given);
   if (from.outgoing()) {
     outgoing_link* link = opened(from.number);
+    if (link == nullptr) detector_.paths().receive(from.number, frame, step);
     if (link == nullptr) return calls_.receive(from, frame, step);  // or closed by this side, with frames in flight
     link->heard(step.now);
     if (!link->open()) return welcomed(*link, from.certified, frame, step);
@@ -81,10 +82,12 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::listen: return handle_listen(from, frame, step);
     case frame_kind::view_request:
       if (header.epoch == place_.epoch()) detector_.probes().note_waiting_client();
+      if (header.epoch == place_.epoch()) detector_.paths().note_symptom(links_, joins_, step);
       encode_view(scratch_, place_.view().epoch, place_.view());
       return step.send_encoded(from.number);
-    case frame_kind::ping: return step.send_bare(from.number, frame_kind::pong);
+    case frame_kind::ping: return step.send_bare(from.number, frame_kind::pong, padding_of(frame));
     case frame_kind::pong:
+      detector_.paths().receive(from.number, frame, step);
       feeds_.on_pong(from.number, step.now);
       return detector_.health().note_pong(from, links_, step);
     case frame_kind::settings: return handle_settings(from, frame, step);
@@ -561,7 +564,7 @@ void core::expire(const step_context& given) {
 }
 
 bool core::may_join() const noexcept {
-  return memory_.may_join() && space_.may_join(persistence_, place_, config_) &&
+  return memory_.may_join() && !detector_.paths().bars(self().node) && space_.may_join(persistence_, place_, config_) &&
          failure_detector::may_join(ledger_, persistence_, attached_, place_, config_);
 }
 
@@ -585,6 +588,7 @@ void core::poll_view(const replica_step& step) {
   if (tail_.is_due(step)) open(step);
   tail_.ask_quiet(authority_, step);
   detector_.breaks().expire(links_, step);
+  detector_.paths().expire(links_, joins_, step);
   detector_.probes().poll({step, ledger_, persistence_, links_, feeds_, authority_});
   poll_restart(step);
   poll_promotion(step);
@@ -846,7 +850,7 @@ bool core::evict(const detector_step& step) {
   if (!found || step.now < authority_.propose_at()) return false;
   auto next = without(place_.view(), {&found->id, 1}, place_.tail_opened());
   if (!next) return false;
-  if (found->reason == eviction_reason::late) detector_.probes().report(found->id, step);
+  detector_.report(*found, step);
   propose(std::move(*next), step);
   return true;
 }
@@ -988,6 +992,7 @@ void core::greet(const connection& from, const bytes& frame, const replica_step&
   const bool learns = peer->role == link_role::learner;
   const std::uint64_t older = learns ? feeds_.find(peer->from)->stream : links_.replaced_by(*peer);
   if (older != 0) drop(connection::stream(older), step);
+  if (peer->role == link_role::predecessor) detector_.paths().note_symptom(links_, joins_, step);
   if (learns) feeds_.connected(from.number, *peer, step.now);
   links_.accept(from.number, *peer, ledger_.commit(), step);
   pipeline_.accepted(from.number, *peer, ledger_.commit(), place_);
@@ -1066,7 +1071,7 @@ void core::meet_newcomer(const hello& peer, const replica_step& step) {
   if (!place_.is_managed() || joiner_.meets_rival(peer, detector_.health(), links_, step) || !place_.is_replica())
     return;
   joins_.note_newcomer(peer, step.now, config_);
-  if (peer.epoch != place_.view().epoch) return;
+  if (peer.epoch != place_.view().epoch || detector_.paths().bars(peer.from.node)) return;
   if (place_.is_tail()) return joins_.note_candidate(peer, step.now);
   // The view lists the node of the peer under the name of an earlier process, which has ended.
   const auto is_former = [&](const member& m) {
@@ -1217,10 +1222,11 @@ void core::link(const connection& which, link_state state, const step_context& g
   if (state == link_state::down)
     detector_.breaks().on_down(which.number, authority_.detection_beat(step), links_, step);
   if (link == nullptr) {
-    if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now);
+    if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now, which.peer);
     if (state == link_state::down) forget_accepted(which.number, step);
     if (accepted_link* const peer = links_.find(which.number)) peer->is_congested = state == link_state::congested;
     calls_.link_changed(which.number, state, step);
+    detector_.paths().link_changed(which.number, state, step);
     return feeds_.link_changed(which.number, state);
   }
   const bool was_open = link->open();
@@ -1430,7 +1436,7 @@ replica_status core::status() const {
   if (ledger_.is_only_in_engine()) now.stored_epoch = std::max(now.stored_epoch, ledger_.known_committed().epoch);
   attached_.describe(ledger_, place_, now);
   ledger_.describe(now);
-  detector_.probes().describe(now);
+  detector_.describe(now, ledger_);
   now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;
   watches_.describe(now);
   feeds_.describe(now, ledger_);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "base/random.hpp"
@@ -24,8 +25,8 @@ struct replica_step : step_context {
     encode(scratch, place.epoch(), what);
     send_encoded(stream);
   }
-  void send_bare(std::uint64_t stream, frame_kind kind) const {
-    encode_bare(scratch, kind, place.epoch());
+  void send_bare(std::uint64_t stream, frame_kind kind, std::size_t padding = 0) const {
+    encode_padded(scratch, kind, place.epoch(), padding);
     send_encoded(stream);
   }
   /// Sends the frame that is in `scratch`.

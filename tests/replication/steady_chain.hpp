@@ -46,7 +46,6 @@ public:
                                [&](const auto& each) { return each.id.node == node(whom) && each.is_slow; });
   }
 
-private:
   static void use_default_timers(std::size_t /*node*/, artillery::replication::replica_config& config,
                                  artillery::sim::replica_driving& /*driving*/) {
     const artillery::replication::replica_config defaults;
@@ -54,6 +53,7 @@ private:
     config.silence_max = defaults.silence_max;
   }
 
+private:
   std::optional<artillery::replication::request_id> request_;
   artillery::time_point acknowledged_at_ = world.now();
   std::uint64_t first_epoch_ = 0;

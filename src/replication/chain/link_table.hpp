@@ -60,7 +60,9 @@ public:
   [[nodiscard]] bool is_client(std::uint64_t stream) const noexcept;
   /// Returns the numbers of all accepted streams, for a caller that ends some.
   [[nodiscard]] std::vector<std::uint64_t> streams() const;
-  void await_hello(std::uint64_t stream, time_point now) { ungreeted_.push_back({stream, now}); }
+  void await_hello(std::uint64_t stream, time_point now, const endpoint& source = {}) {
+    ungreeted_.push_back({stream, now, source});
+  }
   /// Returns the stream of another replica that this hello replaces; 0: none.
   [[nodiscard]] std::uint64_t replaced_by(const hello& peer) const;
   /// `commit`: the watermark that the welcome tells the peer.

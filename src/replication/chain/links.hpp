@@ -112,12 +112,14 @@ struct accepted_link {
   bool is_congested = false;
   std::size_t answered = 0;  // for clients: weight of the answers to queries since the flush `answered_in`
   std::uint64_t answered_in = 0;
+  endpoint source{};
 };
 
 /// A stream that a peer opened, before its hello.
 struct ungreeted_link {
   std::uint64_t number = 0;
   time_point since;
+  endpoint source{};
 };
 
 /// Whether a peer that says that it is `node` may be this node by its certificate.

@@ -44,7 +44,8 @@ void settings_exchange::begin_epoch() noexcept {
 defect_marks settings_exchange::marks(const placement& place) const noexcept {
   if (!place.is_replica()) return {};
   return {marks_above_.damaged | (own_marks_.damaged << place.position()) | marks_below_.damaged,
-          marks_above_.unfit | (own_marks_.unfit << place.position()) | marks_below_.unfit};
+          marks_above_.unfit | (own_marks_.unfit << place.position()) | marks_below_.unfit,
+          marks_above_.backlogged | (own_marks_.backlogged << place.position()) | marks_below_.backlogged};
 }
 
 void settings_exchange::update_marks(defect_marks& known, const defect_marks& reported) noexcept {

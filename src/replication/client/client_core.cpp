@@ -238,7 +238,7 @@ void client_core::receive(const connection& from, const bytes& frame, time_point
     case frame_kind::query_reply: return query_answered(*at, frame, now, out);
     case frame_kind::write_reply: return write_answered(*at, frame, now, out);
     case frame_kind::view_reply: return adopt(frame, now, out);
-    case frame_kind::ping: return peers_.send(*at, frame_kind::pong, out);
+    case frame_kind::ping: return peers_.send(*at, frame_kind::pong, out, padding_of(frame));
     case frame_kind::pong: return read_router::on_pong(*at, now);
     case frame_kind::settings: return settings_told(*at, frame, now, out);
     default: return malformed(*at, now, out);

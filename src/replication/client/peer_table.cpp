@@ -59,8 +59,8 @@ void peer_table::greet(const client_peer& to, std::uint32_t cluster, const hello
   out.send(to.link.connection(), scratch_.header, scratch_.body);
 }
 
-void peer_table::send(const client_peer& to, frame_kind kind, network_effects& out) {
-  encode_bare(scratch_, kind, view_.epoch);
+void peer_table::send(const client_peer& to, frame_kind kind, network_effects& out, std::size_t padding) {
+  encode_padded(scratch_, kind, view_.epoch, padding);
   out.send(to.link.connection(), scratch_.header, scratch_.body);
 }
 

@@ -63,7 +63,7 @@ public:
   void connect(client_peer& to, time_point now, network_effects& out);
   void greet(const client_peer& to, std::uint32_t cluster, const hello& message, network_effects& out);
   /// Sends a frame without a body.
-  void send(const client_peer& to, frame_kind kind, network_effects& out);
+  void send(const client_peer& to, frame_kind kind, network_effects& out, std::size_t padding = 0);
   template <class Message>
   void send(const client_peer& to, const Message& message, network_effects& out) {
     encode(scratch_, view_.epoch, message);

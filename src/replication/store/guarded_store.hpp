@@ -95,6 +95,8 @@ public:
   [[nodiscard]] bool is_copying() const noexcept { return is_copying_; }
 
 private:
+  [[nodiscard]] engine_buffer* buffer() noexcept override { return engine_; }
+
   /// What the store lacks of one object.
   struct row {
     std::vector<stored> versions;      // ascending; the store has none that is newer

@@ -18,6 +18,9 @@ inline constexpr duration store_retry_pause = std::chrono::seconds{1};
 /// refuses whatever comes is not.
 class store_trouble {
 public:
+  /// Under full load, a sound engine may pause for some seconds to compact its files.
+  static constexpr duration stalled_after = std::chrono::seconds{10};
+
   /// The store refused a new write.
   void refused(const bytes& key, time_point now) noexcept {
     const std::uint64_t name = detail::state_hash{}.add(key.view()).value();
@@ -57,8 +60,6 @@ public:
 private:
   /// A store that refuses this many different objects in a row is not sound.
   static constexpr std::uint32_t keys_min = 8;
-  /// Under full load, a sound engine may pause for some seconds to compact its files.
-  static constexpr duration stalled_after = std::chrono::seconds{10};
 
   std::optional<time_point> waits_since_;
   bool is_stalled_ = false;

@@ -5,6 +5,7 @@
 
 #include "base/deadline.hpp"
 #include "replication/chain/space_policy.hpp"
+#include "replication/store/engine_buffer.hpp"
 
 namespace artillery::replication {
 
@@ -17,9 +18,9 @@ duration report_delay(const replica_config& config) noexcept {
 
 /// Returns the defect for which a replica evicts itself. The head decides on full disks.
 std::optional<eviction_reason> own_defect(const ledger& data, const persistence& durable,
-                                          const log_attachment& attached) noexcept {
+                                          const log_attachment& attached, bool excuses_stall) noexcept {
   if (data.is_damaged()) return eviction_reason::store_damaged;
-  if (data.trouble().is_stalled() && durable.disk().has_engine() && !durable.space().is_full())
+  if (data.trouble().is_stalled() && !excuses_stall && durable.disk().has_engine() && !durable.space().is_full())
     return eviction_reason::engine_stalled;
   return attached.defect();
 }
@@ -44,16 +45,35 @@ void failure_detector::begin_epoch(const replica_step& step) {
   health_.begin_epoch(step);
   breaks_.begin_epoch();
   probes_.begin_epoch(step);
+  paths_.begin_epoch(step);
   full_since_.reset();
   pinged_at_.reset();
   if (step.place.is_replica()) return;
   defective_since_.reset();
   replaced_until_.reset();
+  backlog_since_.reset();
+  excused_until_.reset();
+}
+
+/// A stalled engine stops all commits, so sound engines finish their backlog. Unless a majority does, the cause is
+/// load.
+void failure_detector::examine_engine(const detector_step& step) {
+  const engine_buffer* const buffer = step.durable.disk().has_engine() ? engine_buffer::of(step.objects) : nullptr;
+  const bool has_backlog = buffer != nullptr && buffer->bytes_waiting() != 0;
+  backlog_since_ = has_backlog ? std::optional{backlog_since_.value_or(step.now)} : std::nullopt;
+  if (excused_until_ <= step.now) excused_until_.reset();
+  if (!step.data.trouble().is_stalled()) return;
+  const std::size_t replicas = step.place.view().replicas.size();
+  const std::size_t drained =
+      unmarked_others(step.settings.marks(step.place).backlogged, step.place.self(), step.place);
+  // Engines do not recover at the same moment, so the last one gets the whole time again.
+  if (drained + 1 < replicas && 2 * drained <= replicas) excused_until_ = step.now + store_trouble::stalled_after;
 }
 
 defect_marks failure_detector::examine_self(const detector_step& step) {
+  examine_engine(step);
   const bool has_defect = step.durable.space().is_full() || probes_.is_own_disk_slow() ||
-                          own_defect(step.data, step.durable, step.attached);
+                          own_defect(step.data, step.durable, step.attached, excused_until_.has_value());
   defective_since_ = has_defect ? std::optional{defective_since_.value_or(step.now)} : std::nullopt;
   // A replica that the chain can spare has left by then.
   const bool is_unfit = defective_since_ && *defective_since_ + step.config.failed_after <= step.now;
@@ -61,7 +81,9 @@ defect_marks failure_detector::examine_self(const detector_step& step) {
   const bool has_surplus = chain.replicas.size() + chain.learners.size() > step.config.replicas_wanted;
   if (is_unfit && !step.config.is_one_of_many) replaced_until_ = step.now + 30 * step.config.failed_after;
   if (!has_surplus && replaced_until_ <= step.now) replaced_until_.reset();
-  return {.damaged = step.data.is_damaged() ? 1U : 0U, .unfit = is_unfit ? 1U : 0U};
+  const bool is_backlogged = backlog_since_ && *backlog_since_ + store_trouble::stalled_after / 2 <= step.now;
+  return {
+      .damaged = step.data.is_damaged() ? 1U : 0U, .unfit = is_unfit ? 1U : 0U, .backlogged = is_backlogged ? 1U : 0U};
 }
 
 std::optional<suspect> failure_detector::next_eviction(const detector_step& step) {
@@ -70,6 +92,9 @@ std::optional<suspect> failure_detector::next_eviction(const detector_step& step
     return found && can_spare(found->reason, found->sound_copies, step.config);
   };
   if (auto found = unresponsive_peer(step); is_spared(found)) return found;
+  if (auto found = behind_narrow_path(step);
+      is_spared(found) && (found->id != step.place.self() || has_sound_witness(step)))
+    return found;
   if (auto found = full_replica(step); is_spared(found)) return found;
   if (auto found = defective_self(step); is_spared(found) && has_sound_witness(step)) return found;
   return std::nullopt;
@@ -80,6 +105,12 @@ std::optional<suspect> failure_detector::unresponsive_peer(const detector_step& 
   const auto failed = lost ? lost : probes_.straggler(step.durable.disk(), step.place);
   if (!failed || health_.suspects_replica(step.place)) return std::nullopt;
   return suspect{*failed, lost ? eviction_reason::link_broken : eviction_reason::late, undamaged_others(*failed, step)};
+}
+
+std::optional<suspect> failure_detector::behind_narrow_path(const detector_step& step) const {
+  const auto& found = paths_.result();
+  if (!found || undamaged_others(found->at_fault, step) == 0) return std::nullopt;
+  return suspect{found->at_fault, eviction_reason::loses_packets, found->has_spare ? 2U : 1U};
 }
 
 std::optional<suspect> failure_detector::full_replica(const detector_step& step) {
@@ -101,7 +132,7 @@ std::optional<suspect> failure_detector::full_replica(const detector_step& step)
 }
 
 std::optional<suspect> failure_detector::defective_self(const detector_step& step) const {
-  auto reason = own_defect(step.data, step.durable, step.attached);
+  auto reason = own_defect(step.data, step.durable, step.attached, excused_until_.has_value());
   if (!reason && replaced_until_ && !mutant(mutation::replaced_replica_stays)) reason = eviction_reason::replaced;
   if (!reason) return std::nullopt;
   const replica_id& self = step.place.self();
@@ -136,18 +167,36 @@ bool failure_detector::needs_replacement(const defect_marks& marks, const replic
 bool failure_detector::may_join(const ledger& data, const persistence& durable, const log_attachment& attached,
                                 const placement& place, const replica_config& config) noexcept {
   // Joining repairs a damaged store.
-  const auto reason = data.is_damaged() ? attached.defect() : own_defect(data, durable, attached);
+  const auto reason = data.is_damaged() ? attached.defect() : own_defect(data, durable, attached, false);
   return !reason || !can_spare(*reason, place.view().replicas.size(), config);
 }
 
+void failure_detector::report(const suspect& found, const replica_step& step) {
+  if (found.reason == eviction_reason::late) probes_.report(found.id, step);
+  if (found.reason != eviction_reason::loses_packets) return;
+  const member& which = found.id == step.place.self() ? step.place.tail() : step.place.head();
+  step.out.warn("the replica at " + to_string(which.at) +
+                " leaves the chain: its network loses large packets. Check the MTU of that host and its routes");
+}
+
+void failure_detector::describe(replica_status& into, const ledger& data) const {
+  probes_.describe(into);
+  if (!excused_until_ || data.is_damaged() || !data.trouble().is_stalled()) return;
+  into.has_store_defect = false;  // the planner would move this replica
+  into.store_remark =
+      "writes have waited for the engine for 10 s, and other replicas are behind, too. Write less, or use faster disks";
+}
+
 std::optional<time_point> failure_detector::next_deadline() const noexcept {
-  return detail::earlier_of(breaks_.next_deadline(), probes_.next_deadline());
+  return detail::earlier_of(breaks_.next_deadline(), probes_.next_deadline(), paths_.next_deadline());
 }
 
 void failure_detector::hash(detail::state_hash& into, time_point now) const {
   health_.hash(into, now);
   breaks_.hash(into, now);
   probes_.hash(into, now);
+  paths_.hash(into, now);
+  into.add(backlog_since_, now).add(excused_until_, now);
   into.add(full_since_, now).add(defective_since_, now).add(replaced_until_, now).add(pinged_at_, now);
 }
 

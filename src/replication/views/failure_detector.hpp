@@ -9,6 +9,7 @@
 #include "replication/views/broken_links.hpp"
 #include "replication/views/eviction.hpp"
 #include "replication/views/health_monitor.hpp"
+#include "replication/views/path_check.hpp"
 #include "replication/views/probe_rounds.hpp"
 
 namespace artillery::replication {
@@ -29,6 +30,8 @@ public:
   [[nodiscard]] health_monitor& health() noexcept { return health_; }
   [[nodiscard]] const health_monitor& health() const noexcept { return health_; }
   [[nodiscard]] broken_links& breaks() noexcept { return breaks_; }
+  [[nodiscard]] path_check& paths() noexcept { return paths_; }
+  [[nodiscard]] const path_check& paths() const noexcept { return paths_; }
   [[nodiscard]] probe_rounds& probes() noexcept { return probes_; }
   [[nodiscard]] const probe_rounds& probes() const noexcept { return probes_; }
 
@@ -36,6 +39,8 @@ public:
   [[nodiscard]] defect_marks examine_self(const detector_step& step);
   /// Returns a suspect that the chain can spare.
   [[nodiscard]] std::optional<suspect> next_eviction(const detector_step& step);
+  /// Reports why a suspect is evicted, unless the suspect reports that itself.
+  void report(const suspect& found, const replica_step& step);
   /// Whether the tail should admit one node more than `replicas_wanted`, so that an unfit replica can leave.
   [[nodiscard]] static bool needs_replacement(const defect_marks& marks, const replica_step& step) noexcept;
   /// Whether this node may ask to join, as far as its engine and its log are concerned. It stays out of a chain that
@@ -43,10 +48,14 @@ public:
   [[nodiscard]] static bool may_join(const ledger& data, const persistence& durable, const log_attachment& attached,
                                      const placement& place, const replica_config& config) noexcept;
 
+  /// Call it after `ledger::describe`.
+  void describe(replica_status& into, const ledger& data) const;
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
+  void examine_engine(const detector_step& step);
+  [[nodiscard]] std::optional<suspect> behind_narrow_path(const detector_step& step) const;
   [[nodiscard]] std::optional<suspect> unresponsive_peer(const detector_step& step) const;
   [[nodiscard]] std::optional<suspect> full_replica(const detector_step& step);
   [[nodiscard]] std::optional<suspect> defective_self(const detector_step& step) const;
@@ -55,11 +64,14 @@ private:
   health_monitor health_;
   broken_links breaks_;
   probe_rounds probes_;
+  path_check paths_;
 
   std::optional<time_point> full_since_;       // at the head: a replica that can be spared reports a full disk
   std::optional<time_point> defective_since_;  // this replica
   std::optional<time_point> replaced_until_;   // a replacement for this replica may be admitted until then
   std::optional<time_point> pinged_at_;        // for a witness
+  std::optional<time_point> backlog_since_;    // the engine has had unwritten objects since then
+  std::optional<time_point> excused_until_;    // a stall of the engine is no defect until then
 };
 
 }  // namespace artillery::replication

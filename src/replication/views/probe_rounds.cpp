@@ -22,8 +22,6 @@ constexpr int slower_max = 3;
 /// The strain at which a member is named as slow. It keeps that name until the strain is gone.
 constexpr std::uint32_t strain_to_name = 20;
 constexpr std::uint32_t strain_max = 100;
-/// Bytes that make a probe fill a packet, also with jumbo frames. The receiver ignores them.
-constexpr std::size_t probe_padding = 9216;
 
 duration very_late_after(const replica_config& config) noexcept {
   return 2 * rounds_to_fail * std::max(config.beat_min, config.failed_after / 20);
@@ -129,8 +127,8 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   if (whom.stream == 0 || whom.times.open_since()) return;
   whom.times.asked(step.now);
   whom.allowance = transfer_time(feed != nullptr ? feed->in_flight : step.data.log().weight());
-  encode_bare(step.scratch, frame_kind::probe, step.place.epoch());
-  if (std::exchange(whom.needs_padding, false)) step.scratch.header.resize(step.scratch.header.size() + probe_padding);
+  const std::size_t padding = std::exchange(whom.needs_padding, false) ? packet_padding : 0;
+  encode_padded(step.scratch, frame_kind::probe, step.place.epoch(), padding);
   step.send_encoded(whom.stream);
 }
 

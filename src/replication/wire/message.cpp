@@ -517,6 +517,15 @@ std::optional<probe_reply> decode_probe_reply(bytes_view in) noexcept {
   return message;
 }
 
+void encode_padded(frame& out, frame_kind kind, std::uint64_t epoch, std::size_t padding) {
+  begin(out, kind, epoch);
+  out.header.resize(out.header.size() + padding);
+}
+
+std::size_t padding_of(bytes_view in) {
+  return std::min(body_of(in).left(), packet_padding);
+}
+
 void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch) {
   begin(out, kind, epoch);
 }

@@ -292,6 +292,12 @@ void encode(frame& out, std::uint64_t epoch, const listen_request& message);
 void encode(frame& out, std::uint64_t epoch, const call_message& message);
 void encode_durable(frame& out, std::uint64_t epoch, std::uint64_t seq);
 void encode_bare(frame& out, frame_kind kind, std::uint64_t epoch);  // view_request, ping, pong, lapsed, probe
+/// Bytes that make a frame fill a packet, also with jumbo frames.
+inline constexpr std::size_t packet_padding = 9216;
+/// Encodes a ping, pong or probe that is followed by zeros. A pong has as many as its ping.
+void encode_padded(frame& out, frame_kind kind, std::uint64_t epoch, std::size_t padding);
+/// Returns the number of bytes after a valid header, at most `packet_padding`.
+[[nodiscard]] std::size_t padding_of(bytes_view in);
 void encode_view(frame& out, std::uint64_t epoch, const view& message);
 /// Appends only the view, for use outside a frame of its own.
 void encode_view_body(std::vector<std::byte>& out, const view& message);

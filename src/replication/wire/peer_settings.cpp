@@ -20,7 +20,8 @@ enum class field : std::uint64_t {
   with_disk = 11,
   damaged = 12,
   unfit = 13,
-  lacks_memory = 16
+  lacks_memory = 16,
+  backlogged = 17
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -111,7 +112,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   const bool has_space = message.space != space_report{};
   const std::uint64_t fields = 6U + (has_space ? 1U : 0U) + (has_effects ? 1U : 0U) + (message.tags.empty() ? 0U : 1U) +
                                (message.older.is_none() ? 0U : 1U) + (message.with_disk == 0 ? 0U : 1U) +
-                               (message.marks == defect_marks{} ? 0U : 2U);
+                               (message.marks == defect_marks{} ? 0U : 3U);
   writer header = begin(out, frame_kind::settings, epoch);
   header.put_varint(fields + (message.space.lacks_memory ? 1U : 0U));
   put_number(header, field::value_size_max, message.value_size_max);
@@ -138,6 +139,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
   if (message.marks != defect_marks{}) {
     put_number(header, field::damaged, message.marks.damaged);
     put_number(header, field::unfit, message.marks.unfit);
+    put_number(header, field::backlogged, message.marks.backlogged);
   }
   if (message.tags.empty()) return;
   header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
@@ -171,6 +173,7 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::with_disk: result.with_disk = take_number(value, is_sound); break;
       case field::damaged: result.marks.damaged = take_number(value, is_sound); break;
       case field::unfit: result.marks.unfit = take_number(value, is_sound); break;
+      case field::backlogged: result.marks.backlogged = take_number(value, is_sound); break;
       default: break;  // a field of a later release
     }
   }

@@ -37,10 +37,13 @@ enum class disks_in_chain : std::uint8_t {
 
 /// The defects that replicas report of themselves. Each member has a bit for each replica; the head is bit 0.
 struct defect_marks {
-  std::uint64_t damaged = 0;  // its store cannot be read completely
-  std::uint64_t unfit = 0;    // it asks for a replacement
+  std::uint64_t damaged = 0;     // its store cannot be read completely
+  std::uint64_t unfit = 0;       // it asks for a replacement
+  std::uint64_t backlogged = 0;  // its engine has had unwritten objects for a while
 
-  [[nodiscard]] defect_marks only(std::uint64_t bits) const noexcept { return {damaged & bits, unfit & bits}; }
+  [[nodiscard]] defect_marks only(std::uint64_t bits) const noexcept {
+    return {damaged & bits, unfit & bits, backlogged & bits};
+  }
   friend bool operator==(const defect_marks&, const defect_marks&) noexcept = default;
 };
 

@@ -19,6 +19,7 @@
 #include "sim/protocols/chain_store.hpp"
 #include "sim/protocols/doubtful_store.hpp"
 #include "sim/protocols/engine_replica.hpp"
+#include "sim/protocols/narrow_paths.hpp"
 #include "sim/protocols/replica_backup.hpp"
 #include "sim/protocols/replica_disk.hpp"
 
@@ -39,6 +40,7 @@ struct replica_driving {
   bool is_older = false;          ///< behaves like a release whose streams support version 1 only
   duration reading_takes{};       ///< at a restart from its disk, if views change
   bool is_always_direct = false;  ///< otherwise the seed decides whether the store is a `direct_store`
+  narrow_paths paths{};
 };
 
 /// Connects a replica to its authority, if views change.

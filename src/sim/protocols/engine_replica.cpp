@@ -8,6 +8,7 @@
 
 #include "base/assert.hpp"
 #include "replication/store/engine_loader.hpp"
+#include "replication/store/store_failure.hpp"
 
 namespace artillery::sim {
 
@@ -44,7 +45,12 @@ stored engine_replica::fetch_at(std::string_view key, std::uint64_t watermark) c
   return found;
 }
 
+void engine_replica::expect_room() const {
+  if (engine_->stalls && writing_ != nullptr) throw store_failure{store_failure::kind::copying, "the engine stalls"};
+}
+
 void engine_replica::apply(std::string_view key, const stored& written) {
+  expect_room();
   objects_.apply(key, written);
   model_->apply(key, written);
 }
@@ -55,6 +61,7 @@ void engine_replica::commit(std::string_view key, std::uint64_t seq) {
 }
 
 void engine_replica::apply_committed(std::string_view key, const stored& written) {
+  expect_room();
   objects_.apply_committed(key, written);
   model_->apply_committed(key, written);
 }
@@ -103,6 +110,10 @@ std::optional<time_point> engine_replica::next_deadline() const {
 
 bool engine_replica::end_write(time_point now) {
   if (writing_ == nullptr || now < ends_at_) return false;
+  if (engine_->stalls) {
+    ends_at_ = now + std::chrono::milliseconds{100};
+    return false;
+  }
   const auto written = std::exchange(writing_, nullptr);
   if (random_.chance(1, 20)) {
     queue_.disk_is_full(now);

@@ -57,6 +57,9 @@ public:
   bool end_write(time_point now);
 
 private:
+  [[nodiscard]] replication::engine_buffer* buffer() noexcept override { return &buffer_; }
+  void expect_room() const;
+
   std::shared_ptr<simulated_engine> engine_;
   std::shared_ptr<chain_store> model_;
   replication::engine_store objects_;

@@ -39,6 +39,9 @@ public:
   /// What any crash leaves at least.
   [[nodiscard]] const state& synced() const noexcept { return synced_; }
 
+  /// While this is set, no batch ends, and the replica takes no further record once a batch waits.
+  bool stalls = false;
+
 private:
   struct batch {
     bool clears = false;
