@@ -111,7 +111,7 @@ auto async_restart(const node& at, std::size_t chain, Token&& token) {
 /// Signature: void(std::error_code, rebuild_report).
 /// Errors: `errc::chain_in_use` (the table is intact), `errc::already_running` (another rebuild),
 /// `errc::table_mismatch` (the nodes use different tables, or another cluster's), `errc::unsupported_version` (a node
-/// runs 0.3), `errc::last_copy` (a copy is unreadable, or only in memory), `errc::unknown_key`, `errc::not_serving`,
+/// runs 0.3), `errc::last_copy` (a copy is unreadable), `errc::unknown_key`, `errc::not_serving`,
 /// `errc::invalid_argument`, `errc::timed_out`, and `errc::outcome_unknown` (the rebuild may still finish).
 template <class Token>
 auto async_rebuild(const node& at, const rebuild_options& how, Token&& token) {
