@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -21,6 +22,12 @@ inline constexpr std::size_t map_value_size_max = std::size_t{256} << 10U;  ///<
 inline constexpr std::size_t map_size_max = std::size_t{2} << 20U;          ///< all keys and values, in bytes
 inline constexpr std::size_t map_keys_max = 32'768;                         ///< most keys in one map
 
+inline constexpr duration map_ttl_min = std::chrono::milliseconds{1};  ///< shortest time to live of a key
+inline constexpr duration map_ttl_max = std::chrono::hours{365 * 24};  ///< longest time to live of a key
+
+/// Returns an error text with the value and the valid range, or an empty text if `ttl` is valid.
+[[nodiscard]] std::string validate_map_ttl(duration ttl);
+
 /// Sets or erases one key. Keys and values are any bytes. A key is not empty.
 struct map_change {
   std::string key;               ///< 1 to `map_key_size_max` bytes
@@ -41,8 +48,8 @@ enum class map_status : std::uint8_t {
 
 class versioned_map;
 
-/// Snapshot of one member's map, as it was after one of the owner's writes. Copies share their memory, and may be read
-/// on any thread.
+/// Snapshot of one member's map, as it was after one of the owner's writes, without the keys that had expired
+/// when it was taken. Copies share their memory, and may be read on any thread.
 struct member_map {
   node_id owner{};     ///< the only member that writes this map
   std::string name{};  ///< of the owner
@@ -51,9 +58,9 @@ struct member_map {
   map_status status = map_status::complete;        ///< check it before you rely on an absent key
   std::shared_ptr<const versioned_map> content{};  ///< opaque; may be null
 
-  /// Changes when the owner starts without its earlier map. It is 0 if there is no content.
+  /// Changes when the owner starts without its earlier map, or with an outdated file. It is 0 if there is no content.
   [[nodiscard]] std::uint64_t generation() const noexcept;
-  /// Returns the number of writes that have changed the map in this generation.
+  /// Returns the number of changes that the owner has made. A key can expire without a new version.
   [[nodiscard]] std::uint64_t version() const noexcept;
   /// Returns the number of keys. Erased ones do not count.
   [[nodiscard]] std::size_t keys() const noexcept;

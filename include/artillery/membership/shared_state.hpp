@@ -34,7 +34,7 @@ public:
   ~map_subscription();
 
   /// Returns the next update, and waits for one if necessary. Owners take turns. A map is reported:
-  /// - when keys with the prefix have changed. The keys of a forgotten map are reported as erased;
+  /// - when keys with the prefix have changed. Expired keys, and those of a dropped map, are reported as erased;
   /// - when its state, name or generation has changed, if it has such keys;
   /// - when it becomes incomplete, and when that ends.
   ///
@@ -93,16 +93,25 @@ public:
   /// Cancellation: all types. Before the node runs, the write is dropped. Later, cancellation ends only the wait.
   template <class Token>
   auto async_write(std::vector<map_change> changes, Token&& token) const {
-    return detail::initiate<void(std::error_code)>(
-        std::forward<Token>(token), executor_,
-        [service = service_, changes = std::move(changes)](detail::completion<void(std::error_code)> done) mutable {
-          start_write(service, std::move(changes), std::move(done));
-        });
+    return initiate_write(std::move(changes), std::nullopt, std::forward<Token>(token));
+  }
+  /// Like the call above, but the keys that it sets expire `ttl` after this node applies the write. Each member removes
+  /// them by its own clock, also if this node has failed. A later write of a key replaces its expiry, or removes it if
+  /// that write has no `ttl`.
+  /// Further error: errc::invalid_argument (`ttl` is not from 1 ms to 365 days; see `validate_map_ttl`).
+  template <class Token>
+  auto async_write(std::vector<map_change> changes, duration ttl, Token&& token) const {
+    return initiate_write(std::move(changes), ttl, std::forward<Token>(token));
   }
   /// Sets one key. See `async_write`.
   template <class Token>
   auto async_put(std::string key, bytes value, Token&& token) const {
     return async_write({map_change{std::move(key), std::move(value)}}, std::forward<Token>(token));
+  }
+  /// Sets one key that expires after `ttl`. See `async_write`.
+  template <class Token>
+  auto async_put(std::string key, bytes value, duration ttl, Token&& token) const {
+    return async_write({map_change{std::move(key), std::move(value)}}, ttl, std::forward<Token>(token));
   }
   /// Erases one key. An absent key is no error. See `async_write`.
   template <class Token>
@@ -131,8 +140,16 @@ private:
   friend struct embedding;
   shared_state(asio::any_io_executor executor, std::shared_ptr<map_service> service)
       : executor_{std::move(executor)}, service_{std::move(service)} {}
+  template <class Token>
+  auto initiate_write(std::vector<map_change> changes, std::optional<duration> ttl, Token&& token) const {
+    return detail::initiate<void(std::error_code)>(std::forward<Token>(token), executor_,
+                                                   [service = service_, changes = std::move(changes),
+                                                    ttl](detail::completion<void(std::error_code)> done) mutable {
+                                                     start_write(service, std::move(changes), ttl, std::move(done));
+                                                   });
+  }
   static void start_write(const std::shared_ptr<map_service>& service, std::vector<map_change> changes,
-                          detail::completion<void(std::error_code)> done);
+                          std::optional<duration> ttl, detail::completion<void(std::error_code)> done);
 
   asio::any_io_executor executor_;
   std::shared_ptr<map_service> service_;
