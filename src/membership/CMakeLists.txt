@@ -1,7 +1,7 @@
 artillery_library(membership
   SOURCES
     config.cpp core.cpp counters.cpp owners.cpp
-    maps/entry_list.cpp maps/map_exchange.cpp maps/map_gossip.cpp maps/map_repair.cpp maps/map_sharing.cpp
+    maps/entry_list.cpp maps/map_exchange.cpp maps/map_expiry.cpp maps/map_gossip.cpp maps/map_repair.cpp maps/map_sharing.cpp
     maps/map_store.cpp maps/map_file.cpp maps/map_reader.cpp maps/member_map.cpp maps/own_map.cpp maps/versioned_map.cpp
     messaging/ended_processes.cpp messaging/event_repair.cpp messaging/fetches.cpp messaging/messages.cpp
     messaging/queries.cpp messaging/user_events.cpp

@@ -79,11 +79,12 @@ void core::not_opened(const connection& which, time_point now, effects_type& out
   finish_input(step);
 }
 
-void core::transfer(const connection& which, time_point now, effects_type& out) {
+void core::transfer(const connection& which, artillery::transfer what, time_point now, effects_type& out) {
   if (!self_.is_active()) return;
   const step_context step = make_step(now, out);
   detect_pause(step);
   streams_.on_progress(which.number, step);
+  if (what == artillery::transfer::arriving) maps_.on_arriving(which.number, streams_, step);
   finish_input(step);
 }
 
@@ -140,6 +141,7 @@ void core::detect_pause(const step_context& step) {
   postpone(self_, roster_, gossip_, exchange_, seeds_, reconnector_, leave_);
   detector_.on_pause(late);
   if (late < config_.probe_interval) return;
+  maps_.on_pause(step);
   step.out.deliver(paused{late});
   if (late < suspicion_timeout_min(config_.suspicion_mult, present() + 1, config_.probe_interval)) return;
   // After a pause as long as a suspicion, other members may have declared this node failed, and it may have missed
@@ -313,11 +315,11 @@ std::error_code core::answer(const node_id& asker, std::uint64_t number, bytes p
 }
 
 std::error_code core::write_map(std::uint64_t call, std::span<const map_change> changes, time_point now,
-                                effects_type& out) {
+                                effects_type& out, std::optional<duration> ttl) {
   if (const auto error = self_.require_running()) return error;
   const step_context step = make_step(now, out);
   detect_pause(step);
-  const std::error_code error = maps_.own().write(call, changes, step);
+  const std::error_code error = maps_.own().write(call, changes, ttl, step);
   finish_input(step);
   return error;
 }
@@ -325,7 +327,7 @@ std::error_code core::write_map(std::uint64_t call, std::span<const map_change> 
 void core::map_saved(std::error_code error, time_point now, effects_type& out) {
   const step_context step = make_step(now, out);
   detect_pause(step);
-  maps_.own().saved(error);
+  maps_.own().saved(error, step);
   finish_input(step);
 }
 

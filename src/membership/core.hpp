@@ -53,7 +53,7 @@ public:
   /// resources or a route, or nobody answered.
   void not_opened(const connection& which, time_point now, effects_type& out);
   /// Part of a long frame was received or sent, so the stream makes progress.
-  void transfer(const connection& which, time_point now, effects_type& out);
+  void transfer(const connection& which, artillery::transfer what, time_point now, effects_type& out);
   /// Handles all deadlines that have passed. Call it at or after `next_deadline()`; an early call does nothing.
   void expire(time_point now, effects_type& out);
   [[nodiscard]] std::optional<time_point> next_deadline() const;
@@ -96,7 +96,8 @@ public:
   void restore_map(versioned_map saved) { maps_.own().restore(std::move(saved)); }
   /// Changes this node's map. If this returns no error, a notice reports the result under the number `call`, unless
   /// `leave_timeout` ends this node first.
-  std::error_code write_map(std::uint64_t call, std::span<const map_change> changes, time_point now, effects_type& out);
+  std::error_code write_map(std::uint64_t call, std::span<const map_change> changes, time_point now, effects_type& out,
+                            std::optional<duration> ttl = {});
   /// Answers the notice `map_to_save`.
   void map_saved(std::error_code error, time_point now, effects_type& out);
   /// Returns the notices since the last call, oldest first. Call this after each input.

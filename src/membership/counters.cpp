@@ -65,7 +65,9 @@ constexpr std::array member_rows{std::to_array<detail::metric_row<counters>>({
     {"membership.map_deltas_received", &counters::map_deltas_received, "Changes of maps that this node has applied"},
     {"membership.maps_received", &counters::maps_received, "Whole maps that this node has received"},
     {"membership.maps_diverged", &counters::maps_diverged,
-     "Copies of maps that differed from their source, and were requested whole"},
+     "Copies of maps that differed from their source, or came from an outdated file"},
+    {"membership.map_exchanges_broken", &counters::map_exchanges_broken,
+     "Exchanges of maps whose stream broke or timed out"},
     {"membership.map_comparisons", &counters::map_comparisons, "Comparisons of maps that this node has begun"},
 })};
 

@@ -54,6 +54,7 @@ struct counters {
   std::uint64_t map_deltas_received = 0;
   std::uint64_t maps_received = 0;
   std::uint64_t maps_diverged = 0;
+  std::uint64_t map_exchanges_broken = 0;
   std::uint64_t map_comparisons = 0;
 
   /// Reports the counters under their public names.

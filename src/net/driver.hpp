@@ -339,8 +339,8 @@ private:
     else
       core_link(which, link_state::down, now);
   }
-  void core_transfer(const connection& which, transfer /*what*/, time_point now) final {
-    if constexpr (requires { core_.transfer(which, now, sink_); }) core_.transfer(which, now, sink_);
+  void core_transfer(const connection& which, transfer what, time_point now) final {
+    if constexpr (requires { core_.transfer(which, what, now, sink_); }) core_.transfer(which, what, now, sink_);
   }
   void core_completed(operation op, std::error_code error, time_point now) final {
     if constexpr (requires { core_.completed(op, error, now, sink_); }) core_.completed(op, error, now, sink_);

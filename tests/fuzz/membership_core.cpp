@@ -38,7 +38,9 @@ public:
     if (next.way == way::accepted_ends) {
       membership::map_change change{std::string{artillery::as_text(next.message.first(1))}};
       if (next.message.size() > 1) change.value = artillery::bytes::copy(next.message.subspan(1));
-      static_cast<void>(core.write_map(++calls_, {&change, 1}, now, out));
+      std::optional<artillery::duration> ttl;
+      if (next.message.size() > 2) ttl = std::chrono::milliseconds{std::to_integer<int>(next.message[2])};
+      static_cast<void>(core.write_map(++calls_, {&change, 1}, now, out, ttl));
     } else if (next.way == way::own_ends && std::exchange(is_saving_, false)) {
       core.map_saved(next.message.size() == 1 ? std::error_code{} : make_error_code(std::errc::io_error), now, out);
     }

@@ -49,12 +49,13 @@ inline membership::event_record a_group_event() {
           .question = membership::group_filter({{"role", "db"}})};
 }
 
-/// The member's map at a version. Each write adds a key, and erases the one before.
+/// The member's map at a version. Each write adds a key, and erases the one before. Keys of even versions expire.
 inline membership::versioned_map a_map(unsigned version) {
   membership::versioned_map map{membership::shorten({1, 2}).value, 3};
   for (unsigned i = 0; i < version; ++i) {
     const std::vector<membership::map_change> changes{{std::to_string(i)}, {std::to_string(i + 1), "value"}};
-    check(!map.write(changes), "a small map can be written");
+    const auto expiry = i % 2 == 0 ? membership::no_expiry : artillery::time_point{std::chrono::seconds{i}};
+    check(!map.write(changes, expiry), "a small map can be written");
   }
   return map;
 }
@@ -66,7 +67,9 @@ inline membership::map_message a_map_message(unsigned from, unsigned to) {
           .sums = std::vector<std::uint32_t>(membership::view_bucket_count),
           .offers = {map.head()},
           .requests = {a_map(from).head()},
-          .deltas = {map.delta_for(a_map(from).head()).value()}};
+          .deltas = {map.delta_for(a_map(from).head()).value()},
+          .has_expiries = from == 0,
+          .refused = from == 0 ? 1U : 0U};
 }
 
 /// One body of each kind.

@@ -253,7 +253,7 @@ TEST_CASE_METHOD(scene, "a map's file appears with the first write, and is check
   SECTION("a newer one is refused") {
     std::vector<std::byte> newer;
     artillery::detail::writer out{newer};
-    out.put_raw(as_bytes("ARTILMAP")).put(std::uint32_t{2});
+    out.put_raw(as_bytes("ARTILMAP")).put(std::uint32_t{3});
     out.put(artillery::detail::crc32c(newer));
     REQUIRE_FALSE(artillery::net::replace_file(file, as_text(newer)));
     CHECK(refusal() == errc::newer_format);
@@ -264,6 +264,24 @@ TEST_CASE_METHOD(scene, "a map's file appears with the first write, and is check
     std::filesystem::create_directory(file);
     CHECK(refusal() == std::errc::is_a_directory);
   }
+}
+
+TEST_CASE_METHOD(scene, "keys expire across a restart, and an invalid ttl is refused", "[cluster][maps]") {
+  std::optional<node> one{std::in_place, io, saving()};
+  const auto put = [&](const std::string& key, artillery::duration ttl) {
+    const outcome call;
+    one->cluster.shared_state().async_put(key, "v", ttl, call);
+    return end_of(call);
+  };
+  CHECK(put("refused", 0s) == errc::invalid_argument);
+  CHECK(put("refused", artillery::duration::max()) == errc::invalid_argument);
+  CHECK(logged("invalid ttl 0 ms: expected 1 ms to 365 days") == 1);
+  REQUIRE_FALSE(put("long", membership::map_ttl_max));
+  REQUIRE_FALSE(put("short", 100ms));
+  one.emplace(io, saving());
+  auto updates = one->cluster.shared_state().subscribe();
+  if (next(updates).map.get("short")) CHECK(next(updates).changes == change_list{{"short"}});
+  CHECK(own(*one).changes_since({}) == change_list{{"long", "v"}});
 }
 
 TEST_CASE_METHOD(scene, "writes that cannot be saved fail, and later ones do not include them", "[cluster][maps]") {

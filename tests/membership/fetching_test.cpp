@@ -172,7 +172,8 @@ TEST_CASE("an event that arrives slowly is not fetched again while parts of it a
   t.connect(0);
   for (int i = 0; i < 10; ++i) {
     t.pass(6s);
-    t.core.transfer(connection::stream(t.out.opened[0].first, t.out.opened[0].second), t.now, t.out);
+    t.core.transfer(connection::stream(t.out.opened[0].first, t.out.opened[0].second), artillery::transfer::arriving,
+                    t.now, t.out);
   }
   CHECK(t.out.opened.size() == 1);
   CHECK(t.out.closed.empty());

@@ -197,7 +197,7 @@ TEST_CASE("an idle cluster sends as many bytes with maps as without", "[membersh
   CHECK(with.second == without.second);
 }
 
-TEST_CASE("copies converge after their owner has started with an older file", "[membership][maps]") {
+TEST_CASE("an owner that has started with an older file begins a new generation", "[membership][maps]") {
   membership::config settings;
   settings.map_file = "map";
   sharing_members all{3, 1, settings};
@@ -205,12 +205,65 @@ TEST_CASE("copies converge after their owner has started with an older file", "[
     all.put(0, key, 1);
     all.converge(50ms);
   }
+  const std::uint64_t generation = all.cluster.map_of(0, 1).generation();
   all.cluster.restart(0, sim::map_cluster::keeps::older_file);
-  all.put_unnoticed(0, "new");  // the same version as "lost"
+  const std::size_t writes = GENERATE(0U, 1U, 2U);  // to a version below, at and above that of "lost"
+  for (std::size_t size = 0; size < writes; ++size) all.put(0, "new", size);
   all.converge(5s);
-  CHECK(all.cluster.map_of(0, 1).get("new"));
+  CHECK(all.cluster.map_of(0, 1).generation() != generation);
+  CHECK(all.cluster.map_of(0, 1).get("kept"));
   CHECK_FALSE(all.cluster.map_of(0, 1).get("lost"));
   CHECK(all.cluster.total(&membership::counters::maps_diverged) > 0);
+}
+
+TEST_CASE("the map of a running member evicts that of the longest absent one", "[membership][maps]") {
+  membership::config settings;
+  settings.maps_bytes_max = 2'500;
+  sharing_members all{4, 1, settings};
+  for (const sim::host each : {1U, 2U, 3U}) {
+    all.put(each, "state", 1'000);
+    if (each < 3) all.cluster.leave(each);
+    all.world.run_for(2s);
+  }
+  all.converge(1s);
+  CHECK(all.cluster.map_of(1, 0).status == membership::map_status::incomplete);
+  CHECK(all.cluster.map_of(2, 0).get("state"));
+  CHECK(all.cluster.map_of(3, 0).get("state"));
+}
+
+TEST_CASE("a key expires on time without its owner, also at a member that joined later", "[membership][maps]") {
+  sharing_members all{2, 1};
+  all.cluster.write(1, {{"expires", "v"}, {"renewed", "v"}, {"stays", "v"}}, 10s);
+  all.cluster.write(1, {{"renewed", "v"}}, 20s);
+  all.cluster.write(1, {{"stays", "v"}});
+  all.world.run_for(1s);
+  all.cluster.leave(1);
+  all.world.run_for(4s);
+  all.cluster.add();
+  for (const auto& [wait, keys] : {std::pair{4'990ms, 3U}, {20ms, 2U}, {10s, 1U}}) {
+    all.world.run_for(wait);
+    for (const sim::host each : all.cluster.members()) CHECK(all.cluster.map_of(1, each).keys() == keys);
+  }
+  all.converge(1s);
+}
+
+TEST_CASE("a member of version 3 relays a key, and its expiry follows from another member", "[membership][maps]") {
+  sharing_members all{2, 1};
+  const sim::host relay = all.cluster.add({}, membership::messages_version_with_maps);
+  all.converge(5s);
+  all.world.cut(0, 1);
+  all.cluster.write(0, {{"key", "v"}}, 20s);
+  all.world.run_for(100ms);
+  CHECK(all.cluster.map_of(0, 1).get("key"));
+  all.world.heal();
+  all.converge(10s);
+  all.world.pause(0);
+  all.world.run_for(20s);
+  CHECK_FALSE(all.cluster.map_of(0, 1).get("key"));
+  all.world.resume(0);
+  all.world.run_for(1s);
+  all.converge(30s);
+  CHECK_FALSE(all.cluster.map_of(0, relay).get("key"));
 }
 
 TEST_CASE("large values travel both ways if streams open in one direction only", "[membership][maps]") {

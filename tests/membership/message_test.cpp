@@ -472,6 +472,29 @@ TEST_CASE("a message about maps has the bytes that docs/internals/shared-state.m
   CHECK(hex(buffer) == "1408000000000000000104030201" + std::string((view_bucket_count - 1) * 8, '0') + "000000");
 }
 
+TEST_CASE("refusal and expiries follow the bytes of version 3 in a message about maps", "[membership][message]") {
+  const time_point expiry{std::chrono::milliseconds{9}};
+  map_message message{
+      .deltas = {{.head = {.stamp = {3, 6}, .untimed = 2}, .entries = {{"a", "v", 5, expiry}, {"b", "v", 6}}}}};
+  std::vector<std::byte> buffer;
+  write_frame(buffer, cluster, false, message);
+  const std::string expected = hex(buffer).replace(18, 2, "0a") + "0700000000000000020a00";
+  message.has_expiries = true;
+  message.refused = 7;
+  write_frame(buffer, cluster, false, message);
+  write_frame(buffer, cluster, false, read_frame(buffer, cluster, false).value.body);
+  CHECK(hex(buffer) == expected);
+
+  SECTION("a tombstone does not expire") {
+    message.deltas[0].entries[0].value.reset();
+  }
+  SECTION("only existing versions are untimed") {
+    message.deltas[0].head.untimed = 7;
+  }
+  write_frame(buffer, cluster, false, message);
+  CHECK(read_frame(buffer, cluster, false).error == errc::malformed);
+}
+
 TEST_CASE("a delta with entries out of order or outside the limits is rejected", "[membership][message][robust]") {
   const auto read_back = [](const std::vector<map_entry>& entries, std::uint64_t from = 4,
                             std::uint64_t collected = 0) {

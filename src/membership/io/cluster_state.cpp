@@ -310,9 +310,13 @@ void cluster::state::save_map(shared_map map) {
 }
 
 void cluster::state::start_sharing() {
-  maps->start([this](std::uint64_t number, std::span<const map_change> changes) {
+  maps->start([this](std::uint64_t number, const map_write& what) {
+    if (const std::string problem = validate_map_ttl(what.ttl.value_or(map_ttl_min)); !problem.empty())
+      log(log_level::warning, "write to shared state refused: " + problem);
     std::error_code error = errc::not_running;
-    call([&](core_type& c, time_point now, effects<event>& out) { error = c.write_map(number, changes, now, out); });
+    call([&](core_type& c, time_point now, effects<event>& out) {
+      error = c.write_map(number, what.changes, now, out, what.ttl);
+    });
     return error;
   });
   follow_owners();

@@ -1,6 +1,7 @@
 #include "membership/io/map_keeper.hpp"
 
 #include <asio/bind_executor.hpp>
+#include <chrono>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -15,6 +16,11 @@ namespace {
 constexpr const char* map_lock_suffix = ".lock";
 constexpr const char* damaged_map_suffix = ".damaged";
 
+map_file_time map_file_time_now() {
+  const auto wall = std::chrono::system_clock::now().time_since_epoch();
+  return {clock::now(), static_cast<std::uint64_t>(wall / std::chrono::milliseconds{1})};
+}
+
 bool may_exist(const std::string& path) {
   std::error_code error;
   return std::filesystem::exists(path, error) || error;
@@ -24,7 +30,7 @@ bool may_exist(const std::string& path) {
 std::error_code read_map_file(const std::string& path, versioned_map& into) {
   std::vector<std::byte> contents;
   if (const auto error = net::read_file(path, map_file_size_max, contents)) return error;
-  const std::error_code fault = decode_map_file(contents, into);
+  const std::error_code fault = decode_map_file(contents, map_file_time_now(), into);
   if (!fault) return net::sync_file(path);  // M4: the last process may have ended before its sync
   std::error_code unmoved;
   if (fault == errc::damaged_data) std::filesystem::rename(path, path + damaged_map_suffix, unmoved);
@@ -81,7 +87,7 @@ void map_keeper::save(shared_map map, std::function<void(std::error_code)> saved
   }));
   disk_.run(
       [path = path_, is_closed = is_closed_, whole = std::move(map)] {
-        const std::vector<std::byte> contents = encode_map_file(*whole);
+        const std::vector<std::byte> contents = encode_map_file(*whole, map_file_time_now());
         return net::with_file_lock(path + map_lock_suffix, [&] {
           return *is_closed ? make_error_code(errc::not_running) : net::replace_file(path, as_text(contents));
         });

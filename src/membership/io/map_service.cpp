@@ -80,23 +80,22 @@ void map_service::serve(map_stream& stream) const {
 
 // ---- writes ----
 
-void map_service::write(std::uint64_t call, std::vector<map_change> changes,
-                        detail::completion<void(std::error_code)> done) {
+void map_service::write(std::uint64_t call, map_write what, detail::completion<void(std::error_code)> done) {
   if (closed_) return done(errc::not_running);
   if (early_.size() >= own_map::writes_waiting_max || early_bytes_ >= early_writes_bytes_max)
     return done(errc::would_overflow);
   writing_.add(call, std::move(done));
-  if (to_core_) return pass_on(call, changes);
-  early_bytes_ += size_of_write(changes);
-  early_.emplace(call, std::move(changes));
+  if (to_core_) return pass_on(call, what);
+  early_bytes_ += size_of_write(what.changes);
+  early_.emplace(call, std::move(what));
 }
 
-void map_service::pass_on(std::uint64_t call, std::span<const map_change> changes) {
-  if (const auto error = to_core_(call, changes)) finish_write(call, error);
+void map_service::pass_on(std::uint64_t call, const map_write& what) {
+  if (const auto error = to_core_(call, what)) finish_write(call, error);
 }
 
 void map_service::cancel_write(std::uint64_t call) {
-  if (const auto dropped = early_.extract(call)) early_bytes_ -= size_of_write(dropped.mapped());
+  if (const auto dropped = early_.extract(call)) early_bytes_ -= size_of_write(dropped.mapped().changes);
   writing_.cancel(call);
 }
 
@@ -105,7 +104,7 @@ void map_service::cancel_write(std::uint64_t call) {
 void map_service::start(writer to_core) {
   to_core_ = std::move(to_core);
   early_bytes_ = 0;
-  for (const auto& [call, changes] : std::exchange(early_, {})) pass_on(call, changes);
+  for (const auto& [call, what] : std::exchange(early_, {})) pass_on(call, what);
 }
 
 void map_service::close(std::error_code why) {

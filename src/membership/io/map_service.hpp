@@ -27,12 +27,17 @@ struct map_stream {
   detail::waiting_list<void(std::error_code, map_update)> waiting;
 };
 
+struct map_write {
+  std::vector<map_change> changes;
+  std::optional<duration> ttl;
+};
+
 /// What `shared_state` refers to: the newest snapshots, the subscriptions, and the writes that have not ended. It
 /// exists before the driver runs, and may outlive it.
 class map_service {
 public:
   /// Passes a write to the core. Unless it returns an error, `finish_write` follows.
-  using writer = std::function<std::error_code(std::uint64_t call, std::span<const map_change> changes)>;
+  using writer = std::function<std::error_code(std::uint64_t call, const map_write& what)>;
 
   explicit map_service(net::strand on) : strand_{std::move(on)} {}
 
@@ -44,7 +49,7 @@ public:
   [[nodiscard]] std::size_t incomplete() const;
 
   // --- on the strand, for the handles ---
-  void write(std::uint64_t call, std::vector<map_change> changes, detail::completion<void(std::error_code)> done);
+  void write(std::uint64_t call, map_write what, detail::completion<void(std::error_code)> done);
   void cancel_write(std::uint64_t call);
   void subscribe(std::shared_ptr<map_stream> stream);
   void unsubscribe(const std::shared_ptr<map_stream>& stream);
@@ -64,7 +69,7 @@ public:
   [[nodiscard]] std::error_code closed() const noexcept { return closed_; }
 
 private:
-  void pass_on(std::uint64_t call, std::span<const map_change> changes);
+  void pass_on(std::uint64_t call, const map_write& what);
 
   const net::strand strand_;
   mutable std::mutex mutex_;
@@ -73,7 +78,7 @@ private:
   writer to_core_;
   std::error_code closed_;
   detail::waiting_list<void(std::error_code)> writing_{SIZE_MAX};  // the core and `early_` have the limits
-  std::map<std::uint64_t, std::vector<map_change>> early_;         // writes that wait for the start, by call
+  std::map<std::uint64_t, map_write> early_;                       // writes that wait for the start, by call
   std::size_t early_bytes_ = 0;
   std::vector<std::shared_ptr<map_stream>> streams_;
 };

@@ -40,11 +40,11 @@ void map_subscription::start_next(const std::shared_ptr<inner>& of,
 }
 
 void shared_state::start_write(const std::shared_ptr<map_service>& service, std::vector<map_change> changes,
-                               detail::completion<void(std::error_code)> done) {
+                               std::optional<duration> ttl, detail::completion<void(std::error_code)> done) {
   const auto call = service->reserve_write();
   detail::on_cancel(done.slot(), service, [call](map_service& all) { all.cancel_write(call); });
-  net::submit(service, [call, changes = std::move(changes), done = std::move(done)](map_service& all) mutable {
-    all.write(call, std::move(changes), std::move(done));
+  net::submit(service, [call, ttl, changes = std::move(changes), done = std::move(done)](map_service& all) mutable {
+    all.write(call, {std::move(changes), ttl}, std::move(done));
   });
 }
 

@@ -41,6 +41,8 @@ void entry_list::merge(std::span<const map_entry> entries) {
     entries = entries.subspan(count);
   }
   append_merged({}, entries);
+  next_expiry_ = no_expiry;
+  for (const auto& each : chunks_) next_expiry_ = std::min(next_expiry_, each->next_expiry);
 }
 
 void entry_list::append_merged(std::span<const map_entry> old, std::span<const map_entry> fresh) {
@@ -70,7 +72,10 @@ void entry_list::append(std::vector<map_entry> entries) {
     const auto part = rest.first(rest.size() / parts);
     rest = rest.subspan(part.size());
     chunk next{{std::make_move_iterator(part.begin()), std::make_move_iterator(part.end())}};
-    for (const map_entry& each : next.entries) next.newest = std::max(next.newest, each.version);
+    for (const map_entry& each : next.entries) {
+      next.newest = std::max(next.newest, each.version);
+      next.next_expiry = std::min(next.next_expiry, each.expiry);
+    }
     chunks_.push_back(std::make_shared<const chunk>(std::move(next)));
   }
 }
@@ -119,6 +124,16 @@ std::optional<std::vector<map_entry>> entry_list::above(std::uint64_t version, s
       if (size > size_max) return std::nullopt;
       found.push_back(each);
     }
+  }
+  return found;
+}
+
+std::vector<map_entry> entry_list::expired(time_point now) const {
+  std::vector<map_entry> found;
+  for (const auto& part : chunks_) {
+    if (part->next_expiry > now) continue;
+    std::ranges::copy_if(part->entries, std::back_inserter(found),
+                         [now](const auto& each) { return each.expiry <= now; });
   }
   return found;
 }

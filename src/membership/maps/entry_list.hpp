@@ -33,6 +33,9 @@ public:
   [[nodiscard]] const map_entry* find(std::string_view key) const noexcept;
   /// Returns the entries above a version. Returns nothing if they need more than `size_max` bytes on the wire.
   [[nodiscard]] std::optional<std::vector<map_entry>> above(std::uint64_t version, std::size_t size_max) const;
+  /// Returns the entries that have expired at this time.
+  [[nodiscard]] std::vector<map_entry> expired(time_point now) const;
+  [[nodiscard]] time_point next_expiry() const noexcept { return next_expiry_; }
   /// See `member_map::changes_since`.
   [[nodiscard]] std::vector<map_change> changes_since(const entry_list& earlier, std::string_view prefix) const;
 
@@ -44,6 +47,7 @@ private:
   struct chunk {
     std::vector<map_entry> entries;  // not empty
     std::uint64_t newest = 0;
+    time_point next_expiry = no_expiry;
   };
   using chunks = std::vector<std::shared_ptr<const chunk>>;
 
@@ -56,6 +60,7 @@ private:
   amount live_;
   amount tombstones_;
   std::uint64_t checksum_ = 0;
+  time_point next_expiry_ = no_expiry;
 };
 
 }  // namespace artillery::membership

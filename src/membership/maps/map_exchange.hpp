@@ -34,6 +34,10 @@ public:
   /// Applies a delta, or fetches what it lacks.
   void on_delta(const map_delta& delta, const offer& from, parts with, const step_context& step);
   void on_frame(stream& by, const member_row& sender, const map_message& message, parts with, const step_context& step);
+  /// Part of a long frame has arrived on this stream.
+  void on_arriving(std::uint64_t number, stream_table& streams, const step_context& step);
+  /// Returns when the frame on this stream began to arrive, if it comes in parts.
+  [[nodiscard]] std::optional<time_point> arrival_on(std::uint64_t number) const noexcept;
   /// Opens streams, and sends the first frame on those that are up.
   void poll(parts with, const step_context& step);
 
@@ -43,7 +47,7 @@ public:
   /// Whether a comparison has ended that this node began with this map of its own, while it was leaving.
   [[nodiscard]] bool has_compared(const map_stamp& own) const noexcept { return own <= compared_; }
   [[nodiscard]] std::size_t held() const noexcept { return sessions_.size() + due_.size() + wanted_.size(); }
-  void hash(detail::state_hash& into) const;
+  void hash(detail::state_hash& into, time_point now) const;
 
 private:
   struct session {
@@ -55,6 +59,9 @@ private:
     std::optional<std::uint32_t> fruitless{};  // the peer's digest, unless it has offered a copy that is wanted
     std::uint64_t revision = 0;                // of the store, when that digest arrived
     std::uint32_t turns = 0;                   // number of frames received
+    std::optional<time_point> arrival{};       // of the first part of the next frame
+    time_point confirmed_at{};                 // when this node sent its last turn or receipt
+    bool is_moving = false;                    // a long frame is in transit, in either direction
   };
 
   [[nodiscard]] bool serves(const map_message& first, const step_context& step) const noexcept;
@@ -62,6 +69,7 @@ private:
   [[nodiscard]] std::size_t own_sessions() const noexcept;
   [[nodiscard]] const stream* stream_for(std::uint64_t owner, stream_table& streams, const step_context& step) const;
   [[nodiscard]] bool open(const node_id& peer, bool compares, parts with, const step_context& step);
+  void send_first(stream& by, parts with, const step_context& step);
   void choose_requests(session& in, parts with, const step_context& step);
   void take_answers(session& in, const map_message& message, parts with, const step_context& step);
   void take_offers(session& in, const member_row& sender, const map_message& message, parts with,

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "membership/maps/map_expiry.hpp"
 #include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
@@ -60,8 +61,13 @@ void map_gossip::send_datagram(const map_store& store, datagram_channel& datagra
   queue_.said(settings.gossip_fanout, transmissions_max(settings.retransmit_mult, step.members.present() + 1));
   std::erase_if(bases_, [this](const auto& each) { return !queue_.contains(each.first); });
   store.add_absences(message, step);
-  datagram_writer writer = datagrams.begin(std::move(message));
-  for (const member_row* peer : draw_map_peers(settings.gossip_fanout, step)) datagrams.send(peer->at(), writer, step);
+  export_expiries(message, step);
+  std::optional<datagram_writer> writer;
+  for (const member_row* peer : draw_map_peers(settings.gossip_fanout, step)) {
+    const bool has_expiries = shares_expiry_with(peer, step);
+    if (std::exchange(message.has_expiries, has_expiries) != has_expiries || !writer) writer = datagrams.begin(message);
+    datagrams.send(peer->at(), *writer, step);
+  }
 }
 
 /// Returns false if the change must wait for the next datagram.

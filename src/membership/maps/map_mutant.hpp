@@ -30,6 +30,20 @@ enum class map_mutation : std::uint8_t {
   forgets_last_stamp,        ///< a forgotten map may return as an older copy
   ignores_memory_limit,      ///< all copies are taken
   hides_incomplete,          ///< a copy is not marked when a newer one does not fit
+  keeps_dead_maps_first,     ///< the map of an absent owner never makes room
+  forgets_evicted_stamp,     ///< an evicted map may return as an older copy
+  takes_rollbacks,           ///< a copy from an older file is taken in the same generation
+  ignores_refusals,          ///< an owner keeps a generation that a reader has refused
+  shows_expired_keys,        ///< a key stays until its owner erases it
+  keeps_expired_keys,        ///< an owner does not erase its expired keys
+  ignores_renewals,          ///< a write of the same value keeps the earlier expiry
+  sends_clock_times,         ///< a message has times of the sender's clock instead of remaining times
+  ignores_transfer_time,     ///< remaining times count from the end of a long frame
+  ignores_downtime,          ///< remaining times in a file count from the restart
+  trusts_older_relays,       ///< keys that came through a member of version 3 never expire
+  trusts_queued_expiries,    ///< a message that has waited during a pause counts as new
+  duplicates_transfers,      ///< a short stall causes a request to another member
+  sends_no_receipts,         ///< the sender of a long frame does not learn of its progress
   no_map_gossip,             ///< a change waits for a comparison
   no_map_repair,             ///< another digest never causes a comparison
   repairs_whole_maps,        ///< each request is answered by the whole map

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "membership/maps/map_expiry.hpp"
 #include "membership/maps/map_mutant.hpp"
 
 namespace artillery::membership {
@@ -19,19 +20,27 @@ const member_row* sender_of_maps(const map_message& message, const step_context&
 
 }  // namespace
 
-void map_sharing::on_datagram(const map_message& message, stream_table& streams, const step_context& step) {
+void map_sharing::on_datagram(map_message message, stream_table& streams, const step_context& step) {
   const member_row* const sender = sender_of_maps(message, step);
   if (sender == nullptr) return;
+  import_expiries(message, step.now, step.now < backlog_until_, step);
   for (const map_delta& each : message.deltas)
     exchange_.on_delta(each, {each.head, sender->key, true}, parts(streams), step);
   for (const map_head& each : message.offers) exchange_.on_offer({each, sender->key, true}, store_, step);
 }
 
-void map_sharing::on_frame(stream& by, const map_message& message, stream_table& streams, const step_context& step) {
+void map_sharing::on_frame(stream& by, map_message message, stream_table& streams, const step_context& step) {
   const bool is_expected = by.purpose == stream_purpose::serve || by.purpose == stream_purpose::maps;
   const member_row* const sender = is_expected ? sender_of_maps(message, step) : nullptr;
   if (sender == nullptr || !stream_table::verify_peer(by, sender->key, step)) return streams.close(by.number, step);
+  const time_point arrival = exchange_.arrival_on(by.number).value_or(step.now);
+  import_expiries(message, arrival, arrival < backlog_until_, step);
+  if (message.refused != 0) own_.on_refusal(message.refused);
   exchange_.on_frame(by, *sender, message, parts(streams), step);
+}
+
+void map_sharing::on_pause(const step_context& step) noexcept {
+  if (!mutant(map_mutation::trusts_queued_expiries)) backlog_until_ = step.now + step.settings.probe_timeout;
 }
 
 void map_sharing::on_check(const member_row* from, std::uint8_t theirs, std::uint32_t sequence,
@@ -52,6 +61,7 @@ void map_sharing::poll(std::uint64_t members_revision, datagram_channel& datagra
   if (std::exchange(members_revision_, members_revision) != members_revision) store_.follow_members(step);
   own_.poll(step);
   publish_own(step);
+  store_.expire(step);
   own_.report(step);
   gossip_.poll(store_, datagrams, step);
   exchange_.poll(parts(streams), step);
@@ -91,11 +101,11 @@ bool map_sharing::delays_leave(const step_context& step) const noexcept {
 }
 
 void map_sharing::hash(detail::state_hash& into, time_point now) const {
-  own_.hash(into);
+  own_.hash(into, now);
   store_.hash(into, now);
   gossip_.hash(into, now);
   repair_.hash(into, now);
-  exchange_.hash(into);
+  exchange_.hash(into, now);
   into.add(hand_overs_);
 }
 

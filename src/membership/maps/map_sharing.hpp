@@ -15,8 +15,14 @@ public:
   [[nodiscard]] own_map& own() noexcept { return own_; }
   [[nodiscard]] const map_store& store() const noexcept { return store_; }
 
-  void on_datagram(const map_message& message, stream_table& streams, const step_context& step);
-  void on_frame(stream& by, const map_message& message, stream_table& streams, const step_context& step);
+  void on_datagram(map_message message, stream_table& streams, const step_context& step);
+  void on_frame(stream& by, map_message message, stream_table& streams, const step_context& step);
+  /// Part of a long frame has arrived on this stream.
+  void on_arriving(std::uint64_t number, stream_table& streams, const step_context& step) {
+    exchange_.on_arriving(number, streams, step);
+  }
+  /// This process was stopped, so the next messages may have waited in its sockets.
+  void on_pause(const step_context& step) noexcept;
   /// Returns what a ping or ack with this sequence number says about the maps here.
   [[nodiscard]] std::uint8_t check(std::uint32_t sequence) const noexcept {
     return map_check_of(store_.digest(), sequence);
@@ -31,7 +37,11 @@ public:
 
   /// Whether this node must still save its map, or pass it on, before it leaves.
   [[nodiscard]] bool delays_leave(const step_context& step) const noexcept;
-  void add_deadlines(earliest_deadline& first) const noexcept { gossip_.add_deadlines(first); }
+  void add_deadlines(earliest_deadline& first) const noexcept {
+    own_.add_deadlines(first);
+    store_.add_deadlines(first);
+    gossip_.add_deadlines(first);
+  }
   [[nodiscard]] std::size_t held() const noexcept { return gossip_.held() + exchange_.held(); }
   void hash(detail::state_hash& into, time_point now) const;
 
@@ -49,6 +59,7 @@ private:
   map_exchange exchange_;
   std::uint64_t members_revision_ = 0;
   std::uint32_t hand_overs_ = 0;
+  time_point backlog_until_ = time_point::min();  // messages that arrive earlier may be old
 };
 
 }  // namespace artillery::membership

@@ -11,6 +11,15 @@ std::string_view to_string(map_status status) noexcept {
   return detail::enumerator_of<map_status>{status}.name;
 }
 
+std::string validate_map_ttl(duration ttl) {
+  if (ttl >= map_ttl_min && ttl <= map_ttl_max) return {};
+  const auto in = [ttl](duration unit, const char* name) { return std::to_string(ttl / unit) + name; };
+  std::string value = in(std::chrono::nanoseconds{1}, " ns");
+  if (ttl % std::chrono::milliseconds{1} == duration{}) value = in(std::chrono::milliseconds{1}, " ms");
+  if (ttl > map_ttl_max && ttl % std::chrono::days{1} == duration{}) value = in(std::chrono::days{1}, " days");
+  return "invalid ttl " + value + ": expected 1 ms to 365 days";
+}
+
 std::uint64_t member_map::generation() const noexcept {
   return content == nullptr ? 0 : content->head().generation;
 }

@@ -18,9 +18,24 @@ bool is_within_limits(const entry_list& entries) noexcept {
   return entries.live().count <= map_keys_max && entries.live().size <= map_size_max;
 }
 
+/// Each hop adds its delay to an expiry, so the earliest one is the most exact. An expired key thus never returns.
+std::vector<map_entry> with_known_expiries(std::vector<map_entry> entries, const entry_list& known) {
+  for (map_entry& each : entries) {
+    const map_entry* const old = known.find(each.key.text());
+    if (old != nullptr && each.value && old->version == each.version) each.expiry = std::min(each.expiry, old->expiry);
+  }
+  return entries;
+}
+
+void bury_expired(entry_list& entries, time_point now, std::uint64_t version) {
+  std::vector<map_entry> tombstones = entries.expired(now);
+  for (map_entry& each : tombstones) each = {each.key, std::nullopt, version};
+  entries.merge(tombstones);
+}
+
 }  // namespace
 
-std::error_code versioned_map::write(std::span<const map_change> changes) {
+std::error_code versioned_map::write(std::span<const map_change> changes, time_point expiry) {
   std::map<std::string_view, const map_change*> last;
   for (const map_change& each : changes) {
     if (each.key.empty()) return errc::invalid_argument;
@@ -31,9 +46,11 @@ std::error_code versioned_map::write(std::span<const map_change> changes) {
   std::vector<map_entry> fresh;
   for (const auto& [key, change] : last) {
     const map_entry* const old = entries_.find(key);
-    if (old == nullptr ? !change->value : old->value == change->value) continue;
+    const time_point until = change->value ? expiry : no_expiry;
+    const bool renews = old != nullptr && old->expiry != until && !mutant(map_mutation::ignores_renewals);
+    if (!renews && (old == nullptr ? !change->value : old->value == change->value)) continue;
     const auto value = change->value ? std::optional{change->value->compact()} : std::nullopt;
-    fresh.push_back({key, value, head_.stamp.version + 1});
+    fresh.push_back({key, value, head_.stamp.version + 1, until});
   }
   if (fresh.empty()) return {};
   if (mutant(map_mutation::tears_writes)) fresh.resize(1);
@@ -44,6 +61,17 @@ std::error_code versioned_map::write(std::span<const map_change> changes) {
   ++head_.stamp.version;
   head_.weight = entries_.live().weight();
   return {};
+}
+
+void versioned_map::erase_expired(time_point now) {
+  bury_expired(entries_, now, ++head_.stamp.version);
+  head_.weight = entries_.live().weight();
+}
+
+versioned_map versioned_map::without_expired(time_point now) const {
+  versioned_map rest = *this;
+  bury_expired(rest.entries_, now, head_.stamp.version);
+  return rest;
 }
 
 std::optional<map_delta> versioned_map::delta_for(const map_head& theirs, std::size_t size_max) const {
@@ -67,12 +95,30 @@ bool versioned_map::is_continued_by(const map_delta& delta) const noexcept {
 std::optional<versioned_map> versioned_map::after(const map_delta& delta) const {
   versioned_map next = delta.from == 0 ? versioned_map{} : *this;
   if (delta.from == 0 && !mutant(map_mutation::forgets_collection)) next.collected_ = delta.collected;
-  next.entries_.merge(delta.entries);
+  const bool continues = delta.head.generation == head_.generation;
+  if (continues && entries_.next_expiry() != no_expiry) {
+    next.entries_.merge(with_known_expiries(delta.entries, entries_));
+  } else {
+    next.entries_.merge(delta.entries);
+  }
   next.head_ = delta.head;
+  std::uint64_t timed = continues ? std::min(head_.timed(), delta.head.stamp.version) : 0;
+  if (delta.from <= timed) timed = std::max(timed, delta.head.timed());
+  next.head_.untimed = delta.head.stamp.version - timed;
   next.head_.weight = next.entries_.live().weight();
   if (next.entries_.checksum() != delta.checksum && !mutant(map_mutation::ignores_checksums)) return std::nullopt;
   if (!is_within_limits(next.entries_)) return std::nullopt;
   return next;
+}
+
+bool versioned_map::descends_from(const versioned_map& earlier) const {
+  const std::uint64_t base = earlier.head_.stamp.version;
+  const auto is_later_write = [&](const map_change& change) {
+    const map_entry* const entry = entries_.find(change.key);
+    return (entry == nullptr ? collected_ : entry->version) > base;
+  };
+  return base <= head_.stamp.version &&
+         std::ranges::all_of(entries_.changes_since(earlier.entries_, {}), is_later_write);
 }
 
 void versioned_map::collect(std::size_t count_max) {

@@ -20,7 +20,14 @@ public:
 
   // --- at the owner ---
   /// Applies all changes as one version, or none after an error. The last change of a key counts.
-  [[nodiscard]] std::error_code write(std::span<const map_change> changes);
+  [[nodiscard]] std::error_code write(std::span<const map_change> changes, time_point expiry = no_expiry);
+  /// Erases the expired keys as one version.
+  void erase_expired(time_point now);
+  /// Begins the generation of this process with the present keys, as one version.
+  void renew_generation() noexcept {
+    head_.generation = head_.stamp.boot;
+    ++head_.stamp.version;
+  }
   /// Continues the generation in another process.
   void restamp(std::uint64_t owner, std::uint64_t boot) noexcept {
     head_.owner = owner;
@@ -35,9 +42,13 @@ public:
   /// Returns this map after a delta that continues it. Returns nothing if the result differs from the sender's copy, or
   /// exceeds a limit.
   [[nodiscard]] std::optional<versioned_map> after(const map_delta& delta) const;
+  /// Whether further writes can have turned `earlier`, which has the same generation, into this map.
+  [[nodiscard]] bool descends_from(const versioned_map& earlier) const;
   /// Removes the older half of the tombstones if there are more than `count_max`.
   void collect(std::size_t count_max);
 
+  /// Returns what the application sees at this time. The result must not be sent, since its checksum differs.
+  [[nodiscard]] versioned_map without_expired(time_point now) const;
   [[nodiscard]] const map_head& head() const noexcept { return head_; }
   [[nodiscard]] const entry_list& entries() const noexcept { return entries_; }
   /// Returns the memory that it needs with its tombstones.

@@ -21,7 +21,7 @@ void local_member::start(const config& settings, const endpoint& address) {
   facts_ = std::make_shared<const facts>(facts{.name = settings.name.empty() ? to_short_string(id_) : settings.name,
                                                .at = address,
                                                .tags = settings.tags,
-                                               .version_newest = messages_version});
+                                               .version_newest = version_});
   enter(phase::running);
 }
 

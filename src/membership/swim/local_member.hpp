@@ -17,6 +17,7 @@ namespace artillery::membership {
 struct identity {
   node_id id;
   std::uint64_t boot = 0;
+  std::uint8_t version = messages_version;  ///< that it publishes; lower only to simulate an earlier release
 };
 
 /// What the core must do after a decision of `local_member`.
@@ -34,7 +35,7 @@ enum class self_action : std::uint8_t {
 /// stays the member. This node returns when the rival has ended.
 class local_member {
 public:
-  explicit local_member(const identity& who) : id_{who.id}, boot_{who.boot} {}
+  explicit local_member(const identity& who) : id_{who.id}, boot_{who.boot}, version_{who.version} {}
 
   // --- life cycle: idle, running, leaving, left ---
   void start(const config& settings, const endpoint& address);
@@ -119,6 +120,7 @@ private:
 
   node_id id_;
   std::uint64_t boot_;  ///< raised if another process claims a later one
+  std::uint8_t version_;
   std::uint64_t incarnation_ = 0;
   phase phase_ = phase::idle;
   std::shared_ptr<const facts> facts_;

@@ -1,6 +1,7 @@
 #include "membership/wire/map_message.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "membership/wire/message.hpp"
@@ -11,6 +12,23 @@ namespace {
 
 constexpr std::size_t map_head_size_min = 19;
 constexpr std::size_t map_entry_size_min = 4;
+
+constexpr unsigned map_flag_sums = 1;
+constexpr unsigned map_flag_expiries = 2;
+constexpr unsigned map_flag_receipt = 4;
+constexpr unsigned map_flag_refusal = 8;
+constexpr unsigned map_flags_all = 15;
+
+std::uint8_t map_flags_of(const map_message& message) noexcept {
+  return static_cast<std::uint8_t>(
+      (message.sums.empty() ? 0 : map_flag_sums) | (message.has_expiries ? map_flag_expiries : 0) |
+      (message.is_receipt ? map_flag_receipt : 0) | (message.refused == 0 ? 0 : map_flag_refusal));
+}
+
+void take_untimed(detail::reader& in, map_head& into) noexcept {
+  into.untimed = in.take_varint();
+  if (into.untimed > into.stamp.version) in.fail();
+}
 
 void put_map_head(detail::writer& out, const map_head& head) {
   out.put(head.owner).put(head.stamp.boot).put_varint(head.stamp.version);
@@ -75,8 +93,32 @@ map_delta take_map_delta(detail::reader& in) {
   return delta;
 }
 
+void shift_expiries(map_delta& delta, duration by) noexcept {
+  for (map_entry& each : delta.entries) {
+    if (each.expires()) each.expiry += by;
+  }
+}
+
+void put_map_expiries(detail::writer& out, const map_delta& delta) {
+  for (const map_entry& each : delta.entries) {
+    const duration left = std::clamp(each.expiry.time_since_epoch(), duration{}, map_ttl_max);
+    const auto left_ms = static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(left).count());
+    out.put_varint(each.expires() ? left_ms + 1 : 0);
+  }
+}
+
+void take_map_expiries(detail::reader& in, map_delta& into) noexcept {
+  using std::chrono::milliseconds;
+  for (map_entry& each : into.entries) {
+    const std::uint64_t coded = in.take_varint();
+    if (coded == 0) continue;
+    if (!each.value || std::cmp_greater(coded - 1, map_ttl_max / milliseconds{1})) return in.fail();
+    each.expiry = time_point{milliseconds{static_cast<milliseconds::rep>(coded - 1)}};
+  }
+}
+
 void put_map_message(detail::writer& out, const map_message& message) {
-  out.put(message.sender).put(!message.sums.empty());
+  out.put(message.sender).put(map_flags_of(message));
   for (const std::uint32_t sum : message.sums) out.put(sum);
   for (const auto* heads : {&message.offers, &message.requests}) {
     out.put_varint(heads->size());
@@ -86,11 +128,19 @@ void put_map_message(detail::writer& out, const map_message& message) {
   for (const map_delta& each : message.deltas) put_map_delta(out, each);
   for (const map_head& each : message.offers) out.put_varint(each.absent_ms);
   for (const map_delta& each : message.deltas) out.put_varint(each.head.absent_ms);
+  if (message.refused != 0) out.put(message.refused);
+  if (!message.has_expiries) return;
+  for (const map_head& each : message.offers) out.put_varint(each.untimed);
+  for (const map_delta& each : message.deltas) put_map_expiries(out.put_varint(each.head.untimed), each);
 }
 
 map_message take_map_message(detail::reader& in) {
   map_message message{in.take<std::uint64_t>()};
-  message.sums.resize(in.take<bool>() ? view_bucket_count : 0);
+  const unsigned flags = in.take<std::uint8_t>();
+  if (flags > map_flags_all) in.fail();
+  message.has_expiries = (flags & map_flag_expiries) != 0;
+  message.is_receipt = (flags & map_flag_receipt) != 0;
+  message.sums.resize((flags & map_flag_sums) != 0 ? view_bucket_count : 0);
   for (std::uint32_t& sum : message.sums) sum = in.take<std::uint32_t>();
   message.offers.resize(in.take_count(map_offers_max, map_head_size_min));
   for (map_head& each : message.offers) each = take_map_head(in);
@@ -100,6 +150,13 @@ map_message take_map_message(detail::reader& in) {
   for (map_delta& each : message.deltas) each = take_map_delta(in);
   for (map_head& each : message.offers) each.absent_ms = in.take_varint();
   for (map_delta& each : message.deltas) each.head.absent_ms = in.take_varint();
+  if ((flags & map_flag_refusal) != 0) message.refused = in.take<std::uint64_t>();
+  if (!message.has_expiries) return message;
+  for (map_head& each : message.offers) take_untimed(in, each);
+  for (map_delta& each : message.deltas) {
+    take_untimed(in, each.head);
+    take_map_expiries(in, each);
+  }
   return message;
 }
 

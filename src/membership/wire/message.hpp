@@ -22,7 +22,7 @@ namespace artillery::membership {
 
 /// Newest version of membership's messages. A member publishes it in its facts. A kind of message is sent only to
 /// members that publish its version.
-inline constexpr std::uint8_t messages_version = 3;
+inline constexpr std::uint8_t messages_version = 4;
 inline constexpr std::uint8_t messages_version_with_wrapped = 2;  ///< and `direct_query`
 inline constexpr std::uint8_t messages_version_with_maps = 3;
 

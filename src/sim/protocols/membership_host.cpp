@@ -15,6 +15,7 @@ public:
     std::size_t size = header.size();
     for (const bytes& slice : body) size += slice.size();
     if (!to.is_stream) observer_.sent_datagram(process_, size, now_);
+    if (to.is_stream) observer_.sent_frame(process_, size);
     out_.send(to, header, body);
   }
   void open(std::uint64_t number, const endpoint& to) override {
@@ -59,10 +60,10 @@ void membership_host::not_opened(const connection& which, time_point now, networ
   tell_observer(now);
 }
 
-void membership_host::transfer(const connection& which, artillery::transfer /*what*/, time_point now,
+void membership_host::transfer(const connection& which, artillery::transfer what, time_point now,
                                network_effects& out) {
   sink effects{process_, now, out, observer_};
-  core_.transfer(which, now, effects);
+  core_.transfer(which, what, now, effects);
   tell_observer(now);
 }
 

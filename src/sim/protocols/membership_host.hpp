@@ -16,6 +16,7 @@ public:
   virtual ~membership_observer() = default;
   virtual void delivered(std::size_t process, const membership::event& event, time_point now) = 0;
   virtual void sent_datagram(std::size_t process, std::size_t size, time_point now) = 0;
+  virtual void sent_frame(std::size_t /*process*/, std::size_t /*size*/) {}
   virtual void heard_datagram(std::size_t /*process*/, bytes_view /*datagram*/, time_point /*now*/) {}
   /// A firewall: if this returns false, the attempt to open a stream is dropped without an answer.
   [[nodiscard]] virtual bool lets_stream_pass(const endpoint& /*to*/) { return true; }

@@ -61,13 +61,14 @@ drawn maps_drawn(std::uint64_t seed, const sim::run_options& options) {
               {"fault phase", time_text(s.length)}};
   for (sim::host which = 0; which < s.members.size(); ++which) {
     const artillery::membership::config& c = s.members[which];
-    lines.emplace_back(name_of(which), counted(c.maps_bytes_max, "byte") + ", " +
-                                           counted(c.map_tombstones_max, "tombstone") +
-                                           (c.map_file.empty() ? "" : ", a file"));
+    lines.emplace_back(name_of(which),
+                       counted(c.maps_bytes_max, "byte") + ", " + counted(c.map_tombstones_max, "tombstone") +
+                           (c.map_file.empty() ? "" : ", a file") + (s.earlier_release == which ? ", version 3" : ""));
   }
   for (const sim::map_choice& one : s.plan) {
     const std::string act{artillery::detail::enumerator_of<sim::map_act>{one.act}.name};
-    lines.emplace_back(choice_text(one.number, one.at), name_of(one.which) + ": " + act);
+    lines.emplace_back(choice_text(one.number, one.at),
+                       name_of(one.which) + ": " + act + (one.ttl ? ", ttl " + time_text(*one.ttl) : ""));
   }
   return lines;
 }

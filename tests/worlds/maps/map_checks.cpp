@@ -1,5 +1,7 @@
 #include "worlds/maps/map_checks.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -7,36 +9,67 @@ namespace artillery::sim {
 
 using membership::map_status;
 
-std::string map_checks::on_map(const membership::member_map& map, bool may_go_back) {
+std::string map_checks::on_map(const membership::member_map& map, bool may_go_back, time_point now) {
   reader_.on_map(map);
   copy& known = copies_[map.owner];
   const membership::member_map before = std::exchange(known.shown, map);
   const membership::member_row* const row = core_.table().find(map.owner);
   if (map.status == map_status::forgotten) {
     if (map.content != nullptr) return "a forgotten map has content";
+    if (known.newest.generation != 0) known.was_forgotten = true;
     if (before.content == nullptr && row != nullptr && row->present()) return {};  // only the mark `incomplete` ends
     known.was_forgotten = true;
     return row != nullptr && row->is_listed() ? "the map of a listed member was dropped" : "";
   }
   if (map.content == before.content) return {};
-  if (map.content == nullptr) return "a copy has lost its content";
+  const bool may_be_evicted = map.status == map_status::incomplete && row != nullptr && !row->present();
+  if (map.content == nullptr) return may_be_evicted ? "" : "a copy has lost its content";
   if (std::exchange(known.was_forgotten, false) && (row == nullptr || !row->present()))
     return "a forgotten map has returned without its owner";
-  return check_content(map, known, may_go_back);
+  const membership::map_head earlier = known.newest;
+  if (std::string violation = check_content(map, known, now); !violation.empty()) return violation;
+  if (!may_go_back && takes_back(earlier, known.newest, before.content != nullptr))
+    return "a key went back within a generation";
+  const bool has_same_version = before.content != nullptr && earlier.stamp == known.newest.stamp;
+  return has_same_version && map.keys() > before.keys() ? "an expired key has returned" : "";
+}
+
+/// Whether the version has fallen, or a key has the value of an earlier call again.
+bool map_checks::takes_back(const membership::map_head& before, const membership::map_head& next, bool had_copy) const {
+  if (before.generation != next.generation) return false;
+  if (next.stamp.version < before.stamp.version) return true;
+  const map_model::state* const old = models_.at(before.stamp.boot).find(before.stamp.version);
+  const map_model::state& fresh = *models_.at(next.stamp.boot).find(next.stamp.version);
+  return had_copy && old != nullptr && std::ranges::any_of(fresh.entries, [&](const auto& each) {
+           const auto& [key, value] = each;
+           const bool is_same = old->entries.contains(key) && old->entries.at(key) == value;
+           return !is_same && old->calls.contains(key) && fresh.calls.at(key) < old->calls.at(key);
+         });
 }
 
 /// Each copy is a state of the owner, and they are in order. So no key goes back, and no erased key returns.
-std::string map_checks::check_content(const membership::member_map& map, copy& known, bool may_go_back) const {
+std::string map_checks::check_content(const membership::member_map& map, copy& known, time_point now) const {
   const membership::map_head& head = map.content->head();
   const membership::map_head before = std::exchange(known.newest, head);
   const map_model::state* const written = models_.at(head.stamp.boot).find(map.version());
-  if (written == nullptr || written->generation != map.generation() || written->entries != map.entries())
-    return "a copy is no map that its owner had";
-  const bool is_older = head.generation == before.generation && head.stamp.version < before.stamp.version;
+  if (written == nullptr || written->generation != map.generation()) return "a copy has no version that its owner had";
+  plain_map expected = written->entries;
+  for (const auto& [key, expiry] : written->expiries) {
+    constexpr std::chrono::milliseconds rounding{10};  // of the wall clock, over several restarts
+    if (expiry <= now + rounding && !map.get(key)) expected.erase(key);
+  }
+  if (expected != map.entries()) return "a copy is no map that its owner had";
   const auto order = [](const membership::map_stamp& of) { return std::pair{of.boot % map_clock_lead, of.version}; };
-  if (order(head.stamp) < order(before.stamp) || (is_older && !may_go_back)) return "a copy went back";
-  if (map.content->entries().tombstones().count > settings_.map_tombstones_max) return "a copy has too many tombstones";
-  return weight_without({}) > settings_.maps_bytes_max ? "the copies exceed the memory limit" : "";
+  if (order(head.stamp) < order(before.stamp)) return "a copy went back";
+  if (map.content->entries().next_expiry() <= now) return "a new copy has an expired key";
+  const std::size_t hidden = written->entries.size() - expected.size();
+  if (map.content->entries().tombstones().count > settings_.map_tombstones_max + hidden)
+    return "a copy has too many tombstones";
+  std::size_t weight = 0;
+  for (const auto& [id, each] : copies_) {
+    if (id != self_ && each.shown.content != nullptr) weight += each.shown.content->weight();
+  }
+  return weight > settings_.maps_bytes_max ? "the copies exceed the memory limit" : "";
 }
 
 std::string map_checks::check_copies() const {
@@ -73,16 +106,22 @@ bool map_checks::has_caught_up(const membership::member_row& owner, const member
   if (found == copies_.end()) return false;
   const copy& known = found->second;
   if (known.was_forgotten && !owner.present()) return true;
+  if (core_.maps().refuses(newest)) return !owner.present();
+  if (known.shown.content == nullptr && newest.stamp < known.newest.stamp && !owner.present()) return true;  // evicted
+  const bool lacks_expiries = known.newest.stamp == newest.stamp && known.newest.untimed > 0 && owner.present();
+  if (known.shown.content != nullptr && lacks_expiries) return false;
   const bool is_incomplete = known.shown.status == map_status::incomplete;
   // A member that is gone may have offered a version that nobody has.
   if (known.shown.content != nullptr && known.newest.stamp >= newest.stamp) return !is_incomplete || !owner.present();
-  return is_incomplete && weight_without(owner.key) + newest.weight > settings_.maps_bytes_max;
+  return is_incomplete && weight_beside(owner) + newest.weight > settings_.maps_bytes_max;
 }
 
-std::size_t map_checks::weight_without(const node_id& owner) const {
+/// Returns the memory of the copies that need not make room for this owner.
+std::size_t map_checks::weight_beside(const membership::member_row& owner) const {
   std::size_t weight = 0;
-  for (const auto& [id, each] : copies_) {
-    if (id != owner && id != self_ && each.shown.content != nullptr) weight += each.shown.content->weight();
+  for (const membership::member_row& row : core_.table()) {
+    const membership::versioned_map* const held = core_.maps().find(row.name().value);
+    if (held != nullptr && row.key != owner.key && (row.present() || !owner.present())) weight += held->weight();
   }
   return weight;
 }

@@ -21,8 +21,8 @@ public:
   map_checks(const membership::core& core, const membership::config& settings, const map_models& models)
       : core_{core}, settings_{settings}, models_{models} {}
 
-  /// A copy has changed. `may_go_back`: an owner was started with an older file.
-  [[nodiscard]] std::string on_map(const membership::member_map& map, bool may_go_back);
+  /// A copy has changed. `may_go_back`: its owner or this reader has version 3, and a file was rolled back.
+  [[nodiscard]] std::string on_map(const membership::member_map& map, bool may_go_back, time_point now);
   /// What must hold after each input.
   [[nodiscard]] std::string check_copies() const;
   /// Lets a subscription to the prefix `a` read at most `count` updates.
@@ -41,8 +41,10 @@ private:
     plain_map subscribed;
   };
 
-  [[nodiscard]] std::string check_content(const membership::member_map& map, copy& known, bool may_go_back) const;
-  [[nodiscard]] std::size_t weight_without(const node_id& owner) const;
+  [[nodiscard]] std::string check_content(const membership::member_map& map, copy& known, time_point now) const;
+  [[nodiscard]] bool takes_back(const membership::map_head& before, const membership::map_head& next,
+                                bool had_copy) const;
+  [[nodiscard]] std::size_t weight_beside(const membership::member_row& owner) const;
 
   const membership::core& core_;
   const membership::config& settings_;

@@ -5,19 +5,28 @@
 #include <system_error>
 #include <utility>
 
+#include "membership/maps/map_file.hpp"
 #include "worlds/membership/membership_world.hpp"
 
 namespace artillery::sim {
+
+namespace {
+
+membership::map_file_time simulated_file_time(time_point now) {
+  return {now, static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::milliseconds{1})};
+}
+
+}  // namespace
 
 map_cluster::map_cluster(std::uint64_t seed, const link_faults& faults)
     : world_{seed, faults}, random_{world_.seed_for("maps")} {}
 
 // ---- processes ----
 
-host map_cluster::add(membership::config settings) {
+host map_cluster::add(membership::config settings, std::uint8_t version) {
   const host which = machines_.size();
   settings.name = "n" + std::to_string(which);
-  machines_.push_back({std::move(settings), {.id = random_.identity(), .boot = 0}});
+  machines_.push_back({std::move(settings), {.id = random_.identity(), .boot = 0, .version = version}});
   std::vector<endpoint> seeds;
   if (which > 0) seeds = {world_.at(0), world_.at(which - 1)};
   return world_.add(membership_world::address_of(which), make_process(which, std::move(seeds)));
@@ -29,7 +38,7 @@ void map_cluster::restart(host which, keeps what) {
   if (what == keeps::nothing) it.who.id = random_.identity();
   if (what >= keeps::id) it.files.clear();
   if (what == keeps::older_file && it.files.size() > 1) {
-    it.files.pop_back();
+    it.files.resize(it.files.size() - 1 - random_.below(std::min<std::size_t>(it.files.size() - 1, 3)));
     was_rolled_back_ = true;
   }
   std::vector<endpoint> seeds;
@@ -44,20 +53,30 @@ std::unique_ptr<membership_host> map_cluster::make_process(host which, std::vect
   machine& it = machines_[which];
   it.who.boot = models_.size() + 1 + clock_lead_;
   membership::core fresh{it.settings, it.who, detail::random{random_.next()}};
-  map_model::state first{it.who.boot};
-  if (!it.files.empty()) {
-    const membership::member_map saved{.content = it.files.back()};
-    first = {saved.generation(), saved.version(), saved.entries()};
-    fresh.restore_map(*saved.content);
-    ++seen_.files_restored;
-  }
-  models_.try_emplace(it.who.boot, std::move(first));
+  models_.try_emplace(it.who.boot, it.files.empty() ? map_model::state{it.who.boot} : restore(which, fresh));
   membership_observer& observer = *this;
   auto process = std::make_unique<membership_host>(which, std::move(fresh), membership_world::address_of(which),
                                                    std::move(seeds), observer, inputs_per_look);
   it.core = &process->core();
   it.checks = std::make_unique<map_checks>(*it.core, it.settings, models_);
   return process;
+}
+
+map_model::state map_cluster::restore(host which, membership::core& into) {
+  const saved_map& file = machines_[which].files.back();
+  membership::versioned_map map;
+  if (decode_map_file(file.contents, simulated_file_time(world_.now()), map)) report(which, "a file cannot be read");
+  map_model::state state = file.state;
+  for (auto& [key, expiry] : state.expiries) {
+    const membership::map_entry* const entry = map.entries().find(key);
+    const time_point before = std::exchange(expiry, entry == nullptr ? membership::no_expiry : entry->expiry);
+    if (std::chrono::abs(std::max(expiry, world_.now()) - std::max(before, world_.now())) >
+        std::chrono::milliseconds{2})
+      report(which, "a restart has moved an expiry");
+  }
+  into.restore_map(std::move(map));
+  ++seen_.files_restored;
+  return state;
 }
 
 void map_cluster::call(host which, const membership_host::call& what) {
@@ -95,21 +114,32 @@ bool map_cluster::lets_stream_pass(const endpoint& to) {
 
 // ---- writes and files ----
 
-void map_cluster::write(host owner, std::vector<membership::map_change> changes) {
-  call(owner, [this, owner, all = std::move(changes)](membership::core& running, time_point now, auto& out) {
+void map_cluster::write(host owner, std::vector<membership::map_change> changes, std::optional<duration> ttl) {
+  if (!has_expiry(owner)) ttl.reset();
+  call(owner, [this, owner, ttl, all = std::move(changes)](membership::core& running, time_point now, auto& out) {
     const std::uint64_t number = ++seen_.writes;
-    const std::error_code error = running.write_map(number, all, now, out);
-    if (!error) return models_.at(machines_[owner].who.boot).write(number, all);
+    const std::error_code error = running.write_map(number, all, now, out, ttl);
+    if (!error)
+      return models_.at(machines_[owner].who.boot).write(number, all, ttl ? std::optional{now + *ttl} : std::nullopt);
     if (error != errc::has_left) report(owner, "a write was refused: " + error.message());
   });
 }
 
 void map_cluster::save_map(host at, const membership::shared_map& map) {
+  map_model& model = models_.at(machines_[at].who.boot);
+  const std::uint64_t version = map->head().stamp.version;
+  model.follow(map->head().generation, version, world_.now());
+  const map_model::state* const state = model.find(version);
+  if (state == nullptr) return report(at, "a saved version was never written");
+  const saved_map file{encode_map_file(*map, simulated_file_time(world_.now())), *state};
   const duration delay = save_delay_max_ * static_cast<int>(random_.below(101)) / 100;
   const auto error = random_.chance(save_errors_, 1'000) ? make_error_code(std::errc::io_error) : std::error_code{};
-  if (!error || random_.chance(1, 2)) later(at, delay / 2, [this, at, map] { machines_[at].files.push_back(map); });
-  later(at, delay, [this, at, error] {
-    call(at, [error](membership::core& running, time_point now, auto& out) { running.map_saved(error, now, out); });
+  if (!error || random_.chance(1, 2)) later(at, delay / 2, [this, at, file] { machines_[at].files.push_back(file); });
+  later(at, delay, [this, at, error, version, &model] {
+    call(at, [error, version, &model](membership::core& running, time_point now, auto& out) {
+      model.end_save(version, static_cast<bool>(error));
+      running.map_saved(error, now, out);
+    });
   });
 }
 
@@ -117,9 +147,10 @@ void map_cluster::save_map(host at, const membership::shared_map& map) {
 bool map_cluster::is_saved(host owner, std::uint64_t version) const {
   const machine& it = machines_[owner];
   if (it.settings.map_file.empty()) return true;
-  const membership::member_map saved{.content = it.files.empty() ? nullptr : it.files.back()};
-  const map_model::state* const written = models_.at(it.who.boot).find(saved.version());
-  return saved.version() >= version && written != nullptr && written->entries == saved.entries();
+  if (it.files.empty()) return version == 0;
+  const map_model::state& saved = it.files.back().state;
+  const map_model::state* const written = models_.at(it.who.boot).find(saved.version);
+  return saved.version >= version && written != nullptr && written->entries == saved.entries;
 }
 
 void map_cluster::write_ended(host at, const membership::finished_write& what) {
@@ -135,7 +166,7 @@ void map_cluster::write_ended(host at, const membership::finished_write& what) {
 
 // ---- checks ----
 
-void map_cluster::map_changed(host at, const membership::member_map& map, time_point /*now*/) {
+void map_cluster::map_changed(host at, const membership::member_map& map, time_point now) {
   ++seen_.copies;
   if (map.status == membership::map_status::incomplete) ++seen_.incomplete;
   if (map.status == membership::map_status::forgotten) ++seen_.forgotten;
@@ -145,8 +176,11 @@ void map_cluster::map_changed(host at, const membership::member_map& map, time_p
     first = std::min(first, row->since);
   }
   const bool is_own_write = map.owner == machines_[at].who.id && map.version() > map_of(at, at).version();
+  if (is_own_write) models_.at(machines_[at].who.boot).follow(map.generation(), map.version(), now);
   if (is_own_write && !is_saved(at, map.version())) report(at, "a version was published before it was saved");
-  const std::string violation = machines_[at].checks->on_map(map, was_rolled_back_);
+  const bool can_refuse =
+      has_expiry(at) && (row == nullptr || row->facts->version_newest >= membership::messages_version_with_expiry);
+  const std::string violation = machines_[at].checks->on_map(map, was_rolled_back_ && !can_refuse, now);
   if (!violation.empty()) report(at, violation + ": version " + std::to_string(map.version()) + " of " + map.name);
 }
 

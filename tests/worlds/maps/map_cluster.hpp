@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,16 +29,18 @@ public:
     std::uint64_t forgotten = 0;
     std::uint64_t files_restored = 0;
     std::uint64_t map_datagrams = 0;  ///< that have arrived
+    std::uint64_t large_frames = 0;   ///< sent, of at least `large_frame_size` bytes
   };
+  static constexpr std::size_t large_frame_size = 40'000;
 
   explicit map_cluster(std::uint64_t seed, const link_faults& faults = {});
 
   /// Starts a member. Its seeds are the first and the previous one; after a restart, all others.
-  host add(membership::config settings = {});
+  host add(membership::config settings = {}, std::uint8_t version = membership::messages_version);
   /// Kills the process if it runs, and starts another one.
   void restart(host which, keeps what);
   // These do nothing unless the process runs.
-  void write(host owner, std::vector<membership::map_change> changes);
+  void write(host owner, std::vector<membership::map_change> changes, std::optional<duration> ttl = {});
   void leave(host which);
   void forget(host at, host whom);
 
@@ -61,16 +64,24 @@ public:
   [[nodiscard]] std::vector<host> members() const;
   [[nodiscard]] const membership::core& core(host which) const { return *machines_[which].core; }
   [[nodiscard]] membership::member_map map_of(host owner, host at) const;
+  /// Whether that member supports keys that expire. The others ignore the `ttl` of `write`.
+  [[nodiscard]] bool has_expiry(host which) const {
+    return machines_[which].who.version >= membership::messages_version_with_expiry;
+  }
   /// Returns the sum of a counter over the processes that run.
   [[nodiscard]] std::uint64_t total(std::uint64_t membership::counters::* counter) const;
   [[nodiscard]] const figures& seen() const noexcept { return seen_; }
   [[nodiscard]] const std::vector<std::string>& violations() const noexcept { return violations_; }
 
 private:
+  struct saved_map {
+    std::vector<std::byte> contents;
+    map_model::state state;
+  };
   struct machine {
     membership::config settings;
     membership::identity who{};
-    std::vector<membership::shared_map> files{};  // all contents of its file, the present one last
+    std::vector<saved_map> files{};  // all contents of its file, the present one last
     const membership::core* core = nullptr;
     std::unique_ptr<map_checks> checks{};
     bool accepts_streams = true;
@@ -79,6 +90,7 @@ private:
   // The number of a process is its host.
   void delivered(host /*at*/, const membership::event& /*event*/, time_point /*now*/) override {}
   void sent_datagram(host at, std::size_t size, time_point now) override;
+  void sent_frame(host /*at*/, std::size_t size) override { seen_.large_frames += size >= large_frame_size ? 1 : 0; }
   void heard_datagram(host at, bytes_view datagram, time_point now) override;
   [[nodiscard]] bool lets_stream_pass(const endpoint& to) override;
   void map_changed(host at, const membership::member_map& map, time_point now) override;
@@ -88,6 +100,7 @@ private:
   void look_at(host at, const membership::core& running, time_point now) override;
 
   [[nodiscard]] std::unique_ptr<membership_host> make_process(host which, std::vector<endpoint> seeds);
+  [[nodiscard]] map_model::state restore(host which, membership::core& into);
   void call(host which, const membership_host::call& what);
   /// Runs `what` after the delay, unless the present process of that host has ended.
   void later(host which, duration delay, std::function<void()> what);

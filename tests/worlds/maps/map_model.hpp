@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -27,21 +28,48 @@ public:
     std::uint64_t generation = 0;
     std::uint64_t version = 0;
     plain_map entries{};
+    std::map<std::string, time_point> expiries{};
+    std::map<std::string, std::uint64_t> calls{};  ///< that last changed each value, numbered across the run
   };
 
-  explicit map_model(state first) : acknowledged_{first.version} { states_.push_back(std::move(first)); }
+  explicit map_model(state first) : acknowledged_{first.version}, saved_{first.version} {
+    states_.push_back(std::move(first));
+  }
 
-  void write(std::uint64_t call, std::span<const membership::map_change> changes) {
-    state next = states_.back();
+  void write(std::uint64_t call, std::span<const membership::map_change> changes, std::optional<time_point> expiry) {
+    const state& last = states_.back();
+    state next = last;
     ++next.version;
     apply_changes(next.entries, changes);
-    if (next.entries != states_.back().entries) states_.push_back(std::move(next));
+    for (const membership::map_change& each : changes) {
+      next.calls[each.key] = call;
+      next.expiries.erase(each.key);
+      if (each.value && expiry) next.expiries[each.key] = *expiry;
+    }
+    if (next.entries != last.entries || next.expiries != last.expiries) states_.push_back(std::move(next));
     waiting_[call] = states_.back().version;
   }
-  /// A write that fails takes all later ones with it.
+  /// The owner has reached this version. Without a call, it may only begin a generation, and erase the expired keys.
+  void follow(std::uint64_t generation, std::uint64_t version, time_point now) {
+    while (states_.back().version < version) {
+      state next = states_.back();
+      ++next.version;
+      if (std::exchange(next.generation, generation) == generation) {
+        const auto erase_if_due = [&](const auto& each) {
+          return each.second <= now && next.entries.erase(each.first) > 0;
+        };
+        if (std::erase_if(next.expiries, erase_if_due) == 0) return;
+      }
+      states_.push_back(std::move(next));
+    }
+  }
+  /// A save that fails takes all later writes with it.
+  void end_save(std::uint64_t version, bool has_failed) {
+    if (!has_failed) saved_ = version;
+    while (has_failed && states_.back().version > saved_) states_.pop_back();
+  }
   void finish(std::uint64_t call, bool has_failed) {
     if (!has_failed) acknowledged_ = waiting_.at(call);
-    while (has_failed && states_.back().version > acknowledged_) states_.pop_back();
     waiting_.erase(call);
   }
 
@@ -57,6 +85,7 @@ private:
   std::vector<state> states_;
   std::map<std::uint64_t, std::uint64_t> waiting_;  // the version after each call
   std::uint64_t acknowledged_;
+  std::uint64_t saved_;
 };
 
 /// By boot. No two processes of a run have the same one.

@@ -79,6 +79,17 @@ void draw_map_plan(map_swarm& swarm, detail::random random, const run_options& o
   }
 }
 
+void draw_map_fleet(map_swarm& swarm, detail::random random) {
+  swarm.expires = random.chance(1, 2);
+  swarm.narrows = random.chance(1, 4) && swarm.has(fault_family::slow_link) && !swarm.limits_memory;
+  if (random.chance(1, 3) && swarm.members.size() > 2 && !swarm.narrows) swarm.earlier_release = 2;
+  for (map_choice& each : swarm.plan) {
+    detail::random own = detail::random{each.draw}.fork("fleet");
+    if (own.chance(1, 2) && swarm.expires) each.ttl = 10ms * (1 << own.below(12));
+    if (own.chance(1, 2) && swarm.limits_memory && each.act == map_act::restart) each.act = map_act::restart_loop;
+  }
+}
+
 }  // namespace
 
 map_swarm map_swarm_of(std::uint64_t seed, const run_options& options) {
@@ -87,6 +98,7 @@ map_swarm map_swarm_of(std::uint64_t seed, const run_options& options) {
   draw_map_faults(swarm, random.fork("faults"), options);
   draw_map_members(swarm, random.fork("members"), options);
   draw_map_plan(swarm, random.fork("plan"), options);
+  draw_map_fleet(swarm, random.fork("fleet"));
   return swarm;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "artillery/membership/types.hpp"
@@ -18,7 +19,8 @@ enum class map_act : std::uint8_t {
   restart,  ///< at once, and followed by writes
   pause,
   split,
-  one_way
+  one_way,
+  restart_loop  ///< several short lives, each with a new id and a write
 };
 
 /// One action, drawn with all its values. So a run without it is otherwise the same.
@@ -28,7 +30,8 @@ struct map_choice {
   map_act act{};
   host which = 0;
   duration length{};
-  std::uint64_t draw = 0;  ///< determines the rest
+  std::uint64_t draw = 0;         ///< determines the rest
+  std::optional<duration> ttl{};  ///< of its writes
 };
 
 /// All that a seed of `maps` draws.
@@ -40,6 +43,9 @@ struct map_swarm {
   std::uint32_t save_errors = 0;  ///< of 1,000
   bool rolls_back = false;        ///< members may start with an older file
   bool limits_memory = false;
+  bool expires = false;                 ///< some writes have a ttl
+  bool narrows = false;                 ///< a large value crosses narrow links after the faults
+  std::optional<host> earlier_release;  ///< this member has version 3
   duration length{};
   std::vector<map_choice> plan;
   std::uint64_t choices = 0;  ///< including those that the options leave out

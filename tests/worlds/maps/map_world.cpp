@@ -41,9 +41,13 @@ public:
   }
 
   run_result result() {
-    for (const membership::config& each : swarm_.members) cluster_.add(each);
-    for (const auto phase : {&map_run::run_faults, &map_run::heal, &map_run::check_rest, &map_run::check_gossip,
-                             &map_run::check_repair, &map_run::check_leave}) {
+    for (const membership::config& each : swarm_.members) {
+      const bool is_earlier = swarm_.earlier_release == world().hosts();
+      cluster_.add(each, is_earlier ? membership::messages_version_with_maps : membership::messages_version);
+    }
+    for (const auto phase :
+         {&map_run::run_faults, &map_run::heal, &map_run::check_rest, &map_run::check_gossip, &map_run::check_repair,
+          &map_run::check_narrow_links, &map_run::check_expiry, &map_run::check_leave}) {
       if (cluster_.violations().empty()) (this->*phase)();
     }
     const map_cluster::figures& seen = cluster_.seen();
@@ -86,14 +90,15 @@ private:
     const host which = choice.which;
     if (!world().is_up(which) || !cluster_.violations().empty()) return;
     switch (choice.act) {
-      case map_act::write: return cluster_.write(which, draw_map_changes(random));
-      case map_act::burst: return burst(which, random.between(5, 30), random);
+      case map_act::write: return cluster_.write(which, draw_map_changes(random), choice.ttl);
+      case map_act::burst: return burst(choice, random.between(5, 30), random);
       case map_act::leave:
       case map_act::crash: return end_process(choice, random);
       case map_act::forget:
         for (host whom = 0; whom < world().hosts(); ++whom) cluster_.forget(which, whom);
         return;
-      case map_act::restart: cluster_.restart(which, draw_kept(random)); return burst(which, random.below(6), random);
+      case map_act::restart: cluster_.restart(which, draw_kept(random)); return burst(choice, random.below(6), random);
+      case map_act::restart_loop: return restart_repeatedly(which, random);
       case map_act::pause: world().pause(which); return after(choice.length, [this, which] { world().resume(which); });
       case map_act::split:
         ++splits_;
@@ -107,10 +112,20 @@ private:
     }
   }
 
-  void burst(host owner, std::uint64_t count, detail::random& random) {
+  void restart_repeatedly(host which, detail::random& random) {
+    for (int life = 0; life < 4; ++life) {
+      after(life * 700ms, [this, which, changes = draw_map_changes(random)] {
+        cluster_.restart(which, map_cluster::keeps::nothing);
+        cluster_.write(which, changes);
+      });
+    }
+  }
+
+  void burst(const map_choice& choice, std::uint64_t count, detail::random& random) {
     for (; count > 0; --count) {
       const std::chrono::milliseconds delay{random.below(60)};
-      after(delay, [this, owner, changes = draw_map_changes(random)] { cluster_.write(owner, changes); });
+      after(delay,
+            [this, choice, changes = draw_map_changes(random)] { cluster_.write(choice.which, changes, choice.ttl); });
     }
   }
 
@@ -122,7 +137,7 @@ private:
 
   void end_process(const map_choice& choice, detail::random& random) {
     const host which = choice.which;
-    cluster_.write(which, draw_map_changes(random));
+    cluster_.write(which, draw_map_changes(random), choice.ttl);
     if (choice.act == map_act::leave) {
       cluster_.leave(which);
     } else {
@@ -145,6 +160,7 @@ private:
     for (host each = 0; each < 2; ++each) {
       if (!world().is_up(each)) cluster_.restart(each, map_cluster::keeps::file);
     }
+    if (swarm_.expires) world().run_for(16s);  // the longest ttl has then passed
     cluster_.converge(120s);
   }
 
@@ -199,6 +215,67 @@ private:
     cluster_.converge(15s);
     if (cluster_.core(1).counted().maps_received != whole && !swarm_.limits_memory)
       cluster_.violate("a repair has sent a whole map for one key");
+  }
+
+  /// Whether all members with expiry show that key of the first one, or none does. Incomplete copies do not count.
+  [[nodiscard]] bool all_show(const std::string& key, bool is_shown) const {
+    return std::ranges::all_of(cluster_.members(), [&](host at) {
+      const membership::member_map map = cluster_.map_of(0, at);
+      return !cluster_.has_expiry(at) || map.status != membership::map_status::complete ||
+             map.get(key).has_value() == is_shown;
+    });
+  }
+
+  /// Isolates the owner shortly before the expiry, so that the readers must remove the key themselves.
+  void expect_expiry(const std::string& key, time_point expiry, duration tolerance) {
+    world().run_for(expiry - 10ms - world().now());
+    if (!all_show(key, true)) cluster_.violate("a key is missing before its expiry");
+    world().isolate(0);
+    world().run_for(tolerance);
+    if (!all_show(key, false)) cluster_.violate("a key outlives its ttl");
+    world().heal();
+    cluster_.converge(120s);
+    const membership::core& owner = cluster_.core(0);
+    if (owner.maps().find(membership::shorten(owner.self().id).value)->entries().next_expiry() <= world().now())
+      cluster_.violate("an owner keeps an expired key");
+  }
+
+  /// The frame to the second member takes 40 s. Its parts are more than `probe_timeout` apart.
+  void check_narrow_links() {
+    if (!swarm_.narrows) return;
+    const auto set_links = [this](const link_faults& faults) {
+      for (const host each : cluster_.members()) world().set_faults(each, 1, faults);
+    };
+    const auto broken = [this] { return cluster_.total(&membership::counters::map_exchanges_broken); };
+    world().run_for(swarm_.members.front().stream_timeout);
+    const std::uint64_t broken_before = broken();
+    const std::uint64_t frames_max = cluster_.seen().large_frames + cluster_.members().size() - 1;
+    const time_point expiry = world().now() + 50s;
+    set_links({.stream_bytes_per_ms = 1, .stream_frames_take_time = true});
+    cluster_.write(0, {{"narrow", std::string(map_cluster::large_frame_size, 'x')}}, 50s);
+    world().run_for(48s);
+    if (cluster_.seen().large_frames > frames_max) cluster_.violate("a transfer that makes progress is duplicated");
+    if (broken() != broken_before) cluster_.violate("a transfer that makes progress times out");
+    set_links({});
+    expect_expiry("narrow", expiry, 1s);
+  }
+
+  /// The second member sleeps during the renewal of a key, or receives it only through others.
+  void check_expiry() {
+    if (!swarm_.expires) return;
+    cluster_.write(0, {{"ttl", "1"}}, 1s);
+    world().run_for(100ms);
+    if (swarm_.earlier_release) {
+      world().cut(0, 1);
+    } else {
+      world().pause(1);
+    }
+    const time_point expiry = world().now() + 20s;
+    cluster_.write(0, {{"ttl", "1"}}, 20s);
+    world().run_for(2'100ms);
+    world().heal();
+    world().resume(1);
+    expect_expiry("ttl", expiry, 100ms);
   }
 
   /// The link is so slow that gossip ends before a stream has fetched the value.
