@@ -180,6 +180,10 @@ enum class errc {
   cross_slot,
   /// The table of views was emptied, replaced or restored, or has another number of chains. The log says what to do.
   table_mismatch,
+
+  // --- membership, continued ---
+  /// This node found no other member within the timeout. It continues to search. `join_remark` names the cause.
+  not_joined,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

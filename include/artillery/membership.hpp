@@ -111,10 +111,10 @@ public:
   /// - "host", "host:port" and "[address]:port". Without a port, `config::default_port` is used.
   /// - "_service._protocol.domain" and "srv:name": the name of SRV records, which contain hosts and their ports
   ///
-  /// Each address of the name becomes a seed. While the name has no address, or this node knows no other member, the
-  /// name is resolved again with growing pauses, from `config::seed_retry` to `config::seed_retry_max`, and also when
-  /// the time to live of its records ends. Otherwise, it is resolved again when ten times `config::seed_retry_max` has
-  /// passed, because the addresses may change. To resolve a known name at once, add it again. Names are resolved on
+  /// Each address of the name becomes a seed. The addresses may change, so the name is resolved again with growing
+  /// pauses, from `config::seed_retry` to half of `config::seed_retry_max`. While this node knows no other member, the
+  /// name is also resolved when the time to live of its records ends.
+  /// To resolve a known name at once, add it again. Names are resolved on
   /// separate threads, which never delay the end of the program.
   /// Returns: errc::invalid_argument if `name` has none of these forms. If the name cannot be resolved, a message is
   /// logged.
@@ -132,9 +132,34 @@ public:
         [state = state_](detail::completion<void(std::error_code)> done) { start_join(state, std::move(done)); });
   }
 
+  /// Waits until this node has joined, and has the member list and the shared state of the other members. Each call
+  /// compares them with the longest-running members. You can call it before `async_run`.
+  /// Completes: when this node has what those members had at the time of the call, but not within 500 ms of the start.
+  /// A map that exceeds `config::maps_bytes_max` is marked as `incomplete`, and does not delay the call.
+  /// Signature: void(std::error_code).
+  /// Errors: errc::not_joined (no other member is present after `timeout`; see `join_remark`); errc::timed_out (members
+  /// are present, but their state is still missing); errc::invalid_argument (`timeout` is negative); errc::has_left;
+  /// errc::would_overflow (1,024 calls are already waiting); the error of `async_run`, after the node has ended;
+  /// asio::error::operation_aborted.
+  /// Cancellation: all types.
+  template <class Token>
+  auto async_wait_synced(duration timeout, Token&& token) {
+    return detail::initiate<void(std::error_code)>(
+        std::forward<Token>(token), executor_,
+        [state = state_, timeout](detail::completion<void(std::error_code)> done) {
+          start_wait_synced(state, timeout, std::move(done));
+        });
+  }
+  /// Returns the cause and the remedy of the last errc::not_joined, such as the seeds that did not answer. Returns an
+  /// empty string if that error has not occurred.
+  [[nodiscard]] std::string join_remark() const;
+
   /// Leaves the cluster, so that the other members report this node as `left` and not as `failed`. The other members
   /// also receive `reason`, for example "upgrade". Afterwards this node is no longer a member, but `async_run`
   /// continues until it is cancelled.
+  ///
+  /// If this node wrote shared state or broadcast before it had joined, it first waits at most 1.5 s for discovery,
+  /// name look-ups and the join, and delivers these writes. It logs a warning if no member has confirmed them.
   /// Completes: when other members have been notified, or after `config::leave_timeout`.
   /// Signature: void(std::error_code).
   /// Errors: errc::has_left (the node has already left, or is leaving); errc::too_large (`reason` is longer than
@@ -326,6 +351,8 @@ public:
   /// Returns: errc::too_large if the tags are larger than `tags_size_max`; the tags are then unchanged. After this node
   /// has left, the call has no effect.
   std::error_code set_tags(tag_map tags);
+  /// Returns why `set_tags` would refuse these tags, with their size and the limit. Empty if they are valid.
+  [[nodiscard]] static std::string validate_tags(const tag_map& tags);
 
   /// Removes a member that failed or left from the lists of all members at once. Otherwise it is listed until
   /// `config::tombstone` has passed. If the member is in fact alive, it joins again as soon as this node or another
@@ -394,6 +421,8 @@ private:
                                detail::completion<void(std::error_code, event)> done);
   static void start_ready(const std::shared_ptr<state>& self, detail::completion<void(std::error_code, endpoint)> done);
   static void start_join(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
+  static void start_wait_synced(const std::shared_ptr<state>& self, duration timeout,
+                                detail::completion<void(std::error_code)> done);
   static void start_leave(const std::shared_ptr<state>& self, std::string reason,
                           detail::completion<void(std::error_code)> done);
   static void start_broadcast(const std::shared_ptr<state>& self, tag_map tags, std::string topic, bytes payload,

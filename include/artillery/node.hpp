@@ -124,6 +124,7 @@ public:
   /// the data, the node does not wait, and the data is lost. The log and `node_status::leave_remark` explain what the
   /// node waits for. With `how.force()`, the node leaves at once.
   /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
+  /// Shared state and broadcasts from before the join are delivered first: see `membership::cluster::async_leave`.
   /// Completes: when the other members have been notified, at the latest 6 s after the node has stopped waiting for
   /// another copy.
   /// Signature: void(std::error_code).
@@ -151,10 +152,22 @@ public:
   /// @{
 
   /// Returns all known members in ascending order of their ids. This node is included as soon as it runs. Failed and
-  /// left members are included until they are forgotten (see `membership::config::tombstone`).
+  /// left members are included until they are forgotten (see `node_config::forget_after`).
   [[nodiscard]] std::vector<membership::member> members() const;
   /// Returns this node as other members see it. Before the node is running, the result has no address.
   [[nodiscard]] membership::member self() const;
+  /// Returns the id of this node. It is known before the node runs, and never changes.
+  [[nodiscard]] node_id id() const noexcept;
+  /// Waits until this node has joined, and has the member list and the shared state of the other members. It does not
+  /// wait for a chain. You can call it before the node runs; `timeout` then includes the start.
+  /// Completion, errors and cancellation are as described for `membership::cluster::async_wait_synced`.
+  /// Signature: void(std::error_code).
+  template <class Token>
+  auto async_wait_synced(duration timeout, Token&& token) {
+    return initiate<detail::done_signature, start_wait_synced>(std::forward<Token>(token), timeout);
+  }
+  /// Returns the cause and the remedy of the last `errc::not_joined`. Empty if that error has not occurred.
+  [[nodiscard]] std::string join_remark() const;
   /// Adds the address of another node, through which this node joins the cluster. See `membership::cluster::add_seed`.
   /// If `async_run` has not been called yet, the seed is used when the node runs.
   /// Errors: `errc::invalid_argument` (the endpoint has no port), `errc::not_running` (the node's configuration is
@@ -166,6 +179,9 @@ public:
   /// Errors, after which the tags are unchanged: `errc::invalid_argument` (a key is reserved), `errc::too_large` (the
   /// tags are larger than `node_config::tags_size_max`), `errc::not_running` (the node's configuration is invalid).
   std::error_code set_tags(membership::tag_map tags);
+  /// Returns why `set_tags` would refuse these tags: the reserved key, or their size and the limit. Returns an empty
+  /// string if they are valid.
+  [[nodiscard]] std::string validate_tags(const membership::tag_map& tags) const;
   /// Replaces the address that membership advertises, while this node runs: see `membership::cluster::set_advertise`.
   /// In a chain of several nodes, the replica and the vote of this node move to the same address. They keep their
   /// ports. Errors: those of `membership::cluster::set_advertise`, and `errc::not_running` (the node's configuration is
@@ -576,6 +592,7 @@ private:
                                 completion<detail::progress_signature> done);
   static void start_answer(detail::node_impl& impl, const membership::lent_query& asked, bytes payload,
                            completion<detail::done_signature> done);
+  static void start_wait_synced(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done);
   static void start_forget(detail::node_impl& impl, const node_id& member, completion<detail::done_signature> done);
   static void start_owners_changed(detail::node_impl& impl, std::uint64_t seen,
                                    completion<detail::revision_signature> done);

@@ -30,6 +30,9 @@ const char* describe_data_model(errc code) noexcept {
              "as in {cart7}/items; programs begin sessions, commands and watches through at(key)";
     case errc::table_mismatch:
       return "the table of views was emptied, replaced or restored, or has another number of chains: see the log";
+    case errc::not_joined:
+      return "no other member was found: check that one runs with the same cluster name and key, and that a seed or "
+             "discovery reaches it";
     case errc::disk_full:
       return "the chain's disks are full, and nothing was changed: erase objects, or free space at the replicas whose "
              "status reports a full disk";

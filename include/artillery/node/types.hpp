@@ -260,6 +260,10 @@ struct node_config {
   /// Limits the memory of all replicas of this node together, except that of a root. The limits may differ between
   /// nodes. Not set (default): no limit.
   std::shared_ptr<replication::memory_budget> memory = {};
+  /// Time for which failed and left members stay listed, with their shared state (`membership::config::tombstone`).
+  /// With 0 (default), the value of `timings` applies. Set it alike at all nodes. A key rotation checks only listed
+  /// members, so choose a time above the longest downtime that you expect.
+  duration forget_after{};
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.
