@@ -9,6 +9,7 @@ artillery_library(membership
     swim/probe.cpp swim/roster.cpp swim/seed_list.cpp swim/state_exchange.cpp swim/suspicion.cpp swim/view_repair.cpp
     transport/address_monitor.cpp transport/datagram_channel.cpp transport/own_address.cpp transport/path_monitor.cpp
     transport/stream_table.cpp
+    swim/join_progress.cpp swim/sync_round.cpp
     wire/map_message.cpp wire/message.cpp wire/message_items.cpp
     io/address_source.cpp io/cluster.cpp io/cluster_state.cpp io/group_receiver.cpp io/member_snapshot.cpp
     io/map_keeper.cpp io/map_service.cpp io/shared_state.cpp

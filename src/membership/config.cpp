@@ -83,7 +83,8 @@ std::string config::validate() const {
   complaint c;
   c.unless(!cluster.empty() && cluster.size() <= name_size_max, "cluster must have 1 to 64 bytes");
   c.unless(name.size() <= name_size_max, "name must have at most 64 bytes");
-  c.unless(size_of(tags) <= tags_size_max, "tags must have at most 256 bytes, counting two for each entry");
+  c.unless(size_of(tags) <= tags_size_max,
+           "tags have " + std::to_string(size_of(tags)) + " bytes, counting two for each entry; 0 to 256 are allowed");
   c.unless(probe_interval >= 10ms && probe_interval <= 1h, "probe_interval must be 10 ms to 1 h");
   c.unless(probe_timeout >= 1ms && probe_timeout < probe_interval,
            "probe_timeout must be at least 1 ms and shorter than probe_interval");

@@ -34,6 +34,7 @@ void core::start(const endpoint& at, time_point now, effects_type& out) {
   const step_context step = make_step(now, out);
   self_.start(config_, at);
   event_repair_.start(now);
+  joining_.start(now);
   seeds_.retry_all(step);
   finish_input(step);
   try_seeds(step);
@@ -125,6 +126,7 @@ std::optional<time_point> core::next_deadline() const {
   add(streams_, fetches_, messages_, queries_, self_, roster_, detector_, exchange_, seeds_, reconnector_, leave_);
   maps_.add_deadlines(first);
   gossip_.add_deadlines(first, config_);
+  joining_.add_deadlines(first);
   first.add(events_.next_deadline());
   return first.value();
 }
@@ -137,7 +139,7 @@ void core::detect_pause(const step_context& step) {
   if (late <= config_.probe_timeout / 2 || mutant(mutation::trusts_after_pause)) return;
   ++counters_.pauses_noticed;
   const auto postpone = [&](auto&... part) { (part.postpone(late), ...); };
-  postpone(streams_, events_, fetches_, messages_, queries_);
+  postpone(streams_, events_, fetches_, messages_, queries_, joining_);
   postpone(self_, roster_, gossip_, exchange_, seeds_, reconnector_, leave_);
   detector_.on_pause(late);
   if (late < config_.probe_interval) return;
@@ -175,12 +177,14 @@ void core::finish_input(const step_context& step) {
   gossip_.schedule(step);
   reconnector_.schedule(step);
   roster_.schedule(step);
+  if (self_.is_running() && joining_.poll(join_parts(), step)) return announce_leave(step);
   if (!self_.is_leaving() || maps_.delays_leave(step)) return;
   if (present() == 0 || (leave_.is_acknowledged() && !gossip_.has_own_news(self_.id()))) finish_leave(step);
 }
 
 void core::finish_leave(const step_context& step) {
   self_.finish_leave();
+  joining_.finish_leave(leave_.is_acknowledged(), maps_, step);
   messages_.give_up_all(errc::has_left, step);
   queries_.end_all(step);
 }
@@ -191,26 +195,56 @@ std::error_code core::add_seed(const endpoint& at, time_point now, effects_type&
   if (at.is_none()) return errc::invalid_argument;
   if (self_.is_leaving() || has_left()) return errc::has_left;
   // A given seed may be an address that moves from machine to machine.
-  if (kind == seed_kind::advisory && addresses_.is_own(at, self_)) return {};
+  if (kind != seed_kind::given && addresses_.is_own(at, self_)) return {};
   const step_context step = make_step(now, out);
   const auto added = seeds_.add(at, kind, step);
   if (added.is_new) try_seeds(step);
   return added.error;
 }
 
+void core::set_resolving(bool is_resolving, time_point now, effects_type& out) {
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  joining_.set_resolving(is_resolving);
+  finish_input(step);
+}
+
+std::error_code core::wait_synced(std::uint64_t call, time_point now, effects_type& out) {
+  if (self_.require_running() == errc::has_left) return errc::has_left;
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  joining_.add_wait(call);
+  finish_input(step);
+  return {};
+}
+
 std::error_code core::leave(time_point now, effects_type& out, std::string reason) {
   if (const auto error = self_.require_running()) return error;
   if (reason.size() > leave_reason_size_max) return errc::too_large;
   const step_context step = make_step(now, out);
-  self_.begin_leave(std::move(reason));
-  leave_.begin(step);
+  self_.prepare_leave(std::move(reason));
+  if (!joining_.begin_leave(events_, step)) {
+    announce_leave(step);
+    return {};
+  }
+  if (present() == 0) {
+    self_.renew_facts(events_.start_position());
+    seeds_.retry_given(step);
+    try_seeds(step);
+  }
+  finish_input(step);
+  return {};
+}
+
+void core::announce_leave(const step_context& step) {
+  self_.begin_leave();
+  leave_.begin(joining_.leave_delay(step), step);
   detector_.on_leave();
   seeds_.clear();
   gossip_.add_claim(self_.id());
   gossip_.add_group_claim(self_.id(), config_);
   send_farewells(step);
   finish_input(step);
-  return {};
 }
 
 std::error_code core::move_to(const endpoint& at, time_point now, effects_type& out) {
@@ -271,6 +305,7 @@ std::error_code core::broadcast_to(tag_map tags, std::string topic, bytes payloa
   if (const auto error = may_publish(topic)) return error;
   if (!fits_broadcast(tags, topic, payload.size(), step)) return errc::too_large;
   if (!has_room(payload.size())) return errc::would_overflow;
+  joining_.on_broadcast(join_parts(), step);
   publish_event(std::move(topic), std::move(payload), group_filter(std::move(tags)), step);
   return {};
 }
@@ -320,6 +355,7 @@ std::error_code core::write_map(std::uint64_t call, std::span<const map_change> 
   const step_context step = make_step(now, out);
   detect_pause(step);
   const std::error_code error = maps_.own().write(call, changes, ttl, step);
+  if (!error) joining_.on_map_write(join_parts(), step);
   finish_input(step);
   return error;
 }
@@ -415,7 +451,10 @@ void core::on_frame(const connection& from, bytes_view frame, const step_context
     return seed_list::on_foreign(peer, step);
   }
   if (const auto* part = std::get_if<push_pull>(&read.value.body)) return on_push_pull(*by, *part, step);
-  if (const auto* turn = std::get_if<map_message>(&read.value.body)) return maps_.on_frame(*by, *turn, streams_, step);
+  if (const auto* turn = std::get_if<map_message>(&read.value.body)) {
+    joining_.on_maps(*by, *turn);
+    return maps_.on_frame(*by, *turn, streams_, step);
+  }
   if (is_served) return on_request(*by, read.value.body, step);
   on_response(*by, read.value, step);
 }
@@ -756,7 +795,7 @@ void core::update_member(member_row& row, const standing& next, const claim& hea
 }
 
 void core::on_joined(member_row& row, const step_context& step) {
-  row.sent_before = events_.sent();
+  row.sent_before = events_.start_position();
   detector_.add_target(row, random_);
   roster_.report_joined(row, step);
 }
@@ -806,7 +845,7 @@ void core::carry_out(self_action action, const step_context& step) {
     messages_.give_up_spoken(step);
     queries_.stop_repeating();
   }
-  self_.renew_facts(events_.sent());
+  self_.renew_facts(events_.start_position());
   gossip_.add_claim(self_.id());
   gossip_.add_group_claim(self_.id(), config_);
 }
@@ -889,6 +928,7 @@ void core::on_push_pull(stream& by, const push_pull& m, const step_context& step
     state_exchange::learn_base(entry, base, introduces, roster_.table(), events_, step);
   }
   stream* current = streams_.find(number);
+  if (current != nullptr) joining_.on_view(*current, m, step);
   if (!m.last || current == nullptr) return;
   if (m.answer || !self_.is_running()) return streams_.close(number, step);
   state_exchange::send_view(*current, true, roster_, events_, streams_, step);
@@ -1006,6 +1046,7 @@ std::uint64_t core::hash(time_point now) const {
   const auto add = [&](const auto&... part) { (part.hash(into, now), ...); };
   add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_, maps_);
   add(self_, roster_, detector_, gossip_, view_repair_, exchange_, seeds_, reconnector_, leave_);
+  joining_.hash(into, now);
   paths_.hash(into);
   event_repair_.hash(into, now, config_);
   return into.add(should_have_run(now) - now).value();

@@ -19,6 +19,7 @@
 #include "membership/messaging/user_events.hpp"
 #include "membership/swim/disseminator.hpp"
 #include "membership/swim/failure_detector.hpp"
+#include "membership/swim/join_progress.hpp"
 #include "membership/swim/leave_handshake.hpp"
 #include "membership/swim/local_member.hpp"
 #include "membership/swim/reconnector.hpp"
@@ -63,8 +64,19 @@ public:
   /// Returns at most `max` addresses through which this node can find its cluster after a restart: of present members,
   /// then of failed ones, then advisory seeds that did not answer yet. Members that have left are not included.
   [[nodiscard]] std::vector<endpoint> contacts(std::size_t max) const;
+  /// Sets whether the first look-up of a seed's name is under way. Add its addresses before you reset this.
+  void set_resolving(bool is_resolving, time_point now, effects_type& out);
+  [[nodiscard]] std::vector<endpoint> seeds() const { return seeds_.addresses(); }
+  /// Waits until this node has joined and has the state of the others. If this returns no error, a notice reports the
+  /// result under the number `call`. It may be called before `start`.
+  std::error_code wait_synced(std::uint64_t call, time_point now, effects_type& out);
+  /// Ends such a wait without a notice. Returns the error for its timeout.
+  std::error_code drop_wait(std::uint64_t call) {
+    joining_.drop_wait(call);
+    return present() == 0 ? errc::not_joined : errc::timed_out;
+  }
   /// Begins to leave. `has_left()` becomes true when another member has acknowledged it and all news has been sent, at
-  /// the latest after `leave_timeout`.
+  /// the latest after `leave_timeout`. Writes from before the join are delivered first: see `join_progress`.
   std::error_code leave(time_point now, effects_type& out, std::string reason = {});
   /// Publishes a new address of this node, and keeps it.
   std::error_code move_to(const endpoint& at, time_point now, effects_type& out);
@@ -150,6 +162,8 @@ private:
   void detect_pause(const step_context& step);
   [[nodiscard]] time_point should_have_run(time_point now) const;
   void finish_input(const step_context& step);
+  [[nodiscard]] join_progress::parts join_parts() noexcept { return {seeds_, events_, maps_, streams_}; }
+  void announce_leave(const step_context& step);
   void finish_leave(const step_context& step);
 
   // --- datagrams and streams ---
@@ -243,6 +257,7 @@ private:
   seed_list seeds_;
   reconnector reconnector_;
   leave_handshake leave_;
+  join_progress joining_;
 };
 
 }  // namespace artillery::membership

@@ -17,16 +17,26 @@ struct finished_call {
   std::error_code error;
 };
 
+/// A call of `core::wait_synced` that has ended.
+struct finished_sync {
+  std::uint64_t call = 0;
+  std::error_code error;
+};
+
+/// This node has left, and no other member has confirmed its last map writes or broadcasts.
+struct unconfirmed_writes {};
+
 /// Progress of an own query, for its caller.
 struct query_news {
   std::uint64_t call = 0;
   query_progress what;
 };
 
-/// Whether a seed is used for good.
+/// The source of a seed. If an address has several, the first one in this list counts.
 enum class seed_kind : std::uint8_t {
   given,    ///< the user gave this address
-  advisory  ///< found by a look-up, by discovery or in a former run: the member there may have left or moved
+  named,    ///< the user gave a name, and its last look-up found this address
+  advisory  ///< found by discovery or in a former run: the member there may have left or moved
 };
 
 /// A seed that missed another attempt, after several others.
@@ -86,7 +96,8 @@ struct map_to_save {
 
 /// What the core reports to its driver: the results of calls, each change of a map, and problems for the log. An
 /// `event` goes to the application instead.
-using driver_notice = std::variant<finished_call, query_news, silent_seed, foreign_node, misnamed_node, path_news,
-                                   way_news, shared_address, finished_write, map_to_save, member_map>;
+using driver_notice =
+    std::variant<finished_call, query_news, silent_seed, foreign_node, misnamed_node, path_news, way_news,
+                 shared_address, finished_write, map_to_save, member_map, finished_sync, unconfirmed_writes>;
 
 }  // namespace artillery::membership

@@ -121,6 +121,7 @@ membership::config membership_config_of(const node_config& node) {
   config.advertise_interface = node.advertise_interface;
   if (!node.directory.empty()) config.snapshot = node.directory + "/members";
   config.snapshot_after_leave = true;
+  if (node.forget_after != duration{0}) config.tombstone = node.forget_after;
   if (!node.directory.empty()) config.map_file = node.directory + "/map";
   config.maps_bytes_max = node.maps_bytes_max;
   config.event_queue_max = node.events_max;

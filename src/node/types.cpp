@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
+#include "membership/retention.hpp"
 #include "node/chain_tags.hpp"
 #include "node/keys_tag.hpp"
-#include "node/root_tags.hpp"
+#include "node/module_configs.hpp"
+#include "node/user_tags.hpp"
 
 namespace artillery {
 
@@ -27,19 +30,16 @@ std::string out_of_range(std::string_view option, std::size_t value, std::size_t
          std::to_string(most) + " are allowed";
 }
 
-std::string problem_of_tags(const node_config& config) {
-  const bool has_many = config.chains.count != 0;
-  std::size_t size = 0;
-  const std::vector<std::string_view> reserved = node_config::reserved_tags(config.keys != nullptr);
-  for (const auto& [key, value] : config.tags) {
-    if (std::find(reserved.begin(), reserved.end(), key) != reserved.end() || (has_many && detail::is_root_tag(key)))
-      return "tags: the key \"" + key + "\" is reserved; choose another one";
-    size += key.size() + value.size() + 2;
-  }
-  const std::size_t most =
-      node_config::tags_size_max(config.expect, config.keys != nullptr) - (has_many ? detail::root_tags_size_max : 0);
-  if (size > most) return out_of_range("size of all tags", size, 0, most);
-  return {};
+std::string problem_of_forget_after(const node_config& config) {
+  using namespace std::chrono_literals;
+  const duration value = config.forget_after;
+  const duration least = membership::safe_tombstone_min(detail::membership_config_of(config));
+  if (value == 0s || (value >= least && value <= membership::tombstone_max)) return {};
+  const auto text = [](duration time) {
+    return time % 1s == 0s ? std::to_string(time / 1s) + " s" : std::to_string(time / 1ms) + " ms";
+  };
+  return "forget_after is " + text(value) + "; with the preset " + std::string{to_string(config.timings)} + ", " +
+         text(least) + " to " + std::to_string(membership::tombstone_max / 24h) + " days are allowed";
 }
 
 setting_problem problem_of_addresses(const node_config& config) {
@@ -120,6 +120,7 @@ setting_problem first_problem_of(const node_config& config) {
     return {"start_patience", "start_patience must be from 0 to one hour"};
   if (config.beat_min < duration{0} || config.beat_min > std::chrono::hours{1})
     return {"beat_min", "beat_min must be from 0 to one hour"};
+  if (std::string problem = problem_of_forget_after(config); !problem.empty()) return {"forget_after", problem};
   if (config.keys && config.keys->list().empty())
     return {"keys",
             "keys has only certificates, which protect no datagrams: pass the cluster's key as the second argument of "
@@ -130,7 +131,8 @@ setting_problem first_problem_of(const node_config& config) {
     return {"needs_chain",
             "needs_chain is false (artillery agent --no-chain), but the node is set up for a chain; set expect to 0, "
             "and leave chains unset"};
-  if (std::string problem = problem_of_tags(config); !problem.empty()) return {"tags", problem};
+  if (std::string problem = detail::check_user_tags(config.tags, config).text; !problem.empty())
+    return {"tags", problem};
   return problem_of_addresses(config);
 }
 

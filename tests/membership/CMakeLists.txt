@@ -38,6 +38,7 @@ if(TARGET artillery_sim_membership)
       seeds_test.cpp
       sending_test.cpp
       suspicion_test.cpp
+      sync_test.cpp
       user_events_test.cpp
       versioned_map_test.cpp
       whereabouts_test.cpp
@@ -55,6 +56,7 @@ artillery_test(cluster_tests
     cluster_messages_test.cpp
     cluster_seeds_test.cpp
     cluster_surroundings_test.cpp
+    cluster_sync_test.cpp
     cluster_test.cpp
     named_seeds_test.cpp
   LINKS membership

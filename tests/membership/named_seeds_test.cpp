@@ -89,10 +89,11 @@ TEST_CASE("the name of a seed is looked up until it has an address, and only the
   CHECK(node.failures == 1);
 }
 
-TEST_CASE("a node that is alone looks up a known name again, since the address may have changed",
+TEST_CASE("a node looks up a known name again, since the address may have changed",
           "[membership][seed_addresses][name]") {
   seeking node{1ms, 4ms};
   node.server.answer(old_place);
+  node.is_alone = GENERATE(true, false);
   CHECK(node.names->add({"db.example", 7946}, 8));
   REQUIRE(node.until([&] { return !node.found.empty(); }));
   node.server.answer(new_place);

@@ -50,6 +50,11 @@ TEST_CASE("the default node configuration is valid", "[node][config]") {
 
 TEST_CASE("an invalid node option is reported with its value and the allowed values", "[node][config]") {
   CHECK(problem([](node_config& c) { c.expect = 8; }) == "expect is 8; 0 to 7 are allowed");
+  CHECK(problem([](node_config& c) {
+          c.timings = artillery::timing_preset::lan;
+          c.forget_after = std::chrono::seconds{5};
+        }) == "forget_after is 5 s; with the preset lan, 60 s to 365 days are allowed");
+  CHECK(problem([](node_config& c) { c.forget_after = std::chrono::hours{1}; }).empty());
   CHECK(problem([](node_config& c) { c.cluster.clear(); }) == "length of cluster is 0; 1 to 64 are allowed");
   CHECK(problem([](node_config& c) { c.name.assign(65, 'n'); }) == "length of name is 65; 0 to 64 are allowed");
   CHECK(problem([](node_config& c) { c.value_size_max = 0; }) == "value_size_max is 0; 1 to 67108864 are allowed");

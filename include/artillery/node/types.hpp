@@ -261,7 +261,8 @@ struct node_config {
   /// nodes. Not set (default): no limit.
   std::shared_ptr<replication::memory_budget> memory = {};
   /// Time for which failed and left members stay listed, with their shared state (`membership::config::tombstone`).
-  /// With 0 (default), the value of `timings` applies. Set it alike at all nodes. A key rotation checks only listed
+  /// At least 20 s with the preset `local`, 60 s with `lan` and 410 s with `wan`; at most 365 days.
+  /// With 0 (default), it is 10 minutes. Set it alike at all nodes. A key rotation checks only listed
   /// members, so choose a time above the longest downtime that you expect.
   duration forget_after{};
 

@@ -62,6 +62,19 @@ void cluster::start_join(const std::shared_ptr<state>& self, detail::completion<
   net::submit(self, [number, done = std::move(done)](state& of) mutable { of.join(number, std::move(done)); });
 }
 
+void cluster::start_wait_synced(const std::shared_ptr<state>& self, duration timeout,
+                                detail::completion<void(std::error_code)> done) {
+  const auto number = self->syncing.reserve();
+  detail::on_cancel(done.slot(), self, [number](state& of) { of.cancel_wait(number); });
+  net::submit(self, [number, timeout, done = std::move(done)](state& of) mutable {
+    of.wait_synced(number, timeout, std::move(done));
+  });
+}
+
+std::string cluster::join_remark() const {
+  return state_->seen.join_remark();
+}
+
 void cluster::start_leave(const std::shared_ptr<state>& self, std::string reason,
                           detail::completion<void(std::error_code)> done) {
   const auto number = self->leaving.reserve();
@@ -167,6 +180,12 @@ std::error_code cluster::set_tags(tag_map tags) {
   if (size_of(tags) > tags_size_max) return errc::too_large;
   net::submit(state_, [tags = std::move(tags)](state& self) mutable { self.set_tags(std::move(tags)); });
   return {};
+}
+
+std::string cluster::validate_tags(const tag_map& tags) {
+  config tagged;
+  tagged.tags = tags;
+  return tagged.validate();
 }
 
 std::error_code cluster::set_advertise(const endpoint& at) {

@@ -161,6 +161,8 @@ void cluster::state::on_notice(driver_notice what, time_point now) {
     if (maps->publish(*map)) problems_.log_incomplete(*map, options.maps_bytes_max, now);
     return;
   }
+  if (const auto* synced = std::get_if<finished_sync>(&what)) return syncing.complete(synced->call, synced->error);
+  if (std::holds_alternative<unconfirmed_writes>(what)) return problems_.log_unconfirmed(core().present());
   if (const auto* foreign = std::get_if<foreign_node>(&what)) return problems_.log_foreign(foreign->at, now);
   if (const auto* misnamed = std::get_if<misnamed_node>(&what)) return problems_.log_misnamed(*misnamed, now);
   if (const auto* path = std::get_if<path_news>(&what)) return problems_.log_path(*path, core().self().at);
@@ -183,6 +185,48 @@ void cluster::state::join(std::uint64_t number, done waiting) {
   if (core().has_left()) return waiting(errc::has_left);
   if (running() && core().present() > 0) return waiting({});
   joining.add(number, std::move(waiting));
+}
+
+void cluster::state::wait_synced(std::uint64_t number, duration timeout, done waiting) {
+  if (timeout < duration{0}) return waiting(errc::invalid_argument);
+  const auto timed_out = [weak = weak_from_this(), number] {
+    if (const auto self = weak.lock()) static_cast<state&>(*self).expire_wait(number);
+  };
+  if (!syncing.add(number, std::move(waiting), executor(), timeout, timed_out)) return;
+  std::error_code error = ended();
+  call([&](core_type& c, time_point now, effects<event>& out) { error = c.wait_synced(number, now, out); });
+  if (error) syncing.complete(number, error);
+}
+
+void cluster::state::cancel_wait(std::uint64_t number) {
+  mutable_core().drop_wait(number);
+  syncing.complete(number, asio::error::operation_aborted);
+}
+
+void cluster::state::expire_wait(std::uint64_t number) {
+  const std::error_code error = mutable_core().drop_wait(number);
+  if (error == errc::not_joined) seen.remark_on_join(explain_no_members());
+  syncing.complete(number, error);
+}
+
+std::string cluster::state::explain_no_members() const {
+  if (!running()) return "this node has not started yet: see its log";
+  if (const auto foreign = seen.foreign(); !foreign.empty())
+    return "the node at " + to_string(foreign.front()) + " is not in the cluster '" + options.cluster +
+           "': give both nodes the same cluster name";
+  if (const auto refused = key_mismatches(); !refused.empty())
+    return "this node and the node at " + to_string(refused.front().at) +
+           " have no cluster key in common: give both the same key file";
+  if (const auto hosts = names_->unresolved(); !hosts.empty())
+    return "the seed " + hosts.front() + " has no address: check the name and the name servers";
+  std::vector<endpoint> seeds = core().seeds();
+  std::erase(seeds, core().self().at);
+  if (seeds.empty())
+    return "this node has no seed, and has discovered no node of the cluster '" + options.cluster +
+           "': start another node, or add the address of one as a seed";
+  return "no member answers at the seed " + to_string(seeds.front()) +
+         (seeds.size() > 1 ? ", or at " + std::to_string(seeds.size() - 1) + " more" : "") +
+         ": check the address, whether a node runs there, and whether firewalls pass TCP and UDP";
 }
 
 void cluster::state::leave(std::uint64_t number, std::string reason, done waiting) {
@@ -326,6 +370,7 @@ void cluster::state::end_sharing(std::error_code why) {
   map_file.close();
   maps->close(why);
   watching_owners.close(maps->closed());
+  syncing.close(maps->closed());
 }
 
 void cluster::state::watch_owners(std::uint64_t number, std::uint64_t known,
@@ -412,26 +457,25 @@ void cluster::state::add_seed(net::host_name name) {
 void cluster::state::look_names_up() {
   // A weak pointer: `names_` must not keep its owner alive.
   const std::weak_ptr<state> self = std::static_pointer_cast<state>(shared_from_this());
-  names_ = std::make_shared<named_seeds>(executor(), options.seed_retry, options.seed_retry_max,
-                                         named_seeds::hooks{.is_alone =
-                                                                [self] {
-                                                                  const auto here = self.lock();
-                                                                  return here != nullptr && here->core().present() == 0;
-                                                                },
-                                                            .found =
-                                                                [self](const endpoint& at) {
-                                                                  if (const auto here = self.lock())
-                                                                    here->add_seed(at, seed_kind::advisory);
-                                                                },
-                                                            .failed =
-                                                                [self](const std::string& name, std::error_code error) {
-                                                                  const auto here = self.lock();
-                                                                  if (here == nullptr) return;
-                                                                  here->log(log_level::warning,
-                                                                            "cannot resolve the seed " + name + " (" +
-                                                                                net::explain_lookup_error(error) +
-                                                                                "); it is tried again");
-                                                                }});
+  named_seeds::hooks calls;
+  calls.is_alone = [self] {
+    const auto here = self.lock();
+    return here != nullptr && here->core().present() == 0;
+  };
+  calls.found = [self](const endpoint& at) {
+    if (const auto here = self.lock()) here->add_seed(at, seed_kind::named);
+  };
+  calls.failed = [self](const std::string& name, std::error_code error) {
+    const auto here = self.lock();
+    if (here == nullptr) return;
+    here->log(log_level::warning,
+              "cannot resolve the seed " + name + " (" + net::explain_lookup_error(error) + "); it is tried again");
+  };
+  calls.resolving = [self](bool is_resolving) {
+    if (const auto here = self.lock())
+      here->call([&](core_type& c, time_point now, effects<event>& out) { c.set_resolving(is_resolving, now, out); });
+  };
+  names_ = std::make_shared<named_seeds>(executor(), options.seed_retry, options.seed_retry_max, std::move(calls));
   for (net::host_name& name : std::exchange(names_given_, {})) add_seed(std::move(name));
 }
 

@@ -17,6 +17,7 @@
 #include "membership/io/query_streams.hpp"
 #include "membership/io/shared_view.hpp"
 #include "membership/io/snapshot_keeper.hpp"
+#include "membership/io/sync_waits.hpp"
 #include "membership/io/topic_streams.hpp"
 #include "membership/owners_revision.hpp"
 #include "net/driver.hpp"
@@ -34,6 +35,8 @@ struct cluster::state final : net::driver<core, event> {
 
   void ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting);
   void join(std::uint64_t number, done waiting);
+  void wait_synced(std::uint64_t number, duration timeout, done waiting);
+  void cancel_wait(std::uint64_t number);
   void leave(std::uint64_t number, std::string reason, done waiting);
   /// A broadcast to send. It waits while there is no room for it.
   struct waiting_broadcast {
@@ -80,6 +83,7 @@ struct cluster::state final : net::driver<core, event> {
   detail::waiting_list<void(std::error_code)> leaving;
   detail::waiting_list<void(std::error_code)> sending;
   detail::waiting_list<void(std::error_code, std::uint64_t)> watching_owners;
+  sync_waits syncing;
   query_streams answers;
   topic_streams topics;
 
@@ -105,6 +109,8 @@ private:
   std::error_code try_broadcast(const waiting_broadcast& what);
   void go_on_broadcasting();
   void look_names_up();
+  void expire_wait(std::uint64_t number);
+  [[nodiscard]] std::string explain_no_members() const;
   [[nodiscard]] std::string seed_to_report(const silent_seed& which) const;
   void read_snapshot();
   void keep_snapshot();

@@ -8,12 +8,6 @@
 #include "net/detached_calls.hpp"
 
 namespace artillery::membership {
-namespace {
-
-/// A name with addresses is looked up again after this many times the longest pause, unless this node is alone.
-constexpr int lasting = 10;
-
-}  // namespace
 
 std::optional<net::host_name> parse_seed_name(std::string_view text) {
   return net::parse_host_name(text, config::default_port);
@@ -27,7 +21,10 @@ bool named_seeds::add(net::host_name name, std::size_t max) {
       std::find_if(entries_.begin(), entries_.end(), [&](const auto& each) { return each->name == name; });
   if (known == entries_.end() && entries_.size() >= max) return false;
   const auto which = known == entries_.end() ? std::make_shared<entry>(strand_, std::move(name)) : *known;
-  if (known == entries_.end()) entries_.push_back(which);
+  if (known == entries_.end()) {
+    entries_.push_back(which);
+    calls_.resolving(true);
+  }
   which->wait = retry_;
   if (!which->is_pending) look_up(which);
   return true;
@@ -44,6 +41,14 @@ std::string named_seeds::name_of(const endpoint& at) const {
     return std::find(each->addresses.begin(), each->addresses.end(), at) != each->addresses.end();
   });
   return found == entries_.end() ? std::string{} : (*found)->name.host;
+}
+
+std::vector<std::string> named_seeds::unresolved() const {
+  std::vector<std::string> hosts;
+  for (const auto& each : entries_) {
+    if (each->addresses.empty()) hosts.push_back(each->name.host);
+  }
+  return hosts;
 }
 
 /// The look-up has a thread of its own, which the resolver of Asio would join: a program could not end before the name
@@ -65,25 +70,26 @@ void named_seeds::look_up(const std::shared_ptr<entry>& which) {
 void named_seeds::looked_up(const std::shared_ptr<entry>& which, const net::host_addresses& result) {
   if (is_stopped_) return;
   which->is_pending = false;
-  for (const endpoint& at : result.all) calls_.found(at);
+  const auto is_new = [](const auto& each) { return each->addresses.empty() && !each->has_failed; };
+  const bool was_new = is_new(which);
   const bool failed = result.all.empty();
   if (!failed) which->addresses = result.all;
+  for (const endpoint& at : which->addresses) calls_.found(at);
   if (failed && !which->has_failed) calls_.failed(which->name.host, result.error);
   which->has_failed = failed;
   which->ttl = result.is_answered() ? result.ttl : duration::max();
-  which->current_until = failed ? time_point{} : clock::now() + lasting * retry_max_;
+  if (was_new && std::ranges::none_of(entries_, is_new)) calls_.resolving(false);
   rest(which);
 }
 
+/// A member at the old address proves nothing: it may have taken over the address of a seed that has moved.
 void named_seeds::rest(const std::shared_ptr<entry>& which) {
   const duration until_outdated = calls_.is_alone() ? std::max(which->ttl, retry_) : duration::max();
   which->timer.expires_after(std::min(which->wait, until_outdated));
-  which->wait = std::min(2 * which->wait, retry_max_);
+  which->wait = std::min(2 * which->wait, std::max(retry_, retry_max_ / 2));
   which->timer.async_wait(asio::bind_executor(strand_, [weak = weak_from_this(), which](std::error_code error) {
     const auto self = weak.lock();
     if (error || self == nullptr || self->is_stopped_ || which->is_pending) return;
-    const bool is_current = clock::now() < which->current_until && !self->calls_.is_alone();
-    if (is_current) return self->rest(which);
     self->look_up(which);
   }));
 }

@@ -30,10 +30,12 @@ public:
     std::function<net::host_addresses(const net::host_name&, bool asks_ttl)> look_up = net::look_up;
     /// True while this node needs a seed, because it knows no other member.
     std::function<bool()> is_alone;
-    /// Called at each look-up, for each address of the name.
+    /// Called at each look-up, for each address of the name. After a failure, these are the last known ones.
     std::function<void(const endpoint&)> found;
     /// Called at the first of several failed look-ups of a name.
     std::function<void(const std::string& name, std::error_code)> failed;
+    /// Called with true when a name is added, and with false when each name has been looked up once.
+    std::function<void(bool)> resolving = [](bool) {};
   };
 
   named_seeds(const net::strand& on, duration retry, duration retry_max, hooks calls);
@@ -43,6 +45,8 @@ public:
   void stop();
   /// Returns the host name whose last look-up gave this address. Empty if there is none.
   [[nodiscard]] std::string name_of(const endpoint& at) const;
+  /// Returns the host names that have no address yet.
+  [[nodiscard]] std::vector<std::string> unresolved() const;
 
 private:
   struct entry {
@@ -50,10 +54,9 @@ private:
     net::host_name name;
     std::vector<endpoint> addresses;  ///< of the last look-up that found any
     asio::steady_timer timer;
-    duration wait{};             ///< before the next look-up
-    duration ttl{};              ///< of the addresses
-    time_point current_until{};  ///< until then, the addresses are used without another look-up
-    bool is_pending = false;     ///< a look-up has begun and not ended
+    duration wait{};          ///< before the next look-up
+    duration ttl{};           ///< of the addresses
+    bool is_pending = false;  ///< a look-up has begun and not ended
     bool has_failed = false;
   };
 

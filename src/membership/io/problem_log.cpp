@@ -42,6 +42,13 @@ void problem_log::log_silent_seed(const endpoint& at, const std::string& seed, t
        "UDP to it. It is tried again until it answers");
 }
 
+void problem_log::log_unconfirmed(std::size_t present) const {
+  warn(std::string{"this node has left, but no member has confirmed its last shared state or broadcasts: "} +
+       (present == 0 ? "no other member is present. If others need them, check the seeds or discovery"
+                     : "the members did not answer in time. If they need them, check the network") +
+       ", and wait until the node is synchronised (wait_synced) before you write");
+}
+
 void problem_log::check_seed(const endpoint& at, seed_kind kind, const endpoint& bind) {
   if (bind.is_loopback() && !at.is_loopback() && !std::exchange(is_confined_, true)) {
     warn("this node is bound to loopback, so members on other machines, such as the seed " + to_string(at) +

@@ -28,6 +28,8 @@ public:
   void log_shared_address(const shared_address& found) const;
   void log_path(const path_news& what, const endpoint& own) const;
   void log_way(const way_news& what) const;
+  /// `present` is the number of other members at the end of the leave.
+  void log_unconfirmed(std::size_t present) const;
 
   /// Returns the nodes of other clusters that have sent something lately.
   [[nodiscard]] std::vector<endpoint> foreign(time_point now) const { return foreign_.present(now); }

@@ -90,6 +90,16 @@ std::string shared_view::address_remark() const {
   return address_remark_;
 }
 
+void shared_view::remark_on_join(std::string remark) {
+  const std::lock_guard lock{mutex_};
+  join_remark_ = std::move(remark);
+}
+
+std::string shared_view::join_remark() const {
+  const std::lock_guard lock{mutex_};
+  return join_remark_;
+}
+
 counters shared_view::counted() const {
   const std::lock_guard lock{mutex_};
   return counters_;

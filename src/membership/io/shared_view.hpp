@@ -19,12 +19,14 @@ public:
   void post(const core& from, bool all);
   void bound_to(const endpoint& at);
   void remark_on_address(std::string remark);
+  void remark_on_join(std::string remark);
   [[nodiscard]] std::vector<member> members() const;
   [[nodiscard]] std::vector<member> owners(std::string_view key, std::size_t count, const owner_options& options) const;
   [[nodiscard]] member self() const;
   [[nodiscard]] endpoint bound() const;
   [[nodiscard]] endpoint observed() const;
   [[nodiscard]] std::string address_remark() const;
+  [[nodiscard]] std::string join_remark() const;
   [[nodiscard]] counters counted() const;
   [[nodiscard]] std::size_t present() const;
   [[nodiscard]] std::size_t maps_weight() const;
@@ -45,6 +47,7 @@ private:
   endpoint bound_;
   endpoint observed_;
   std::string address_remark_;
+  std::string join_remark_;
   counters counters_;
   std::vector<endpoint> foreign_;
 };

@@ -48,6 +48,20 @@ enum class map_mutation : std::uint8_t {
   no_map_repair,             ///< another digest never causes a comparison
   repairs_whole_maps,        ///< each request is answered by the whole map
   compares_without_end,      ///< a lasting difference causes a comparison at each ping
+  drops_named_seeds,         ///< the address of a seed's name is dropped when the member there leaves
+  slow_named_seeds,          ///< such an address is tried as rarely as any other
+  join_ignores_discovery,    ///< the search ends before the first round of discovery
+  join_ignores_look_ups,     ///< the search ends while a name is being resolved
+  join_ignores_seeds,        ///< the search ends while a seed may still answer
+  syncs_with_newcomers,      ///< a node compares its state with the newest members
+  sync_ends_at_offers,       ///< a node counts as synchronised before the offered maps have arrived
+  sync_awaits_refused_map,   ///< a node waits for a map that does not fit
+  sync_awaits_blocked,       ///< a node waits for a member that accepts no streams
+  leaves_before_join,        ///< a leave does not wait, although writes are undelivered
+  delays_every_leave,        ///< a leave waits, although nothing was written
+  leave_waits_too_long,      ///< a leave waits for the join until `leave_timeout`
+  drops_early_events,        ///< broadcasts from before the join do not count as undelivered
+  hides_undelivered,         ///< a leave that reached nobody is not reported
   leaves_without_hand_over,  ///< a member leaves before another one has its last write
 };
 

@@ -35,6 +35,18 @@ public:
   void poll(std::uint64_t members_revision, datagram_channel& datagrams, stream_table& streams,
             const step_context& step);
 
+  /// Begins a comparison with this member, as soon as a stream is free.
+  void compare_with(const node_id& peer, stream_table& streams, const step_context& step) {
+    exchange_.compare_with(peer);
+    exchange_.poll(parts(streams), step);
+  }
+  /// See `map_store::wants`.
+  [[nodiscard]] bool wants(const map_head& offered, const step_context& step) { return store_.wants(offered, step); }
+  /// Whether another member has compared the last version of this node's map during the leave.
+  [[nodiscard]] bool is_handed_over(const step_context& step) const noexcept {
+    return exchange_.has_compared(store_.base_of(step.self.name().value).stamp);
+  }
+
   /// Whether this node must still save its map, or pass it on, before it leaves.
   [[nodiscard]] bool delays_leave(const step_context& step) const noexcept;
   void add_deadlines(earliest_deadline& first) const noexcept {

@@ -73,6 +73,11 @@ std::uint64_t user_events::compose(short_name self, std::uint64_t boot, std::str
   return keep(std::move(record), true);
 }
 
+/// The limit keeps the own events within the numbers that other members accept.
+std::uint64_t user_events::start_position() const noexcept {
+  return sent_ - std::min(sent_ - offered_after_.value_or(sent_), sequence_jump_max / 8);
+}
+
 void user_events::raise_sent(std::uint64_t number) noexcept {
   if (number > sent_ && number - sent_ <= sequence_jump_max) sent_ = number;
 }
@@ -409,7 +414,7 @@ void user_events::hash(detail::state_hash& into, time_point now) const {
       into.add(e.place).add(e.record.origin.value).add(e.record.boot).add(e.record.sequence).add(e.record.previous);
     }
   }
-  into.add(last_by_topic_.size());
+  into.add(start_position()).add(last_by_topic_.size());
   for (const auto& [topic, number] : last_by_topic_) into.add(std::string_view{topic}).add(number);
   into.add(origins_.size());
   for (const origin_row& o : origins_) {

@@ -41,6 +41,11 @@ public:
   std::uint64_t compose(short_name self, std::uint64_t boot, std::string topic, bytes payload,
                         std::shared_ptr<const question> asks);
   [[nodiscard]] std::uint64_t sent() const noexcept { return sent_; }
+  /// Returns the number of the own event after which a member begins that meets this node now.
+  [[nodiscard]] std::uint64_t start_position() const noexcept;
+  /// Lets such members begin after an earlier event, so that they request the later ones. None: after the last event.
+  void offer_after(std::optional<std::uint64_t> number) noexcept { offered_after_ = number; }
+  [[nodiscard]] bool is_offering() const noexcept { return offered_after_.has_value(); }
   /// Lamport time of something that this node sends now, and of something that it has received.
   [[nodiscard]] std::uint64_t next_time() noexcept { return ++lamport_; }
   void hear_time(std::uint64_t lamport) noexcept {
@@ -198,6 +203,7 @@ private:
   std::map<std::string, std::uint64_t, std::less<>> last_by_topic_;
   std::uint64_t topics_floor_ = 0;
   std::uint64_t sent_ = 0;
+  std::optional<std::uint64_t> offered_after_;
   std::uint64_t lamport_ = 0;
   std::size_t summary_from_ = 0;
 };

@@ -13,8 +13,9 @@ namespace artillery::membership {
 /// that answer all copies of the claim may have been lost.
 class leave_handshake {
 public:
-  void begin(const step_context& step) noexcept {
-    timeout_at_ = step.now + step.settings.leave_timeout;
+  /// `used` is the part of `leave_timeout` that has already passed.
+  void begin(duration used, const step_context& step) noexcept {
+    timeout_at_ = step.now + step.settings.leave_timeout - used;
     ping_at_ = step.now;
   }
 

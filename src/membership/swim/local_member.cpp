@@ -25,13 +25,13 @@ void local_member::start(const config& settings, const endpoint& address) {
   enter(phase::running);
 }
 
-void local_member::begin_leave(std::string reason) {
-  if (!reason.empty()) edit_facts().reason = std::move(reason);
+void local_member::begin_leave() {
+  if (leave_reason_ && !leave_reason_->empty()) edit_facts().reason = *leave_reason_;
   enter(phase::leaving);
 }
 
 std::error_code local_member::require_running() const noexcept {
-  if (is_running()) return {};
+  if (is_running() && !leave_reason_) return {};
   return is_idle() ? errc::not_running : errc::has_left;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <utility>
 
 #include "membership/counters.hpp"
 #include "membership/swim/probe.hpp"
@@ -39,7 +40,9 @@ public:
 
   // --- life cycle: idle, running, leaving, left ---
   void start(const config& settings, const endpoint& address);
-  void begin_leave(std::string reason);
+  /// Refuses further calls of the user. The node remains a running member until `begin_leave`.
+  void prepare_leave(std::string reason) { leave_reason_ = std::move(reason); }
+  void begin_leave();
   void finish_leave() noexcept { enter(phase::left); }
   [[nodiscard]] bool is_idle() const noexcept { return phase_ == phase::idle; }
   [[nodiscard]] bool is_running() const noexcept { return phase_ == phase::running; }
@@ -124,6 +127,7 @@ private:
   std::uint64_t incarnation_ = 0;
   phase phase_ = phase::idle;
   std::shared_ptr<const facts> facts_;
+  std::optional<std::string> leave_reason_;
   std::optional<rival> rival_;
   cooldown overruling_;
   std::uint64_t revision_ = 0;  ///< influences no decision, and is not hashed

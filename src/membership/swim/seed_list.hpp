@@ -9,6 +9,7 @@
 #include "membership/swim/roster.hpp"
 #include "membership/transport/address_monitor.hpp"
 #include "membership/transport/datagram_channel.hpp"
+#include "membership/transport/stream_table.hpp"
 
 namespace artillery::membership {
 
@@ -25,6 +26,11 @@ public:
   [[nodiscard]] std::vector<endpoint> expire(const address_monitor& own, const step_context& step);
   /// Makes all seeds due now, and resets their pauses.
   void retry_all(const step_context& step) noexcept;
+  /// Makes the user's seeds due now, and awaits their answers again.
+  void retry_given(const step_context& step) noexcept;
+  /// Whether the first attempt at a seed may still find members that this node does not know.
+  [[nodiscard]] bool awaits_answer(stream_table& streams, const step_context& step) const;
+  [[nodiscard]] std::vector<endpoint> addresses() const;
   void clear() noexcept { seeds_.clear(); }
 
   /// Handles a seed that did not answer over TCP. Announces this node by a datagram, in case only streams are blocked.
@@ -38,7 +44,10 @@ public:
     for (const seed& s : seeds_) first.add(s.next_try);
   }
   void postpone(duration by) noexcept {
-    for (seed& s : seeds_) s.next_try += by;
+    for (seed& s : seeds_) {
+      s.next_try += by;
+      postpone_timer(s.awaited_since, by);
+    }
   }
   [[nodiscard]] std::size_t size() const noexcept { return seeds_.size(); }
   void hash(detail::state_hash& into, time_point now) const;
@@ -48,8 +57,10 @@ private:
     endpoint at;
     time_point next_try;
     duration wait{};
-    std::optional<time_point> forgotten_at = {};  ///< set for advisory seeds only
+    std::optional<time_point> forgotten_at = {};  ///< not set for given seeds
     bool tried = false;
+    seed_kind kind = seed_kind::given;
+    std::optional<time_point> awaited_since = {};  ///< none after an attempt has failed
   };
 
   [[nodiscard]] duration advisory_delay(duration retry) const;

@@ -84,7 +84,7 @@ void state_exchange::send_view(stream& to, bool answer, const roster& known, con
   };
   // The peer must receive all events that this node has sent since they met.
   const member_row* partner = partner_of(to, step);
-  part.before_you = base_for(step.self.name(), partner != nullptr ? partner->sent_before : events.sent());
+  part.before_you = base_for(step.self.name(), partner != nullptr ? partner->sent_before : events.start_position());
   part.entries.push_back({step.self.own_claim(), events.sent(), true});
   const bool settled = !streams.is_introducing();
   std::size_t size = size_estimate(step.self.published());

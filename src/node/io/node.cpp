@@ -13,7 +13,7 @@
 #include "node/keys_tag.hpp"
 #include "node/module_configs.hpp"
 #include "node/procedures/key_changes.hpp"
-#include "node/root_tags.hpp"
+#include "node/user_tags.hpp"
 #include "replication/interface/io/embedding.hpp"
 
 namespace artillery {
@@ -119,6 +119,15 @@ membership::member node::self() const {
   return nobody;
 }
 
+node_id node::id() const noexcept {
+  return impl_->modules().config.id;
+}
+
+std::string node::join_remark() const {
+  const auto& cluster = impl_->modules().cluster;
+  return cluster ? cluster->join_remark() : std::string{};
+}
+
 std::error_code node::add_seed(const endpoint& seed) {
   auto& cluster = impl_->modules().cluster;
   return cluster ? cluster->add_seed(seed) : make_error_code(errc::not_running);
@@ -132,17 +141,13 @@ std::error_code node::add_seed(std::string_view name) {
 std::error_code node::set_tags(membership::tag_map tags) {
   const detail::node_modules& modules = impl_->modules();
   if (!modules.cluster) return errc::not_running;
-  const bool has_keys = modules.config.keys != nullptr;
-  for (const std::string_view reserved : node_config::reserved_tags(has_keys)) {
-    if (tags.contains(std::string{reserved})) return errc::invalid_argument;
-  }
-  const bool has_many = modules.chains != nullptr;
-  if (has_many && std::ranges::any_of(tags, [](const auto& each) { return detail::is_root_tag(each.first); }))
-    return errc::invalid_argument;
-  const std::size_t size = membership::size_of(tags) + (has_many ? detail::root_tags_size_max : 0);
-  if (size > node_config::tags_size_max(modules.config.expect, has_keys)) return errc::too_large;
+  if (const std::error_code error = detail::check_user_tags(tags, modules.config).error) return error;
   impl_->set_tags(std::move(tags));
   return {};
+}
+
+std::string node::validate_tags(const membership::tag_map& tags) const {
+  return detail::check_user_tags(tags, impl_->modules().config).text;
 }
 
 std::error_code node::set_advertise(const endpoint& at) {
@@ -200,6 +205,11 @@ void node::start_run(detail::node_impl& impl, completion<detail::done_signature>
 
 void node::start_next_event(detail::node_impl& impl, completion<detail::event_signature> done) {
   impl.next_event(std::move(done));
+}
+
+void node::start_wait_synced(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done) {
+  if (!impl.modules().cluster) return done(errc::invalid_configuration);
+  impl.modules().cluster->async_wait_synced(timeout, forwarding(std::move(done)));
 }
 
 void node::start_leave(detail::node_impl& impl, std::string reason, const leave_options& how,

@@ -88,6 +88,8 @@ void membership_host::tell_observer(time_point now) {
     if (const auto* map = std::get_if<membership::member_map>(&one)) observer_.map_changed(process_, *map, now);
     if (const auto* write = std::get_if<membership::finished_write>(&one)) observer_.write_ended(process_, *write);
     if (const auto* save = std::get_if<membership::map_to_save>(&one)) observer_.save_map(process_, save->map);
+    if (const auto* wait = std::get_if<membership::finished_sync>(&one)) observer_.synced(process_, *wait);
+    if (std::holds_alternative<membership::unconfirmed_writes>(one)) observer_.left_unconfirmed(process_);
   }
   // A call alone may be enough: a node without other members has left at once.
   if (!told_gone_ && core_.has_left()) {

@@ -32,6 +32,10 @@ public:
   virtual void write_ended(std::size_t /*process*/, const membership::finished_write& /*what*/) {}
   /// Only with `config::map_file`. The observer must call `core::map_saved` in a later input.
   virtual void save_map(std::size_t /*process*/, const membership::shared_map& /*map*/) {}
+  /// A call of `core::wait_synced` has ended.
+  virtual void synced(std::size_t /*process*/, const membership::finished_sync& /*what*/) {}
+  /// The node has left with writes that no member has confirmed.
+  virtual void left_unconfirmed(std::size_t /*process*/) {}
   /// The node has left. Called once.
   virtual void gone(std::size_t /*process*/, time_point /*now*/) {}
   /// Called after every few inputs, to check what must hold at any time.

@@ -11,6 +11,7 @@
 
 #include "worlds/maps/map_cluster.hpp"
 #include "worlds/maps/map_swarm.hpp"
+#include "worlds/maps/short_lives.hpp"
 
 namespace artillery::sim {
 namespace {
@@ -301,7 +302,9 @@ private:
 }  // namespace
 
 run_result run_map_seed(std::uint64_t seed, const run_options& options) {
-  return map_run{seed, options}.result();
+  run_result result = map_run{seed, options}.result();
+  run_short_lives(seed, options, result);
+  return result;
 }
 
 }  // namespace artillery::sim
