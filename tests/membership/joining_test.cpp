@@ -244,6 +244,7 @@ TEST_CASE("members with equal views compare only digests over TCP, and exchange 
 TEST_CASE("a seed that does not answer several attempts is reported", "[membership][join]") {
   const auto kind = GENERATE(membership::seed_kind::given, membership::seed_kind::advisory);
   table t;
+  t.pass(membership::discovery_round);  // earlier events are for the members that the search finds
   REQUIRE_FALSE(t.core.add_seed(make_peer(1).at, t.now, t.out, kind));
   t.pass(3s);
   CHECK(t.take<membership::silent_seed>().empty());  // it may only start later than this node

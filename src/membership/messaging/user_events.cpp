@@ -75,7 +75,7 @@ std::uint64_t user_events::compose(short_name self, std::uint64_t boot, std::str
 
 /// The limit keeps the own events within the numbers that other members accept.
 std::uint64_t user_events::start_position() const noexcept {
-  return sent_ - std::min(sent_ - offered_after_.value_or(sent_), sequence_jump_max / 8);
+  return sent_ - std::min(sent_ - std::max(restamped_, offered_after_.value_or(sent_)), sequence_jump_max / 8);
 }
 
 void user_events::raise_sent(std::uint64_t number) noexcept {
@@ -94,6 +94,7 @@ user_events::unsaid user_events::keep_own_from(std::uint64_t place) {
 
 void user_events::restamp(std::uint64_t boot) {
   for (kept_event& k : kept_own_) k.record.boot = boot;
+  restamped_ = sent_;
 }
 
 std::uint64_t user_events::keep(event_record record, bool own) {

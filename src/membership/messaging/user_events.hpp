@@ -204,6 +204,7 @@ private:
   std::uint64_t topics_floor_ = 0;
   std::uint64_t sent_ = 0;
   std::optional<std::uint64_t> offered_after_;
+  std::uint64_t restamped_ = 0;  ///< events up to this one are never offered: they may have arrived under another boot
   std::uint64_t lamport_ = 0;
   std::size_t summary_from_ = 0;
 };

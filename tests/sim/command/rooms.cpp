@@ -156,6 +156,7 @@ room maps() {
                      {"pauses", 400},
                      {"partitions", 900},
                      {"datagrams_lost", 150'000},
+                     {"short_lives", 1'000},
                      {"rests", 150}},
           .describe = maps_drawn,
           .words = membership_words};

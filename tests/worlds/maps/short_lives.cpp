@@ -72,7 +72,9 @@ private:
 
   std::unique_ptr<membership_host> make_process(host which, const membership::config& settings) {
     process& it = processes_[which] = {random_.identity()};
-    membership::core fresh{settings, {.id = it.id, .boot = ++boots_}, detail::random{random_.next()}};
+    membership::identity who{.id = it.id, .boot = ++boots_};
+    if (which < residents_ && random_.chance(1, 3)) who.version = membership::messages_version_with_maps;
+    membership::core fresh{settings, who, detail::random{random_.next()}};
     membership_observer& observer = *this;
     auto made = std::make_unique<membership_host>(which, std::move(fresh), membership_world::address_of(which),
                                                   std::vector<endpoint>{}, observer);
@@ -133,12 +135,17 @@ private:
     if (does == task::sync && random_.chance(1, 3)) {
       for (int each = 0; each < 60; ++each) write(residents_ - 1, 20ms * each, random_.between(1, 3'000));
     }
+    if (does == task::sync && blocked_.is_none() && random_.chance(1, 2)) {
+      links_.stream_reset = 50;
+      world_.schedule(world_.now() + 500ms, [this] { world_.set_faults(links_); });
+    }
     // A lone resident counts as the new member of a group, and so begins after the events that the group has.
     const bool may_meet = does != task::broadcast || residents_ > 1;
     for (std::uint64_t count = finds_residents() ? random_.between(1, 5) : 1; count > 0; --count)
       start_job(does, may_meet);
     world_.run_for(7s);
     blocked_ = {};
+    world_.set_faults({});
     for (host job = residents_; job < processes_.size(); ++job) check_job(job);
   }
 
