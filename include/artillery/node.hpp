@@ -516,6 +516,7 @@ public:
   /// and then `retire_key` at all. Each step can be repeated. Both functions throw `members_cut_off`, and change
   /// nothing, if a member could not take part any more. They throw another `key_error` if the node has no keys, or as
   /// the function of `cluster_keys` with the same purpose does. They may write to a disk.
+  /// A sleeping or failed member without a replica does not prevent the change: a warning in the log names it.
   /// @{
 
   /// Lets all nodes use the key with this id for their messages.

@@ -100,15 +100,22 @@ TEST_CASE("a change of keys names the members that it would cut off, and what to
   other = named("b", 2, {{1, old}, {old, next}});
   CHECK(cut_off_by_use({self, other}, self.id, next).empty());
   CHECK(causes(cut_off_by_retirement({self, other}, self.id, old, next)) == found{{"b", cause::uses_key}});
+  other.state = member_state::failed;  // it has both keys, so it can return
+  CHECK(check_key_change(cut_off_by_retirement({self, other}, self.id, old, next), key_change::checked).empty());
   other = named("b", 2, {{2, next}, {next, old}});
   CHECK(cut_off_by_retirement({self, other}, self.id, old, next).empty());
 
   CHECK(causes(cut_off_by_use({self, membership::member{}}, self.id, next)) == found{{"", cause::keys_unknown}});
   other = named("b", 2, {{1, old}, {old}});
   other.state = member_state::failed;
-  CHECK(cut_off_by_use({self, other}, self.id, next).empty());  // it had no data, and joins again with other keys
+  const auto sleepers = cut_off_by_use({self, other}, self.id, next);
+  CHECK(check_key_change(sleepers, key_change::checked).size() == 1);  // it has no replica
+  CHECK_THAT(lockout_warning(sleepers, next), Catch::Contains("b (") && Catch::Contains("asleep or failed"));
   other.tags.emplace("replica", "");
-  CHECK(causes(cut_off_by_use({self, other}, self.id, next)) == found{{"b", cause::lacks_key}});
+  const auto replicas = cut_off_by_use({self, other}, self.id, next);
+  CHECK(causes(replicas) == found{{"b", cause::lacks_key}});
+  CHECK_THROWS_AS(check_key_change(replicas, key_change::checked), members_cut_off);
+  CHECK_NOTHROW(check_key_change(replicas, key_change::forced));
   // It runs again as another node.
   CHECK(cut_off_by_use({self, other, named("b", 3, {{1, old}, {old, next}})}, self.id, next).empty());
 }

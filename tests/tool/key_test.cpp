@@ -164,7 +164,7 @@ TEST_CASE("a member that was down while the key changed follows when it returns"
   CHECK(cluster.a.command({"key", "retire", cluster.old_id}).code == 0);
 }
 
-TEST_CASE("a member that left does not block the change of a key, and neither does a client that ended",
+TEST_CASE("a member that left does not block the change of a key, and a failed client causes a warning",
           "[tool][key]") {
   two_agents cluster;
   const std::string key_c = key_file(cluster.files, "c.key", "01");
@@ -180,7 +180,10 @@ TEST_CASE("a member that left does not block the change of a key, and neither do
   CAPTURE(used.err);
   CHECK(used.code == 0);
   CHECK_THAT(cluster.a.command({"key", "list"}).out, !Contains("down"));
-  CHECK(cluster.a.command({"key", "retire", cluster.old_id}).code == 0);
+  CHECK_THAT(used.err, Contains("locks out these members: c (") && !Contains("b ("));
+  const finished retired = cluster.a.command({"key", "retire", cluster.old_id, "-o", "json"});
+  CHECK(retired.code == 0);
+  CHECK(json::parse(retired.out).at("locked_out").at(0).at("name") == "c");
 }
 
 TEST_CASE("a member that returned as another node does not block the change of a key", "[tool][key]") {

@@ -26,7 +26,7 @@ struct member_keys {
 };
 
 /// Returns whether a change of keys must not cut off this member. It may if the member has left, or if it is down and
-/// had no data: it then joins again with the keys that it has.
+/// has no replica. A change that cuts off the latter logs a warning with its name.
 [[nodiscard]] bool needs_keys(const membership::member& who);
 
 /// Whether `node::use_key` and `node::retire_key` may cut off members.

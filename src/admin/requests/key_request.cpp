@@ -90,9 +90,14 @@ std::string next_step(const std::vector<std::uint8_t>& installed, const artiller
   return ". When all members have it, run at one of them: artillery key use " + key_id_text(installed.front());
 }
 
+struct changed_keys {
+  std::string explanation;
+  std::vector<artillery::cut_off_member> lost{};
+};
+
 /// Carries out a change. Returns what was done. Its thread may outlive the node.
-std::string change_keys(const std::vector<member>& members, const node_id& self, artillery::cluster_keys& keys,
-                        const control::message& request) {
+changed_keys change_keys(const std::vector<member>& members, const node_id& self, artillery::cluster_keys& keys,
+                         const control::message& request) {
   const std::string change = text_field(request.head, "change");
   const auto force = request.head.find("force");
   const bool is_forced = force != request.head.end() && *force == true;
@@ -101,20 +106,22 @@ std::string change_keys(const std::vector<member>& members, const node_id& self,
     const std::vector<std::uint8_t> ids = keys.install(request.body);
     std::string text;
     for (const std::uint8_t id : ids) text += (text.empty() ? "" : ", ") + key_id_text(id);
-    return "installed the key " + text + next_step(ids, keys, members);
+    return {"installed the key " + text + next_step(ids, keys, members)};
   }
   const std::uint8_t id = key_field(request.head);
   if (change == "use") {
     require_key_here(keys, id);
-    detail::node_embedding::use_key(keys, members, self, id, how);
-    return "the members that have the key " + key_id_text(id) + " will use it: see `artillery key list`";
+    auto lost = detail::node_embedding::use_key(keys, members, self, id, how);
+    return {"the members that have the key " + key_id_text(id) + " will use it: see `artillery key list`",
+            std::move(lost)};
   }
   if (change != "retire") throw bad_field{"'change' must be one of install, use and retire"};
   const bool was_here = is_key_here(keys, id);
   // Also without the key: this writes the key file again, which may have failed before.
-  detail::node_embedding::retire_key(keys, members, self, id, how);
-  if (!was_here) return "this agent does not have the key " + key_id_text(id) + ": see `artillery key list`";
-  return "this agent does not accept the key " + key_id_text(id) + " any more. Run the same command at each agent";
+  auto lost = detail::node_embedding::retire_key(keys, members, self, id, how);
+  if (!was_here) return {"this agent does not have the key " + key_id_text(id) + ": see `artillery key list`"};
+  return {"this agent does not accept the key " + key_id_text(id) + " any more. Run the same command at each agent",
+          std::move(lost)};
 }
 
 json key_refusal(const std::exception_ptr& thrown, std::uint8_t used) {
@@ -172,13 +179,13 @@ void handle_key(served_node& node, const std::shared_ptr<artillery::cluster_keys
         std::nullopt);
   if (!request.head.contains("change")) return done(key_listing(node, *keys), std::nullopt);
   struct outcome {
-    std::string explanation;
+    changed_keys changed;
     std::exception_ptr thrown;
   };
   const auto result = std::make_shared<outcome>();
   auto change = [members = node.members(), self = node.self().id, keys, request, result] {
     try {
-      result->explanation = change_keys(members, self, *keys, request);
+      result->changed = change_keys(members, self, *keys, request);
     } catch (...) {
       result->thrown = std::current_exception();
     }
@@ -187,7 +194,11 @@ void handle_key(served_node& node, const std::shared_ptr<artillery::cluster_keys
   auto answer = [&node, keys, done, result] {
     if (result->thrown) return done(key_refusal(result->thrown, keys->choice().id), std::nullopt);
     json reply = key_listing(node, *keys);
-    reply["explanation"] = result->explanation;
+    reply["explanation"] = result->changed.explanation;
+    reply["warning"] = printable(detail::node_embedding::warn_of_lockout(node, result->changed.lost));
+    reply["locked_out"] = json::array();
+    for (const artillery::cut_off_member& one : result->changed.lost)
+      reply["locked_out"].push_back(member_row(one.who));
     done(std::move(reply), std::nullopt);
   };
   writer->calls.run(std::move(change), [server = node.server_executor(), then = std::move(answer)](

@@ -8,6 +8,7 @@
 
 #include "base/metrics.hpp"
 #include "membership/io/embedding.hpp"
+#include "net/driver.hpp"
 #include "node/io/node_driver.hpp"
 #include "node/io/node_embedding.hpp"
 #include "node/keys_tag.hpp"
@@ -359,32 +360,43 @@ void node::start_survey(detail::node_impl& impl, completion<detail::done_signatu
 // --- keys ---
 
 void node::use_key(std::uint8_t id, key_change how) {
-  detail::node_embedding::use_key(needed_keys(impl_->modules().config), members(), self().id, id, how);
+  const auto lost =
+      detail::node_embedding::use_key(needed_keys(impl_->modules().config), members(), self().id, id, how);
+  detail::node_embedding::warn_of_lockout(*this, lost);
 }
 
-void detail::node_embedding::use_key(cluster_keys& keys, const std::vector<membership::member>& all,
-                                     const node_id& self, std::uint8_t id, key_change how) {
+std::vector<cut_off_member> detail::node_embedding::use_key(cluster_keys& keys,
+                                                            const std::vector<membership::member>& all,
+                                                            const node_id& self, std::uint8_t id, key_change how) {
   const member_keys here = detail::keys_here(keys);
+  auto lost = detail::cut_off_by_use(all, self, id);
   // Without the key, `use` fails, and says so.
-  if (how == key_change::checked && here.has(id)) {
-    auto lost = detail::cut_off_by_use(all, self, id);
-    if (!lost.empty()) throw members_cut_off{std::move(lost)};
-  }
+  if (here.has(id)) lost = detail::check_key_change(std::move(lost), how);
   keys.use(detail::decision_for(id, here.choice, all));
+  return lost;
 }
 
 void node::retire_key(std::uint8_t id, key_change how) {
-  detail::node_embedding::retire_key(needed_keys(impl_->modules().config), members(), self().id, id, how);
+  const auto lost =
+      detail::node_embedding::retire_key(needed_keys(impl_->modules().config), members(), self().id, id, how);
+  detail::node_embedding::warn_of_lockout(*this, lost);
 }
 
-void detail::node_embedding::retire_key(cluster_keys& keys, const std::vector<membership::member>& all,
-                                        const node_id& self, std::uint8_t id, key_change how) {
+std::vector<cut_off_member> detail::node_embedding::retire_key(cluster_keys& keys,
+                                                               const std::vector<membership::member>& all,
+                                                               const node_id& self, std::uint8_t id, key_change how) {
   const std::uint8_t used = keys.choice().id;
-  if (how == key_change::checked && id != used) {
-    auto lost = detail::cut_off_by_retirement(all, self, id, used);
-    if (!lost.empty()) throw members_cut_off{std::move(lost)};
-  }
+  auto lost = detail::cut_off_by_retirement(all, self, id, used);
+  if (id != used) lost = detail::check_key_change(std::move(lost), how);
   keys.retire(id);
+  return lost;
+}
+
+std::string detail::node_embedding::warn_of_lockout(const node& at, const std::vector<cut_off_member>& lost) {
+  if (lost.empty()) return {};
+  std::string text = detail::lockout_warning(lost, config_of(at).keys->choice().id);
+  net::submit(at.impl_, [text](node_impl& self) { self.modules().log(log_level::warning, text); });
+  return text;
 }
 
 void use_key(node& at, std::uint8_t id, key_change how) {

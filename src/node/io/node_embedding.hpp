@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 #include "artillery/node.hpp"
 #include "node/io/node_observers.hpp"
@@ -19,11 +20,13 @@ struct node_embedding {
   /// Returns the tags that the program has set, without those that the node adds.
   [[nodiscard]] static membership::tag_map tags_of(const node& at);
 
-  /// Like the members of `node`, for a thread that may outlive the node.
-  static void use_key(cluster_keys& keys, const std::vector<membership::member>& all, const node_id& self,
-                      std::uint8_t id, key_change how);
-  static void retire_key(cluster_keys& keys, const std::vector<membership::member>& all, const node_id& self,
-                         std::uint8_t id, key_change how);
+  /// Like the members of `node`, for a thread that may outlive the node. They return the members that are cut off.
+  static std::vector<cut_off_member> use_key(cluster_keys& keys, const std::vector<membership::member>& all,
+                                             const node_id& self, std::uint8_t id, key_change how);
+  static std::vector<cut_off_member> retire_key(cluster_keys& keys, const std::vector<membership::member>& all,
+                                                const node_id& self, std::uint8_t id, key_change how);
+  /// Logs a warning that names these members, and returns its text. The text is empty if there are none.
+  static std::string warn_of_lockout(const node& at, const std::vector<cut_off_member>& lost);
 };
 
 }  // namespace artillery::detail

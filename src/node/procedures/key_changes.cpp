@@ -52,7 +52,7 @@ template <class Problem>
 std::vector<cut_off_member> cut_off(const std::vector<member>& members, const node_id& self, Problem problem_of) {
   std::vector<cut_off_member> all;
   for (const member& one : members) {
-    if (one.id == self || !needs_keys(one) || has_returned(one, members)) continue;
+    if (one.id == self || one.state == member_state::left || has_returned(one, members)) continue;
     if (const std::optional<std::pair<cause, std::uint8_t>> problem = problem_of(one))
       all.push_back({one, problem->first, problem->second});
   }
@@ -87,6 +87,25 @@ std::vector<cut_off_member> cut_off_by_retirement(const std::vector<member>& mem
     const auto problem = problem_of_use(one, used);
     return problem || keys_of(one)->choice.id != old ? problem : std::optional{std::pair{cause::uses_key, old}};
   });
+}
+
+std::vector<cut_off_member> check_key_change(std::vector<cut_off_member> lost, key_change how) {
+  std::vector<cut_off_member> needed = lost;
+  std::erase_if(needed, [](const cut_off_member& one) { return !needs_keys(one.who); });
+  if (how == key_change::checked && !needed.empty()) throw members_cut_off{std::move(needed)};
+  // A member that has the new key changes to it automatically.
+  std::erase_if(lost, [](const cut_off_member& one) { return one.why == cause::uses_key; });
+  return lost;
+}
+
+std::string lockout_warning(const std::vector<cut_off_member>& lost, std::uint8_t used) {
+  std::string names;
+  for (const cut_off_member& one : lost) {
+    names += (names.empty() ? "" : ", ") + one.who.name + " (" + to_short_string(one.who.id) +
+             (is_down(one.who) ? ", asleep or failed)" : ")");
+  }
+  return "retiring the old key locks out these members: " + names + ". To admit one, install the key " +
+         key_id_text(used) + " there: artillery key install FILE";
 }
 
 key_choice decision_for(std::uint8_t id, key_choice own, const std::vector<member>& members) {

@@ -125,9 +125,12 @@ exit_code run_key(const key_options& options) {
   if (options.force) request["force"] = true;
   const control::message reply = client.request(std::move(request), contents, options.common.timeout);
   const json members = reply.head.value("members", json::array());
-  const json value{{"keys", reply.head.value("keys", json::array())}, {"members", members}};
+  json value{{"keys", reply.head.value("keys", json::array())}, {"members", members}};
+  if (reply.head.contains("locked_out")) value["locked_out"] = reply.head.at("locked_out");
   const std::string done = reply.head.value("explanation", "");
   output::print(options.common.format, value, done.empty() ? list_text(members) : output::printable(done) + '\n');
+  if (const std::string warning = reply.head.value("warning", ""); !warning.empty())
+    output::print_message("warning: " + output::printable(warning));
   const std::string problem = output::printable(reply.head.value("file_problem", ""));
   const bool has_changed = options.what != kind::list;
   if (!problem.empty() && has_changed) throw failure{exit_code::failed, "done, but " + problem};
@@ -143,7 +146,8 @@ constexpr const char* key_footer =
   artillery key use 3f                  at one machine; 3f is the id that the commands above print
   artillery key retire c1               at each machine; c1 is the id of the old key
 
-Each command can be repeated. `artillery key list` shows which members have and use which keys.)";
+Each command can be repeated. `artillery key list` shows which members have and use which keys. `use` and `retire`
+refuse to lock out a running member or a replica. They warn about other members that are asleep or have failed.)";
 
 struct key_command {
   const char* name;
