@@ -114,7 +114,7 @@ const std::map<finding_code, void (*)(known_node&)> causes_at_node{
     {data_unused, [](known_node& at) { at.facts.unused_logs = {"alone"}; }},
     {data_damaged, [](known_node& at) { at.facts.had_damaged_log = true; }},
     {data_missing, [](known_node& at) { at.facts.lacked_log = true; }},
-    {data_separate, [](known_node& at) { at.settings.expect = 1; }},
+    {private_chain, [](known_node& at) { at.settings.expect = 1; }},
     {state_machine_failed, [](known_node& at) { at.facts.log = {.state = machine_state::failed}; }},
     {state_machine_stalled, [](known_node& at) { at.facts.log = {.state = machine_state::stalled}; }},
     {log_incomplete, [](known_node& at) { at.own.machine = machine_state::absent; }},
@@ -204,6 +204,14 @@ TEST_CASE("each code is produced by its cause, with a remedy", "[health]") {
   REQUIRE(health.find(code) != nullptr);
   CHECK_FALSE(health.find(code)->cause.empty());
   CHECK_FALSE(health.find(code)->remedy.empty());
+}
+
+TEST_CASE("a node with a private chain warns about locks, and stays ready", "[health]") {
+  const health_report health = health_with(private_chain);
+  CHECK(health.is_ready());
+  REQUIRE(health.find(private_chain) != nullptr);
+  CHECK_THAT(health.find(private_chain)->cause, Catch::Contains("the same lock"));
+  CHECK_THAT(health.find(private_chain)->remedy, Catch::Contains("--expect") && Catch::Contains("--no-chain"));
 }
 
 TEST_CASE("the replica of a data chain has the same findings as that of the only chain", "[health]") {

@@ -6,6 +6,7 @@
 #include "artillery/replication/slots.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/chain_keys.hpp"
+#include "node/diagnosis/findings.hpp"
 
 namespace artillery::detail {
 
@@ -137,19 +138,21 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
          "if any)";
 }
 
-std::string explain_separate_data(const chain_lives& lives) {
+std::optional<finding> find_private_chain(const chain_lives& lives) {
   constexpr std::size_t named_max = 3;
   std::vector<node_id> hosts = lives.other_hosts();
-  if (hosts.empty()) return {};
+  if (hosts.empty()) return std::nullopt;
   const std::size_t more = hosts.size() - std::min(hosts.size(), named_max);
   hosts.resize(hosts.size() - more);
-  const std::string names = lives.names_of(hosts) + (more == 0 ? "" : ", and " + std::to_string(more) + " more,");
-  return "this node keeps its data to itself, apart from " + names +
-         " in the same cluster: what is written at one cannot be read at the other. To share the data of one node, "
-         "start "
-         "the others with `expect` 0 (artillery agent --expect). To replicate it, all need the same `expect` of 2 or "
-         "more. If there is data already, " +
-         std::string{move_data_advice};
+  const std::string names = lives.names_of(hosts) + (more == 0 ? "" : ", and " + std::to_string(more) + " more");
+  return make_finding(
+      finding_code::private_chain, lives.own(),
+      "this node has a private chain (`expect` is 1, the default). It shares no objects or locks with " + names +
+          ", so two nodes can hold the same lock at once",
+      "Set the same `expect` of 2 or more at all nodes (artillery agent --expect), or `expect` 0 at all but one. If "
+      "you use only membership and shared state, set `expect` to 0 and `needs_chain` to false (--no-chain). To "
+      "replicate existing data, " +
+          std::string{move_data_advice});
 }
 
 std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, const chain_lives& lives) {

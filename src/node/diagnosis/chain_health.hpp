@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "artillery/health.hpp"
 #include "node/chain_lives.hpp"
 #include "node/node_facts.hpp"
 
@@ -26,9 +28,8 @@ inline constexpr std::string_view but_not_keys =
 [[nodiscard]] std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives,
                                                 bool counts_unseen = false, bool lacks_copy = false);
 
-/// Returns the message for a node that is a chain of its own while other nodes of its cluster hold data, too. Empty if
-/// there are none.
-[[nodiscard]] std::string explain_separate_data(const chain_lives& lives);
+/// Returns the finding for a node that is a chain of its own while other nodes of its cluster hold data, too.
+[[nodiscard]] std::optional<finding> find_private_chain(const chain_lives& lives);
 
 /// Returns why no node of the chain should be stopped now. Empty if any one of them can be stopped without losing data
 /// or service. `wanted` is the number of replicas that the chain should have.

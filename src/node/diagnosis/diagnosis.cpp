@@ -38,7 +38,7 @@ void diagnosis::update(const procedure_results& found, node_step& step) {
   state_ = state_of(found, step.settings);
   report_conflict(first_conflict(found), found, step);
   report_other_expectations(found.bootstrap, step);
-  step.settings.expect == 1 ? report_separate_data(step) : report_lost_majority(found.bootstrap, step);
+  step.settings.expect == 1 ? report_private_chain(step) : report_lost_majority(found.bootstrap, step);
   remark_ = remark_of(found, step);
   code_ = code_of(found, step);
   if (!remark_.empty() && code_ == finding_code::chain_conflict) remark_ += caveat_for_root(step.settings);
@@ -128,9 +128,9 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   lost_majority_ = missing;
 }
 
-void diagnosis::report_separate_data(node_step& step) {
-  std::string text = explain_separate_data(step.lives);
-  if (!std::exchange(has_separate_data_, !text.empty()) && !text.empty()) step.log(log_level::warning, std::move(text));
+void diagnosis::report_private_chain(node_step& step) {
+  const auto found = find_private_chain(step.lives);
+  if (!std::exchange(has_private_chain_, found.has_value()) && found) step.log(log_level::warning, found->text());
 }
 
 /// Logs what the node waits for, once it has waited for a while. Conflicts and a lost majority are logged at once. Also

@@ -38,7 +38,7 @@ private:
   void report_conflict(const std::optional<chain_conflict>& conflict, const procedure_results& found, node_step& step);
   void report_other_expectations(const chain_bootstrap& bootstrap, node_step& step);
   void report_lost_majority(const chain_bootstrap& bootstrap, node_step& step);
-  void report_separate_data(node_step& step);
+  void report_private_chain(node_step& step);
   void report_waiting(const procedure_results& found, node_step& step);
   [[nodiscard]] std::string remark_of(const procedure_results& found, const node_step& step) const;
   [[nodiscard]] finding_code code_of(const procedure_results& found, const node_step& step) const;
@@ -52,7 +52,7 @@ private:
   std::optional<time_point> started_at_;  ///< time of the first update
   std::string lost_majority_;             ///< empty: the majority of the voters is present
   bool has_logged_missing_log_ = false;
-  bool has_separate_data_ = false;
+  bool has_private_chain_ = false;
   std::string waits_for_;                    ///< empty: nothing, or something that was logged otherwise
   std::optional<time_point> logs_waits_at_;  ///< none: it was logged
   bool has_logged_problem_ = false;          ///< the log says that the chain cannot be used

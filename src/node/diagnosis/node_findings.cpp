@@ -67,7 +67,9 @@ void examine_membership(const examined_node& node, const finding_sink& found) {
   const std::string missing_key = explain_missing_key(node.chain, node.lives);
   found.add(finding_code::key_mismatch, missing_key.empty() ? explain_refusals(node.chain, node.lives) : missing_key);
   examine_other_clusters(node, found);
-  if (node.settings.expect == 1) found.add(finding_code::data_separate, explain_separate_data(node.lives));
+  if (node.settings.expect == 1) {
+    if (auto separate = find_private_chain(node.lives)) found.all.push_back(*std::move(separate));
+  }
   found.add(finding_code::address_doubtful, node.facts.address_remark);
   found.add(finding_code::leaving, node.report.leave_remark);
   if (node.facts.incomplete_maps != 0)
