@@ -199,6 +199,13 @@ TEST_CASE("different cluster and agent names never share a socket file name", "[
   CHECK(socket_file_name("../x", "/") == "%2F@%2E.%2Fx.sock");
 }
 
+TEST_CASE("a hash replaces only those names that do not fit into a socket path", "[tool][control]") {
+  using tool::control::socket_path_in;
+  const std::string name(64, 'x');
+  CHECK(socket_path_in("/d", std::string(34, 'c'), name).size() == 107);
+  CHECK(socket_path_in("/d", std::string(35, 'c'), name) == "/d/5512337723140817044.sock");
+}
+
 TEST_CASE("the default socket directory must be private to its owner, and not a symbolic link", "[tool][control]") {
   support::scratch_directory scratch;
   const char* before = std::getenv("XDG_RUNTIME_DIR");

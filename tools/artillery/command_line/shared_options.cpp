@@ -60,7 +60,7 @@ void add_agent_options(CLI::App& app, common_options& options) {
 }  // namespace
 
 std::string common_options::socket_path() const {
-  return socket.empty() ? control::default_socket_path(cluster, name) : socket;
+  return socket.empty() ? control::socket_path_in(control::default_directory(), cluster, name) : socket;
 }
 
 std::string host_name() {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
@@ -15,6 +16,8 @@
 namespace tool::control {
 
 namespace {
+
+constexpr std::size_t socket_path_max = sizeof(sockaddr_un::sun_path) - 1;
 
 std::string escaped(std::string_view text) {
   constexpr std::string_view digits = "0123456789ABCDEF";
@@ -32,6 +35,13 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
+/// FNV-1a. It must not change, since commands find the agents of other releases by it.
+std::uint64_t file_name_hash(std::string_view text) noexcept {
+  std::uint64_t hash = 0xcbf29ce484222325ULL;
+  for (const char one : text) hash = (hash ^ static_cast<unsigned char>(one)) * 0x100000001b3ULL;
+  return hash;
+}
+
 }  // namespace
 
 std::string default_directory() {
@@ -46,16 +56,18 @@ std::string socket_file_name(std::string_view cluster, std::string_view name) {
   return escaped(name) + '@' + escaped(cluster) + ".sock";
 }
 
-std::string default_socket_path(std::string_view cluster, std::string_view name) {
-  return default_directory() + '/' + socket_file_name(cluster, name);
+std::string socket_path_in(const std::string& directory, std::string_view cluster, std::string_view name) {
+  const std::string file = socket_file_name(cluster, name);
+  const bool fits = directory.size() + 1 + file.size() <= socket_path_max;
+  return directory + '/' + (fits ? file : std::to_string(file_name_hash(file)) + ".sock");
 }
 
 void require_bindable(const std::string& path) {
-  constexpr std::size_t path_max = sizeof(sockaddr_un::sun_path) - 1;
-  if (!path.empty() && path.size() <= path_max) return;
-  throw failure{exit_code::wrong_use, "--socket: '" + path + "' has " + std::to_string(path.size()) +
-                                          " bytes: expected 1 to " + std::to_string(path_max) +
-                                          "; choose a shorter path, or shorter --cluster and --name"};
+  if (!path.empty() && path.size() <= socket_path_max) return;
+  throw failure{exit_code::wrong_use,
+                "--socket: '" + path + "' has " + std::to_string(path.size()) + " bytes: expected 1 to " +
+                    std::to_string(socket_path_max) +
+                    "; choose a shorter path, or a shorter $XDG_RUNTIME_DIR for the default path"};
 }
 
 void make_default_directory() {

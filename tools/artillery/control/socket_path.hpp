@@ -14,8 +14,8 @@ namespace tool::control {
 /// written as %XX, so two agents never get the same name.
 [[nodiscard]] std::string socket_file_name(std::string_view cluster, std::string_view name);
 
-/// The default directory and the file name.
-[[nodiscard]] std::string default_socket_path(std::string_view cluster, std::string_view name);
+/// Joins the directory and the file name. If that is too long for a socket, a hash replaces the name.
+[[nodiscard]] std::string socket_path_in(const std::string& directory, std::string_view cluster, std::string_view name);
 
 /// Fails with exit_code::wrong_use if the path is empty or too long for a socket.
 void require_bindable(const std::string& path);
