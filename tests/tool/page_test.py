@@ -55,7 +55,17 @@ def hostile_text():
     check(browser.texts("#members .tag")[0].startswith("<i>=\\xff</i>"), "the tag shows as text")
     other.run("event", "<u>", "</script><script>hit=1</script>")
     shows("#events span.code", "<u> </script><script>hit=1</script>")
+    other.run("state", "put", "<u>", b"<img src=x onerror=hit=1>\xff" + b"w" * 500)
+    shows("#maps th bdi", SHOWN)
+    check(browser.texts("#maps .entry")[0].startswith("<u> = <img src=x onerror=hit=1>\\xffw"), "shared state shows as text")
     check(browser.value("!window.hit && !document.querySelector('img, i, u') && document.scripts.length === 1"), "nothing is HTML")
+
+
+def shared_state():
+    a.run("state", "write", *(word for key in range(25) for word in ("--put", f"job/{key:02}", "open")))
+    shows("#maps .omitted", "5 keys not shown: see artillery state list")
+    a.run("state", "put", "job/00", "done")
+    wait_until("the page shows the new value", lambda: "job/00 = done" in browser.texts("#maps .entry"))
 
 
 def phone_and_schemes():
@@ -82,7 +92,8 @@ def keyboard():
     check(tab() == "theme", "the focus stays during updates")
     browser.press("Enter")
     check(browser.value("document.documentElement.classList.contains('dark')"), "the button makes the page dark")
-    check([tab() for _ in range(3)] == ["members-heading", "events-heading", "/metrics"], "lists and links can be reached")
+    check([tab() for _ in range(4)] == ["members-heading", "events-heading", "maps-heading", "/metrics"],
+          "lists and links can be reached")
 
 
 def restart_of_the_agent():
@@ -118,7 +129,7 @@ with Browser() as browser, HttpCluster(sys.argv[1]) as cluster:
     c = cluster.start("c", "--expect", "3")
     shows(CHAIN, "a", "b", "c")
     shows("#verdict", "Healthy")
-    for part in (failure_and_healing, learners, load, hostile_text, phone_and_schemes, keyboard):
+    for part in (failure_and_healing, learners, load, hostile_text, shared_state, phone_and_schemes, keyboard):
         part()
     check(not browser.problems, f"the console has no errors: {browser.problems}")
     check(all(url.startswith((f"http://127.0.0.1:{a.http_port}/", "data:")) for url in browser.requests), "nothing else is loaded")

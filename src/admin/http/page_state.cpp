@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "admin/reports/chains_report.hpp"
 #include "admin/text/byte_json.hpp"
 #include "admin/text/printable.hpp"
+#include "artillery/membership/shared_state.hpp"
 #include "artillery/version.hpp"
 
 namespace artillery::admin::http {
@@ -20,12 +22,20 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t shown_members_max = 200;
+constexpr std::size_t shown_keys_max = 400;
+constexpr std::size_t shown_keys_per_map_max = 20;
+/// Listing a map copies all its keys, so the page shows only the size of a larger one.
+constexpr std::size_t listed_map_keys_max = 1000;
+
+std::string start_of_text(std::string_view text) {
+  constexpr std::size_t most = recent_events::payload_size_max;
+  return printable(text.substr(0, 4 * most + 4), most);
+}
 
 /// Returns the start of a value of `bytes_to_json`, without copying all of it.
 std::string start_of(const json& value) {
   constexpr std::size_t most = recent_events::payload_size_max;
-  if (value.is_string())
-    return printable(std::string_view{value.get_ref<const std::string&>()}.substr(0, 4 * most + 4), most);
+  if (value.is_string()) return start_of_text(value.get_ref<const std::string&>());
   const std::string_view encoded = value.at("base64").get_ref<const std::string&>();
   return printable(from_base64(encoded.substr(0, 4 * most)).value_or(""), most);
 }
@@ -59,6 +69,42 @@ json members_shown(const node_facts& facts, bool shows_contents) {
     members.push_back(std::move(row));
   }
   return members;
+}
+
+json entries_shown(const artillery::membership::member_map& map, std::size_t count_max) {
+  json entries = json::array();
+  if (count_max == 0 || map.keys() > listed_map_keys_max) return entries;
+  for (const auto& [key, value] : map.entries()) {
+    entries.push_back({{"key", start_of_text(key)}, {"value", start_of_text(value.text())}});
+    if (entries.size() == count_max) break;
+  }
+  return entries;
+}
+
+/// Lists the maps by name, those of present members first.
+json maps_shown(const served_node& node, bool shows_contents) {
+  using artillery::membership::member_map;
+  using artillery::membership::member_state;
+  std::vector<member_map> maps = node.shared_state().maps();
+  std::ranges::sort(maps, {}, [](const member_map& map) {
+    const bool is_gone = map.state == member_state::failed || map.state == member_state::left;
+    return std::tuple{is_gone, std::string_view{map.name}, map.owner};
+  });
+  json rows = json::array();
+  std::size_t keys_left = shows_contents ? shown_keys_max : 0;
+  for (const member_map& map : maps) {
+    if (rows.size() == shown_members_max) break;
+    json entries = entries_shown(map, std::min(keys_left, shown_keys_per_map_max));
+    keys_left -= entries.size();
+    rows.push_back({{"id", artillery::to_string(map.owner)},
+                    {"name", bytes_to_json(map.name)},
+                    {"state", to_string(map.state)},
+                    {"status", to_string(map.status)},
+                    {"keys", map.keys()},
+                    {"size", map.size_bytes()},
+                    {"entries", std::move(entries)}});
+  }
+  return {{"known", maps.size()}, {"has_contents", shows_contents}, {"maps", std::move(rows)}};
 }
 
 /// A node with a replica counts what the replica does, since clients also use it directly.
@@ -164,6 +210,7 @@ json page_state(const served_node& node, const node_facts& facts, const artiller
   state["clock_ms"] = std::chrono::duration_cast<milliseconds>(artillery::clock::now().time_since_epoch()).count();
   state["members_known"] = facts.members.size();
   state["member_list"] = members_shown(facts, shows_contents);
+  state["shared_state"] = maps_shown(node, shows_contents);
   state["operations"] = facts.table.chains.empty() ? operations_so_far(node, facts) : operations_of_replicas(node);
   if (!facts.table.chains.empty()) state["chains"] = chains_shown(facts, surveyed);
   state["latency"] = {{"bounds_us", latency_histogram::bounds_us},

@@ -36,8 +36,8 @@ private:
   std::uint64_t serial_ = 0;
 };
 
-/// Returns what the page shows, except for the events. Without `shows_contents`, tags are left out. The sizes of many
-/// chains come from `surveyed`, which may be older than `facts`, or empty.
+/// Returns what the page shows, except for the events. Without `shows_contents`, tags and the keys and values of shared
+/// state are left out. The sizes of many chains come from `surveyed`, which may be older than `facts`, or empty.
 [[nodiscard]] nlohmann::json page_state(const served_node& node, const node_facts& facts,
                                         const artillery::chains::status& surveyed, bool shows_contents);
 

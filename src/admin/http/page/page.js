@@ -8,7 +8,7 @@ const REQUEST_TIMEOUT_MS = 5000;
 const RETRY_MS = 500;
 const ROWS_MAX = 200;
 const STATE_TONES = {alive: "good", slow: "warn", suspect: "warn", failed: "bad", left: "plain", present: "good", absent: "bad",
-                     draining: "info", complete: "good", moving: "info", "lacks copies": "warn", "no replica": "bad"};
+                     draining: "info", complete: "good", incomplete: "warn", moving: "info", "lacks copies": "warn", "no replica": "bad"};
 
 const byId = id => document.getElementById(id);
 
@@ -228,6 +228,24 @@ function showChains(state) {
        isSurveyed && ` · ${counted(sum(chains, "objects"), "object")}`, hiddenRows(chains));
 }
 
+// ---- shared state ----
+
+function showMaps(state) {
+  const {maps, known, has_contents: hasContents} = state.shared_state;
+  byId("maps-panel").hidden = known === 0;
+  fill(byId("maps"), maps.map(map => {
+    const owner = make("th", isolated(map.name || map.id.slice(0, 8)), " ", pill(map.state),
+                       map.status !== "complete" && [" ", pill(map.status)]);
+    const entries = map.entries.map(({key, value}) => make("p.entry", isolated(key), " = ", isolated(value)));
+    const omitted = map.keys - entries.length;
+    return make("tr", Object.assign(owner, {scope: "row", title: map.id}),
+                make("td.code", entries, omitted > 0 && make("p.omitted", `${counted(omitted, "key")} not shown: see artillery state list`)),
+                make("td.wide.number", whole(map.keys)), make("td.wide.number", sizeText(map.size)));
+  }));
+  fill(byId("maps-summary"), counted(known, "map"), known > maps.length && ` · ${known - maps.length} not shown`,
+       !hasContents && " · keys and values are shown only on a loopback address");
+}
+
 // ---- events ----
 
 const MEMBER_EVENTS = {
@@ -351,7 +369,7 @@ async function follow() {
       const state = await fetchState(revision);
       [revision, answered] = [state.revision, new Date()];
       if (isPressed("pause")) continue;
-      for (const show of [showHeader, showNodes, showChains, showChain, showMembers, showEvents, showLoad]) show(state);
+      for (const show of [showHeader, showNodes, showChains, showChain, showMembers, showMaps, showEvents, showLoad]) show(state);
       document.body.classList.remove("stale");
     } catch (error) {
       if (isPressed("pause")) continue;
