@@ -240,11 +240,11 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
   require_refused({
       {{},
        "subcommand",
-       "members tags join advertise forget leave watch reachability status metrics can-stop version event send "
+       "members id tags join advertise forget leave watch reachability status metrics can-stop version event send "
        "query answer"},
       {{"frobnicate"},
        "frobnicate",
-       "members tags join advertise forget leave watch reachability status metrics can-stop version event send "
+       "members id tags join advertise forget leave watch reachability status metrics can-stop version event send "
        "query answer"},
       {{"get"}, "KEY", "artillery get --help"},
       {{"get", ""}, "KEY", "expected 1 to 1024 bytes"},

@@ -13,7 +13,8 @@ TEST_CASE("a duration is parsed as numbers with units, anything else is rejected
   CHECK(tool::parse_duration("50ms") == artillery::duration{50ms});
   CHECK(tool::parse_duration("24h") == artillery::duration{24h});
   CHECK(tool::parse_duration("0") == 0s);
-  for (const char* text : {"90s", "90 s", "1.5m", "1m30s", "1min 30sec", "0.025h", "90_000ms", "90000000µs"}) {
+  for (const char* text : {"90s", "90 s", "1.5m", "1m30s", "1min 30sec", "0.025h", "90_000ms", "90000000µs", "90000MS",
+                           "1MIN 30Sec", "0.025H"}) {
     INFO(text);
     CHECK(tool::parse_duration(text) == 90s);
   }

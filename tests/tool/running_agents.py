@@ -19,7 +19,7 @@ import time
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from harness import TIMEOUT, Agent, Processes, skip, wait_until  # noqa: E402
+from harness import TIMEOUT, Agent, Processes, run, skip, wait_until  # noqa: E402
 
 ARTILLERY, RELEASED = map(os.path.abspath, sys.argv[1:3])
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
@@ -557,6 +557,39 @@ class State(WithAgents):
         b.answer("forget", "a")
         changes.until('"job/2","kind":"del".*"forgotten"')
 
+    def test_a_watch_waits_for_its_member_and_sees_a_key_expire(self):
+        a = PipedAgent(self, "a", "--expect", "0", "--preset", "lan")
+        a.answer("state", "put", "own", "1")
+        watcher = self.start(*a.command("state", "watch", "--member", "late", "-o", "jsonl"))
+        Lines(watcher.stderr).until("waiting for the member 'late'")
+        late = PipedAgent(self, "late", "--expect", "0", "--preset", "lan", "--seed", a.address)
+        changes = Lines(watcher.stdout)
+        late.answer("state", "write", "--put", "k", "v", "--ttl", "7D")
+        self.assertIn('"k","kind":"put"', changes.until("kind").string)
+        late.answer("state", "put", "k", "v", "--ttl", "50MS")
+        changes.until('"k","kind":"del"')
+
+    def test_join_waits_for_the_state_of_the_others(self):
+        a, b = (PipedAgent(self, name, "--expect", "0", "--preset", "lan") for name in "ab")
+        a.answer("state", "put", "k", "v")
+        self.assert_fails(b.run("join"), 2, "SEED")
+        self.assert_fails(b.run("join", "--wait", "--timeout", "50ms"), 4, "no other member")
+        b.answer("join", a.address, "--wait", "--timeout", f"{TIMEOUT}s")
+        self.assertEqual(self.entries(b), [("a", "k", "v")])
+
+    def test_an_unsafe_retention_time_is_refused(self):
+        file = self.scratch / "agent.toml"
+        file.write_text("forget-after = 7d")
+        run(ARTILLERY, "config", "check", file)
+        file.write_text("forget-after = 5ms")
+        self.assertRegex(run(ARTILLERY, "config", "check", file, codes=[2]).stderr, "--forget-after.*5 ?ms")
+
+    def test_commands_find_an_agent_by_a_long_name_in_any_script(self):
+        prefix, name = ["env", f"XDG_RUNTIME_DIR={self.scratch}", ARTILLERY], ["--name", "я" * 32]
+        agent = self.start(*prefix, "agent", *name, "--no-discovery", "-o", "jsonl")
+        ready = json.loads(Lines(agent.stdout).until('"ready"').string)
+        self.assertEqual(run(*prefix, "id", *name).stdout, ready["id"] + "\n")
+
     def test_keys_and_values_stay_as_they_are(self):
         agent = PipedAgent(self, "a", "--expect", "0", "--value-size-max", "1")
         words = sorted(["[a,b]", "[[aa]]", "++", "list", "state", " a\n", "-5"])
@@ -588,6 +621,7 @@ class State(WithAgents):
                 (["write", "--put-file", "k", "-", "--put-file", "l", "-"], 2, "give - once"),
                 (["put", "k", "--file", larger], 1, "at most 262144 bytes"),
                 (["write", *(each for key in "12345678" for each in ("--put-file", key, largest))], 1, "of 2097152"),
+                (["put", "k", "v", "--ttl", "0"], 2, "1ms to"),
                 (["list", "--member", "nobody"], 1, "there is no member 'nobody'")):
             self.assert_fails(agent.run("state", *words), code, text)
         self.assertEqual(self.entries(agent), [])

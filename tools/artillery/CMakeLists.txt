@@ -28,6 +28,7 @@ add_library(artillery_command STATIC
   commands/event.cpp
   commands/forget.cpp
   commands/get.cpp
+  commands/id.cpp
   commands/join.cpp
   commands/key.cpp
   commands/leave.cpp

@@ -31,7 +31,7 @@ control::decoder::limits request_limits(std::size_t value_size_max) {
     if (op == head.end()) return value_size_max;
     if (*op == "piece") return control::piece_size_max;
     if (*op == "changes") return control::positions_size_max;
-    if (*op == "state_write") return list_bytes_max;
+    if (*op == "state_write" || *op == "state_write_ttl") return list_bytes_max;
     return *op == "txn" || *op == "read" ? value_size_max + list_bytes_max : value_size_max;
   };
   return {control::request_line_max, value_size_max, body_max_of};

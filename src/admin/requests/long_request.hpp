@@ -83,5 +83,7 @@ private:
                                                                      served_node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_owners_watch_request(std::shared_ptr<session> client,
                                                                       served_node& node);
+[[nodiscard]] std::shared_ptr<long_request> make_wait_synced_request(std::shared_ptr<session> client,
+                                                                     served_node& node);
 
 }  // namespace artillery::admin

@@ -36,9 +36,9 @@ std::vector<member> matches(const std::string& text, const std::vector<member>& 
   for (const member& one : members) {
     if (one.name == text || artillery::to_string(one.id) == text) found.push_back(one);
   }
-  if (!found.empty() || text.size() < 4) return found;
+  if (!found.empty()) return found;
   for (const member& one : members) {
-    if (artillery::to_string(one.id).starts_with(text)) found.push_back(one);
+    if (abbreviates(text, one.id)) found.push_back(one);
   }
   return found;
 }
@@ -65,6 +65,10 @@ node_id only_one(const std::vector<member>& found, const std::string& text, cons
 std::string shown(const member& who) {
   const std::string name = who.name.empty() ? "a voter that is gone" : printable(who.name);
   return name + " (" + artillery::to_short_string(who.id) + ")";
+}
+
+bool abbreviates(const std::string& text, const node_id& id) {
+  return text.size() >= 4 && artillery::to_string(id).starts_with(text);
 }
 
 node_id node_called(const std::string& text, const std::vector<member>& members) {

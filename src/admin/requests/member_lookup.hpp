@@ -13,6 +13,9 @@ namespace artillery::admin {
 /// Returns `name (0123abcd)`, with control characters escaped.
 [[nodiscard]] std::string shown(const artillery::membership::member& who);
 
+/// Returns whether `text` is this id, or at least four characters from its start.
+[[nodiscard]] bool abbreviates(const std::string& text, const artillery::node_id& id);
+
 /// Returns the id of the member with this name, id, or start of an id. Throws `bad_field`, which lists the members, if
 /// none or several match. A complete id is accepted without a match, because other members may still know it.
 [[nodiscard]] artillery::node_id node_called(const std::string& text,

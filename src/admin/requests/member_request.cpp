@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "admin/reports/report.hpp"
 #include "admin/reports/state_times.hpp"
 #include "admin/requests/handlers.hpp"
+#include "admin/requests/long_request.hpp"
 #include "admin/requests/member_lookup.hpp"
 #include "admin/requests/request_fields.hpp"
 #include "admin/text/address.hpp"
@@ -131,7 +133,32 @@ void handle_advertise(served_node& node, const control::message& request, const 
   done({{"ok", true}}, std::nullopt);
 }
 
+json synced_reply(const served_node& node, std::error_code error) {
+  if (error == artillery::errc::not_joined) return control::error_reply("not_joined", node.join_remark());
+  if (error == artillery::errc::timed_out)
+    return control::error_reply("timed_out",
+                                "the agent has joined, but still lacks shared state of other members. Raise --timeout, "
+                                "and check that firewalls pass TCP to the port of membership");
+  return error ? control::error_reply(error) : json{{"ok", true}};
+}
+
+/// A long request, so that the wait ends when its client closes the connection.
+class wait_synced_request final : public long_request {
+public:
+  using long_request::long_request;
+
+  void start(const control::message& request) override {
+    node().async_wait_synced(timeout_field(request.head),
+                             cancellable_step([this](std::error_code error) { finish(synced_reply(node(), error)); }));
+    client().listen_for_end();
+  }
+};
+
 }  // namespace
+
+std::shared_ptr<long_request> make_wait_synced_request(std::shared_ptr<session> client, served_node& node) {
+  return std::make_shared<wait_synced_request>(std::move(client), node);
+}
 
 void add_member_handlers(dispatcher& to, served_node& node, state_times& times, const tag_store& own, bool has_keys) {
   to.add("members", std::bind_front(handle_members, std::ref(node), std::ref(times)));

@@ -81,11 +81,15 @@ void handle_state_write(served_node& node, const control::message& request, cons
                                               " bytes; at most " + std::to_string(most) + " are allowed"),
         std::nullopt);
   }
-  node.shared_state().async_write(std::move(changes), node.bind([&node, done](std::error_code error) {
+  const auto ttl =
+      time_field(request.head, "ttl_ms", artillery::membership::map_ttl_min, artillery::membership::map_ttl_max);
+  auto answer = node.bind([&node, done](std::error_code error) {
     if (error == artillery::errc::map_full) return done(full_map_reply(node), std::nullopt);
     if (error && error.category() != artillery::error_category()) return done(unsaved_map_reply(error), std::nullopt);
     done(error ? control::error_reply(error) : json{{"ok", true}}, std::nullopt);
-  }));
+  });
+  if (ttl) return node.shared_state().async_write(std::move(changes), *ttl, std::move(answer));
+  node.shared_state().async_write(std::move(changes), std::move(answer));
 }
 
 void handle_state_get(served_node& node, const control::message& request, const reply_handler& done) {
@@ -120,17 +124,21 @@ public:
     if (request.head.contains("member")) select(bytes_field(request.head, "member"));
     keys_only_ = flag_field(request.head, "keys_only");
     begin();
-    client().send(control::encode({{"ok", true}, {"more", true}}), step([this] { fetch(); }));
+    json reply{{"ok", true}, {"more", true}};
+    if (awaited_) reply["awaits_member"] = true;
+    client().send(control::encode(std::move(reply)), step([this] { fetch(); }));
     client().listen_for_end();
   }
 
 protected:
+  [[nodiscard]] virtual bool accepts_unknown_member() const noexcept { return false; }
   virtual void begin() = 0;
   /// Passes the next map to `send`, or ends the request.
   virtual void fetch() = 0;
 
   [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
   [[nodiscard]] bool is_selected(const member_map& map) const {
+    if (awaited_) return map.name == *awaited_ || abbreviates(*awaited_, map.owner);
     return (!name_ || map.name == *name_) && (!owner_ || map.owner == *owner_);
   }
 
@@ -149,6 +157,9 @@ private:
     const auto members = node().members();
     if (std::any_of(members.begin(), members.end(), [&](const auto& one) { return one.name == text; })) {
       name_ = text;
+    } else if (accepts_unknown_member() && !artillery::parse_node_id(text) &&
+               std::ranges::none_of(members, [&](const auto& one) { return abbreviates(text, one.id); })) {
+      awaited_ = text;
     } else {
       owner_ = node_called(text, members);
     }
@@ -177,6 +188,7 @@ private:
   std::string prefix_;
   std::optional<std::string> name_;
   std::optional<artillery::node_id> owner_;
+  std::optional<std::string> awaited_;  ///< a name or the start of an id that no member had at the start
   bool keys_only_ = false;
   json head_;  ///< what all messages of the current map have
   std::vector<map_change> changes_;
@@ -215,6 +227,7 @@ public:
   using map_stream::map_stream;
 
 private:
+  [[nodiscard]] bool accepts_unknown_member() const noexcept override { return true; }
   void begin() override { updates_.emplace(node().shared_state().subscribe(prefix())); }
   void release() override { updates_.reset(); }
 
@@ -233,6 +246,8 @@ private:
 
 void add_state_handlers(dispatcher& to, served_node& node) {
   to.add("state_write", std::bind_front(handle_state_write, std::ref(node)));
+  // Agents up to 0.3 would ignore `ttl_ms` and keep the keys forever, but they refuse this name.
+  to.add("state_write_ttl", std::bind_front(handle_state_write, std::ref(node)));
   to.add("state_get", std::bind_front(handle_state_get, std::ref(node)));
   to.add("state_maps", std::bind_front(handle_state_maps, std::ref(node)));
 }

@@ -83,9 +83,10 @@ std::optional<quantity> take_quantity(std::string_view& text) noexcept {
 
 /// Returns 0 for an unknown unit.
 std::uint64_t nanoseconds_of(std::string_view name) noexcept {
+  if (name == "M") return 0;  // months in systemd and other programs
   const auto in = [name](const auto& table) -> std::uint64_t {
     for (const unit& one : table) {
-      if (one.name == name) return one.nanoseconds;
+      if (is_spelling_of(name, one.name)) return one.nanoseconds;
     }
     return 0;
   };

@@ -26,7 +26,7 @@ namespace artillery::admin {
 [[nodiscard]] std::optional<std::int64_t> parse_amount(std::string_view text) noexcept;
 
 /// Parses numbers with units, largest first: `50ms`, `1.5s`, `1m30s`, `250us`. Only `0` needs no unit. At most 24
-/// hours.
+/// hours. Units ignore letter case, but `M` is refused as ambiguous.
 [[nodiscard]] std::optional<artillery::duration> parse_duration(std::string_view text) noexcept;
 /// Parses the time until an object expires: a duration from 1 ms to 100 years, such as `30d`.
 [[nodiscard]] std::optional<artillery::duration> parse_lifetime(std::string_view text) noexcept;

@@ -73,8 +73,13 @@ std::optional<std::uint64_t> parse_count(std::string_view text) {
 std::optional<duration> parse_time(std::string_view text) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   const auto number = parse_count(text.substr(0, digits));
+  std::string given{text.substr(digits)};
+  if (given == "M") return std::nullopt;  // months in other programs
+  for (char& letter : given) {
+    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+  }
   for (const auto& [name, unit] : time_units) {
-    if (number && text.substr(digits) == name && *number <= static_cast<std::uint64_t>(std::chrono::hours{24} / unit))
+    if (number && given == name && *number <= static_cast<std::uint64_t>(std::chrono::hours{24} / unit))
       return unit * static_cast<duration::rep>(*number);
   }
   return std::nullopt;

@@ -113,6 +113,7 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   check_remote_links(config.remote_links, config.discover);
   config.timings = options.preset;
   config.beat_min = options.beat_min;
+  config.forget_after = options.forget_after;
   config.expect = options.expect;
   config.needs_chain = !options.no_chain;
   config.replicas_min = options.replicas_min;

@@ -16,6 +16,7 @@ namespace tool {
   X(add_reload_command)               \
   X(add_monitor_command)              \
   X(add_members_command)              \
+  X(add_id_command)                   \
   X(add_tags_command)                 \
   X(add_join_command)                 \
   X(add_advertise_command)            \

@@ -176,6 +176,11 @@ void add_finding(CLI::App& app, agent_options& options) {
       ->type_name("HOST:PORT")
       ->expected(1)
       ->take_all();
+  add_parsed_option(app, "--forget-after", options.forget_after, parse_lifetime,
+                    "a duration above 0, such as 10m, 12h, 7d",
+                    "How long failed and left members and their maps are remembered, the same at all agents; by "
+                    "default set by --preset")
+      ->type_name("DURATION");
   add_parsed_option(app, "--discovery-port", options.discovery_port, parse_port, "1 to 65535",
                     "UDP port for discovery by broadcast, the same at all agents of a network")
       ->type_name("PORT")

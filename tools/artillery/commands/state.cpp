@@ -1,3 +1,4 @@
+#include <chrono>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -39,6 +40,7 @@ struct value_source {
 struct state_write_options {
   common_options common;
   std::map<std::string, value_source> changes;
+  std::optional<artillery::duration> ttl;
 
   void add(const std::string& option, const std::string& key, value_source value) {
     if (!changes.emplace(checked_key(option, key, map_key_size_max), std::move(value)).second)
@@ -67,7 +69,9 @@ exit_code run_state_write(const state_write_options& options) {
     items += control::encode({{"do", value ? "put" : "del"}, {"key", keys.back()}}, value.value_or(""));
   }
   control::client client{options.common.socket_path()};
-  (void)client.request({{"op", "state_write"}}, items, options.common.timeout);
+  json request{{"op", options.ttl ? "state_write_ttl" : "state_write"}};
+  if (options.ttl) request["ttl_ms"] = to_milliseconds(*options.ttl);
+  (void)client.request(std::move(request), items, options.common.timeout);
   output::print(options.common.format, {{"applied", true}, {"keys", std::move(keys)}}, {});
   return exit_code::done;
 }
@@ -137,7 +141,8 @@ control::client open_map_stream(const char* op, const state_read_options& option
   json request{{"op", op}, {"prefix", bytes_to_json(options.key)}, {"keys_only", options.keys_only}};
   if (!options.member.empty()) request["member"] = bytes_to_json(options.member);
   control::client client{options.common.socket_path()};
-  (void)client.request(std::move(request), options.common.timeout);
+  if (client.request(std::move(request), options.common.timeout).head.value("awaits_member", false))
+    output::print_message("waiting for the member '" + output::printable(options.member) + "' to join");
   return client;
 }
 
@@ -233,6 +238,18 @@ void add_map_key(CLI::App& app, std::string& key) {
   app.add_option_function<std::string>("KEY", take, "The key, any bytes")->type_name("TEXT")->required();
 }
 
+void add_map_ttl(CLI::App& app, state_write_options& options) {
+  using artillery::membership::map_ttl_max;
+  const auto parse = [](const std::string& text) {
+    const auto ttl = parse_lifetime(text);
+    return ttl && *ttl <= map_ttl_max ? ttl : std::nullopt;
+  };
+  add_parsed_option(app, "--ttl", options.ttl, parse,
+                    "1ms to " + std::to_string(map_ttl_max / std::chrono::days{1}) + "d, such as 30s, 10m, 7d",
+                    "Time after which each key that is set expires, unless it is set again; by default never")
+      ->type_name("DURATION");
+}
+
 void add_state_put(CLI::App& state, std::optional<command>& chosen) {
   auto options = std::make_shared<state_write_options>();
   auto key = std::make_shared<std::string>();
@@ -243,6 +260,7 @@ void add_state_put(CLI::App& state, std::optional<command>& chosen) {
       add_optional_text(*put, "VALUE", value->text, "The value, any bytes; - reads it from standard input")
           ->type_name("TEXT|-");
   put->add_option("--file", value->file, "Read the value from this file")->type_name("FILE")->excludes(text);
+  add_map_ttl(*put, *options);
   add_timeout_option(*put, options->common);
   add_common_options(*put, options->common);
   put->callback([options, key, value, &chosen] {
@@ -273,6 +291,7 @@ void add_state_write(CLI::App& state, std::optional<command>& chosen) {
   CLI::Option* texts = allow_any_text(add("--put", "KEY VALUE", 2, "Set a key"));
   CLI::Option* files = add("--put-file", "KEY FILE", 2, "Set a key to the content of a file; - is standard input");
   CLI::Option* erased = allow_any_text(add("--del", "KEY", 1, "Erase a key"));
+  add_map_ttl(*write, *options);
   add_timeout_option(*write, options->common);
   add_common_options(*write, options->common);
   write->callback([options, texts, files, erased, &chosen] {
@@ -357,6 +376,7 @@ A key has up to 256 bytes, and a value up to 256 KiB. A map has up to 2 MiB and 
 
 Examples:
   artillery state put load 0.7
+  artillery state put status typing --ttl 5s
   artillery state write --put job/8 running --del job/7
   artillery state get load --member b --raw
   artillery state list job/

@@ -60,7 +60,8 @@ struct agent_options {
   bool insecure = false;
   std::string key_file;  ///< empty: nothing is encrypted
   artillery::timing_preset preset = artillery::timing_preset::local;
-  artillery::duration beat_min{};  ///< 0: that of the preset
+  artillery::duration beat_min{};      ///< 0: that of the preset
+  artillery::duration forget_after{};  ///< 0: that of the preset
   std::size_t value_size_max = std::size_t{1} << 20U;
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;
   std::optional<std::size_t> history_bytes_max;  ///< not set: see `plan_memory`

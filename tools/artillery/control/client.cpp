@@ -37,7 +37,7 @@ constexpr const char* service_socket = "/run/artillery/agent.sock";
 
 /// Whether a request changes objects, or the agent's map.
 bool is_write(const nlohmann::json& head) {
-  constexpr std::array operations{"put", "cas", "del", "txn", "del_range", "finish", "state_write"};
+  constexpr std::array operations{"put", "cas", "del", "txn", "del_range", "finish", "state_write", "state_write_ttl"};
   const auto operation = head.find("op");
   return operation != head.end() &&
          std::any_of(operations.begin(), operations.end(), [&](const char* each) { return *operation == each; });

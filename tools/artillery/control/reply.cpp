@@ -10,7 +10,7 @@ namespace tool::control {
 namespace {
 
 exit_code exit_for(std::string_view word) {
-  if (word == "timed_out") return exit_code::timed_out;
+  if (word == "timed_out" || word == "not_joined") return exit_code::timed_out;
   if (word == "outcome_unknown") return exit_code::outcome_unknown;
   if (word == "compacted") return exit_code::compacted;
   return exit_code::failed;
