@@ -208,6 +208,8 @@ TEST_CASE("an implausible event count in a push-pull is rejected, and the member
 
 TEST_CASE("a push-pull answer contains the number of events sent before the node met the peer", "[membership][join]") {
   newcomer t;
+  const bool is_searching = GENERATE(false, true);  // then the peer also receives the first event
+  if (!is_searching) t.pass(3s);
   const auto say = [&] { REQUIRE_FALSE(t.core.broadcast("t", bytes{std::string{"x"}}, t.now, t.out)); };
   say();
   t.meet(t.other);
@@ -218,7 +220,7 @@ TEST_CASE("a push-pull answer contains the number of events sent before the node
   const auto read = membership::read_frame(t.out.frames[0].second, detail::cluster_tag("default"), true);
   REQUIRE_FALSE(read.error);
   const auto& answer = std::get<membership::push_pull>(read.value.body);
-  CHECK(answer.before_you == 1);
+  CHECK(answer.before_you == (is_searching ? 0U : 1U));
   CHECK(answer.entries[0].events_base == 2);
 }
 
@@ -244,7 +246,6 @@ TEST_CASE("members with equal views compare only digests over TCP, and exchange 
 TEST_CASE("a seed that does not answer several attempts is reported", "[membership][join]") {
   const auto kind = GENERATE(membership::seed_kind::given, membership::seed_kind::advisory);
   table t;
-  t.pass(membership::discovery_round);  // earlier events are for the members that the search finds
   REQUIRE_FALSE(t.core.add_seed(make_peer(1).at, t.now, t.out, kind));
   t.pass(3s);
   CHECK(t.take<membership::silent_seed>().empty());  // it may only start later than this node

@@ -35,6 +35,22 @@ TEST_CASE("nodes share maps without a chain, and a directory keeps a map over a 
   CHECK(all.until([&] { return copies.get(id, "before") && copies.get(id, "after"); }));
 }
 
+TEST_CASE("a node that writes and leaves at once delivers its map, and a later node waits for it", "[node][maps]") {
+  world all;
+  REQUIRE_FALSE(put_at(all, all.start(all.config(0)), "resident"));
+  watched& job = all.start(all.config(0));
+  const artillery::node_id id = job.node->id();
+  CHECK(job.node->validate_tags({{"a", std::string(300, 'x')}}).starts_with("size of all tags is 303; 0 to "));
+  REQUIRE(all.until([&] { return job.last<artillery::node_started>() != nullptr; }));
+  REQUIRE_FALSE(put_at(all, job, "result"));
+  REQUIRE_FALSE(all.error_of([&](auto done) { job.node->async_leave(std::move(done)); }));
+
+  watched& reader = all.start(all.config(0));
+  REQUIRE_FALSE(
+      all.error_of([&](auto done) { reader.node->async_wait_synced(artillery::duration::max(), std::move(done)); }));
+  CHECK(reader.node->shared_state().get(id, "result"));
+}
+
 TEST_CASE("tags select the owners of a key, and the nodes that receive an event", "[node][maps]") {
   world all;
   node_config cache = all.config(0);
@@ -68,6 +84,8 @@ TEST_CASE("calls for shared state and owners end if their node cannot start", "[
   watched& refused = all.start(settings);
   auto updates = refused.node->shared_state().subscribe();
   CHECK(put_at(all, refused, "k") == errc::not_running);
+  CHECK(all.error_of(
+            [&](auto done) { refused.node->async_wait_synced(artillery::duration::max(), std::move(done)); }) == why);
   CHECK(
       all.result_of<artillery::membership::map_update>([&](auto done) { updates.async_next(std::move(done)); }).first ==
       why);
