@@ -17,6 +17,7 @@
 
 #include "artillery/logging.hpp"
 #include "net/file/file_descriptor.hpp"
+#include "net/host/forks.hpp"
 
 namespace artillery::admin {
 
@@ -33,7 +34,9 @@ public:
         pause_{listening_.get_executor()},
         subject_{std::move(subject)},
         log_{std::move(log)},
-        welcome_{std::move(welcome)} {}
+        welcome_{std::move(welcome)} {
+    net::socket_registration{}.tie_to_process(listening_.native_handle());
+  }
 
   void start() {
     listening_.async_wait(asio::socket_base::wait_read, [this](std::error_code error) {
@@ -57,6 +60,7 @@ private:
       const bool is_gone = errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
       return is_gone ? std::error_code{} : std::error_code{errno, std::system_category()};
     }
+    net::socket_registration{}.tie_to_process(next.number());
     std::error_code error;
     const auto local = listening_.local_endpoint(error);
     if (!error) accepted.assign(local.protocol(), next.number(), error);

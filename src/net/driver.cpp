@@ -15,6 +15,7 @@
 #include "net/datagram/datagram_gate.hpp"
 #include "net/datagram/datagram_socket.hpp"
 #include "net/driver_metrics.hpp"
+#include "net/host/forks.hpp"
 #include "net/host/link_scopes.hpp"
 #include "net/recurring.hpp"
 #include "net/shortage.hpp"
@@ -160,6 +161,15 @@ struct driver_base::state final : stream_hub::observer {
     for (auto& [number, port] : ports) port->close();
   }
 
+  /// A daemon continues a driver that its parent has started, so it needs the parent's locks.
+  void follow_fork() {
+    if (current_phase != phase::running || started_at_depth == fork_depth() || !take_over_locks()) return;
+    self.log(log_level::error,
+             "another process has locked a directory of this one since the fork. Stop that process, and start this one "
+             "again");
+    self.stop(errc::directory_in_use);
+  }
+
   void arm_timer(time_point now);
   void timer_fired();
   void watch_deadline(time_point now);
@@ -200,6 +210,7 @@ struct driver_base::state final : stream_hub::observer {
   std::uint64_t stuck_in_all = 0;
   std::uint64_t unknown_ports = 0;
   std::atomic<std::uint64_t> datagrams_unread{0};
+  std::uint32_t started_at_depth = fork_depth();  // also installs the handlers before a node has threads
   phase current_phase = phase::idle;
   bool in_core = false;
   bool is_holding_streams = false;
@@ -249,6 +260,7 @@ void driver_base::run(detail::completion<void(std::error_code)> done) {
     *accepted = true;
     own.run_done = std::move(done);
     own.current_phase = state::phase::running;
+    own.started_at_depth = fork_depth();
     if (const auto error = own.prepare_guards()) return self->stop(error);
     if (const auto error = self->on_start()) return self->stop(error);
     // Arms the timer for deadlines that calls before the start have set.
@@ -464,6 +476,7 @@ void driver_base::log(log_level level, std::string_view message) const noexcept 
 
 bool driver_base::run_step(step what, void* context) {
   auto& own = *state_;
+  own.follow_fork();
   if (own.current_phase == state::phase::stopped) return false;
   const bool is_in_batch = own.batch_keeps != nullptr;
   time_point now;

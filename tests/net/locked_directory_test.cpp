@@ -2,14 +2,18 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <thread>
 
 #include "catch.hpp"
 #include "net/file/linux_file.hpp"
+#include "net/host/forks.hpp"
+#include "net/host/socket_calls.hpp"
 #include "support/child_process.hpp"
 #include "support/scratch_directory.hpp"
 
@@ -41,6 +45,25 @@ struct place {
   }
 };
 
+/// Locks the directory in a process that forks, and then exits without destructors. Returns the result of `check`,
+/// which the child calls after that.
+bool holds_in_orphan(const place& at, const std::function<bool()>& check) {
+  support::pipe_ends reaped = support::make_pipe();
+  support::pipe_ends passed = support::make_pipe();
+  char one = 0;
+  auto parent = support::child_process::fork([&]() -> int {
+    locked_directory owner;
+    if (owner.open(at.path) || ::fork() != 0) ::_exit(0);
+    reaped.writer.reset();
+    const bool holds = ::read(reaped.reader.number(), &one, 1) == 0 && check();
+    return holds && ::write(passed.writer.number(), &one, 1) == 1 ? 0 : 1;
+  });
+  parent.wait();
+  reaped.writer.reset();
+  passed.writer.reset();
+  return ::read(passed.reader.number(), &one, 1) == 1;
+}
+
 }  // namespace
 
 TEST_CASE("a directory is free again after its owner ended, although a child process inherited the lock",
@@ -60,6 +83,42 @@ TEST_CASE("a child process that destroys its copy of a locked directory leaves t
   REQUIRE_FALSE(owner->open(at.path));
   const auto child = forked_child([&] { owner.reset(); });
   CHECK(at.open() == std::errc::device_or_resource_busy);
+}
+
+TEST_CASE("a forked worker does not keep the directory of a killed process", "[net][lock]") {
+  const place at;
+  CHECK(holds_in_orphan(at, [&] { return !at.open(); }));
+}
+
+TEST_CASE("a daemon takes over the directory of its parent, unless another owner is first", "[net][lock]") {
+  using artillery::net::take_over_locks;
+  const place at;
+  CHECK(holds_in_orphan(at, [&] { return !take_over_locks() && at.open() == std::errc::device_or_resource_busy; }));
+  CHECK(holds_in_orphan(at, [&] {
+    locked_directory other;
+    return !other.open(at.path) && take_over_locks() == std::errc::device_or_resource_busy;
+  }));
+  locked_directory running_parent;
+  REQUIRE_FALSE(running_parent.open(at.path));
+  CHECK(support::child_process::fork([] { return take_over_locks().value(); }).wait().code == 0);
+}
+
+TEST_CASE("a forked child keeps only the sockets of the thread that forks", "[net][lock]") {
+  std::error_code error;
+  const open_file socket{artillery::net::open_socket(AF_INET, SOCK_DGRAM, 0, error)};
+  const auto family_in_child = [&] {
+    auto child = support::child_process::fork([&] {
+      int family = 0;
+      socklen_t size = sizeof family;
+      ::getsockopt(socket.handle(), SOL_SOCKET, SO_DOMAIN, &family, &size);
+      return family;
+    });
+    return child.wait().code;
+  };
+  auto family = family_in_child();
+  CHECK(family == AF_INET);
+  std::thread{[&] { family = family_in_child(); }}.join();
+  CHECK(family == AF_UNIX);
 }
 
 TEST_CASE("other users cannot read a directory that is created", "[net][lock]") {

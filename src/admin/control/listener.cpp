@@ -1,7 +1,6 @@
 #include "admin/control/listener.hpp"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <array>
@@ -21,8 +20,7 @@ namespace {
 /// A leaving agent appends this to its process id in the lock file.
 constexpr const char* leaving = "leaving";
 
-[[noreturn]] void fail(const std::string& what) {
-  const int number = errno;
+[[noreturn]] void fail(const std::string& what, int number = errno) {
   throw open_error{static_cast<std::errc>(number), what + ": " + std::generic_category().message(number)};
 }
 
@@ -31,6 +29,13 @@ std::string holder_of(int lock) {
   std::array<char, 32> text{};
   const ssize_t size = ::pread(lock, text.data(), text.size(), 0);
   return size > 0 ? std::string{text.data(), static_cast<std::size_t>(size)} : std::string{"unknown"};
+}
+
+/// The program may change its working directory while the files exist.
+std::string absolute_path_of(const std::string& path) {
+  std::error_code error;
+  const auto whole = std::filesystem::absolute(path, error);
+  return error ? path : whole.string();
 }
 
 bool same_file(int descriptor, const std::string& path) {
@@ -43,7 +48,7 @@ bool same_file(int descriptor, const std::string& path) {
 }  // namespace
 
 listener::listener(const std::string& path, artillery::duration patience, std::string setting)
-    : setting_{std::move(setting)}, path_{path}, lock_path_{path + ".lock"} {
+    : setting_{std::move(setting)}, path_{path}, lock_path_{absolute_path_of(path) + ".lock"} {
   constexpr std::size_t path_max = sizeof(sockaddr_un::sun_path) - 1;
   if (path.size() > path_max) {
     throw open_error{std::errc::filename_too_long, "the socket path '" + path + "' has " + std::to_string(path.size()) +
@@ -58,21 +63,19 @@ listener::listener(const std::string& path, artillery::duration patience, std::s
     ::unlink(lock_path_.c_str());  // this process holds the lock
     throw;
   }
-  // The program may change its working directory before the files are removed.
-  std::error_code error;
-  if (const auto whole = std::filesystem::absolute(path, error); !error) path_ = whole;
-  lock_path_ = path_ + ".lock";
+  path_ = absolute_path_of(path);
 }
 
 listener::~listener() {
+  if (fork_depth_ != net::fork_depth()) return;
   ::unlink(path_.c_str());
   ::unlink(lock_path_.c_str());
 }
 
 void listener::say_leaving(bool is_leaving) const noexcept {
   const std::string text = std::to_string(::getpid()) + (is_leaving ? std::string{' '} + leaving : "");
-  [[maybe_unused]] const ssize_t written = ::pwrite(lock_.number(), text.data(), text.size(), 0);
-  [[maybe_unused]] const int cut = ::ftruncate(lock_.number(), static_cast<off_t>(text.size()));
+  [[maybe_unused]] const ssize_t written = ::pwrite(lock_->number(), text.data(), text.size(), 0);
+  [[maybe_unused]] const int cut = ::ftruncate(lock_->number(), static_cast<off_t>(text.size()));
 }
 
 void listener::lock(artillery::time_point until) {
@@ -80,11 +83,11 @@ void listener::lock(artillery::time_point until) {
   // nothing: the path names another file, or none, and the loop tries again.
   constexpr int rounds_max = 16;
   for (int round = 0; round < rounds_max; ++round) {
-    lock_ = net::file_descriptor{::open(lock_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
-    if (!lock_) fail("cannot open " + lock_path_);
-    if (::flock(lock_.number(), LOCK_EX | LOCK_NB) != 0) {
-      if (errno != EWOULDBLOCK) fail("cannot lock " + lock_path_);
-      const std::string holder = holder_of(lock_.number());
+    if (const auto error = lock_.emplace().open(AT_FDCWD, lock_path_, O_RDWR | O_CREAT | O_NOFOLLOW))
+      fail("cannot open " + lock_path_, error.value());
+    if (const auto error = lock_->try_lock(net::process_lock::kind::exclusive)) {
+      if (error != std::errc::device_or_resource_busy) fail("cannot lock " + lock_path_, error.value());
+      const std::string holder = holder_of(lock_->number());
       if (holder.ends_with(leaving) && wait_for_release(lock_path_, until)) {
         --round;  // `until` ends this
         continue;
@@ -92,9 +95,9 @@ void listener::lock(artillery::time_point until) {
       throw open_error{std::errc::address_in_use,
                        "a node is already running at " + path_ + ", pid " + holder + "; choose another " + setting_};
     }
-    if (!same_file(lock_.number(), lock_path_)) continue;
+    if (!same_file(lock_->number(), lock_path_)) continue;
     const std::string pid = std::to_string(::getpid());
-    if (::ftruncate(lock_.number(), 0) != 0 || ::pwrite(lock_.number(), pid.data(), pid.size(), 0) < 0)
+    if (::ftruncate(lock_->number(), 0) != 0 || ::pwrite(lock_->number(), pid.data(), pid.size(), 0) < 0)
       fail("cannot write to " + lock_path_);
     return;
   }

@@ -1,14 +1,17 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "artillery/clock.hpp"
 #include "net/file/file_descriptor.hpp"
+#include "net/host/forks.hpp"
 
 namespace artillery::admin::control {
 
 /// The agent's listening Unix socket, with mode 0600, and a lock file beside it (`<path>.lock`). The lock distinguishes
-/// a running agent from the files of a killed one. The destructor removes both files.
+/// a running agent from the files of a killed one. The destructor removes both files, except in a forked child.
 class listener {
 public:
   /// Throws `open_error` if an agent is running there (the text names its process), if the path is not a socket, or if
@@ -31,7 +34,8 @@ private:
   std::string setting_;
   std::string path_;
   std::string lock_path_;
-  net::file_descriptor lock_;
+  std::uint32_t fork_depth_ = net::fork_depth();
+  std::optional<net::process_lock> lock_;
   net::file_descriptor socket_;
 };
 

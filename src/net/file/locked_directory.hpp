@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <span>
 #include <string>
 #include <system_error>
-#include <utility>
 #include <vector>
 
 #include "artillery/bytes.hpp"
@@ -12,25 +12,15 @@
 namespace artillery::net {
 
 /// A directory with small files that are replaced as a whole. A lock reserves it for one object of one process.
+/// A forked child does not hold the lock: see `process_lock`.
 /// Implemented in linux_locked_directory.cpp; another system needs its own file.
 ///
 /// The calls block until the disk has finished. Thread safety: one call at a time.
 class locked_directory {
 public:
-  locked_directory() noexcept = default;
-  locked_directory(locked_directory&& other) noexcept
-      : path_{std::move(other.path_)},
-        handle_{std::exchange(other.handle_, -1)},
-        lock_{std::exchange(other.lock_, -1)},
-        owner_{other.owner_} {}
-  locked_directory& operator=(locked_directory&& other) noexcept {
-    std::swap(path_, other.path_);
-    std::swap(handle_, other.handle_);
-    std::swap(lock_, other.lock_);
-    std::swap(owner_, other.owner_);
-    return *this;
-  }
-  /// Releases the lock, also if a child process inherited it. In the child, the destructor leaves it to the parent.
+  locked_directory() noexcept;
+  locked_directory(locked_directory&& other) noexcept;
+  locked_directory& operator=(locked_directory&& other) noexcept;
   ~locked_directory();
 
   /// Opens the directory at `path` and locks it. Creates it if it does not exist; its parent must exist. Fails with
@@ -42,10 +32,10 @@ public:
   [[nodiscard]] std::error_code open_to_read(const std::string& path);
   /// Opens a directory for reading, without a lock. Another object of this process must hold the lock.
   [[nodiscard]] std::error_code open_unlocked(const std::string& path);
-  [[nodiscard]] bool is_open() const noexcept { return handle_ >= 0; }
+  [[nodiscard]] bool is_open() const noexcept { return locks_ != nullptr; }
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   /// Returns the descriptor of the directory, for files that are not replaced as a whole.
-  [[nodiscard]] int handle() const noexcept { return handle_; }
+  [[nodiscard]] int handle() const noexcept;
 
   /// Reads a whole file. Fails with `no_such_file_or_directory` if there is none, and with `file_too_large` if it has
   /// more than `size_max` bytes.
@@ -59,12 +49,10 @@ private:
   /// Name of the locked file in the directory. The file is empty, and is never removed.
   static constexpr const char* lock_name = "lock";
 
-  [[nodiscard]] std::error_code lock();
+  struct locks;
 
   std::string path_;
-  int handle_ = -1;  ///< of the directory
-  int lock_ = -1;    ///< of the locked file
-  int owner_ = 0;    ///< the process that took the lock
+  std::unique_ptr<locks> locks_;
 };
 
 }  // namespace artillery::net

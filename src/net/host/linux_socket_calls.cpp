@@ -10,6 +10,7 @@
 #include <cstring>
 #include <limits>
 
+#include "net/host/forks.hpp"
 #include "net/host/socket_address.hpp"
 #include "net/host/socket_calls.hpp"
 
@@ -146,14 +147,18 @@ bool may_refuse_source(int error) noexcept {
 }  // namespace
 
 int open_socket(int family, int type, int protocol, std::error_code& error) noexcept {
+  socket_registration registration;
   const int opened = ::socket(family, type | SOCK_CLOEXEC, protocol);
   error = opened < 0 ? last_error() : std::error_code{};
+  if (!error) registration.tie_to_thread(opened);
   return opened;
 }
 
 int accept_socket(int listening, std::error_code& error) noexcept {
+  socket_registration registration;
   const int accepted = ::accept4(listening, nullptr, nullptr, SOCK_CLOEXEC);
   error = accepted < 0 ? last_error() : std::error_code{};
+  if (!error) registration.tie_to_thread(accepted);
   // accept(2) also reports errors of the waiting connection. They do not concern the listening socket.
   constexpr std::array of_connection{ECONNABORTED, EINTR,        EPROTO,    ENOPROTOOPT, ENETDOWN,
                                      ENETUNREACH,  EHOSTUNREACH, EHOSTDOWN, ENONET,      EOPNOTSUPP};

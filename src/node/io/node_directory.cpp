@@ -14,6 +14,7 @@
 #include "artillery/fail_point.hpp"
 #include "base/entropy.hpp"
 #include "net/file/durable_file.hpp"
+#include "net/host/forks.hpp"
 #include "node/chain_tags.hpp"
 #include "replication/interface/io/directories.hpp"
 
@@ -54,7 +55,8 @@ std::string explain_disk_error(std::error_code error) {
   return error.message() + (remedy.empty() ? "" : "; " + remedy);
 }
 
-node_directory::node_directory(std::string path, const node_id& wanted) : path_{std::move(path)} {
+node_directory::node_directory(std::string path, const node_id& wanted)
+    : path_{std::move(path)}, fork_depth_{net::fork_depth()} {
   if (path_.empty()) {
     id_ = wanted.is_none() ? draw_node_id() : wanted;
     make_temporary();
@@ -85,7 +87,7 @@ node_directory::node_directory(std::string path, const node_id& wanted) : path_{
 }
 
 node_directory::~node_directory() {
-  if (!is_temporary_) return;
+  if (!is_temporary_ || fork_depth_ != net::fork_depth()) return;
   // A last write on another thread may create or rename a file meanwhile.
   constexpr int attempts_max = 10;
   std::error_code ignored;
@@ -169,6 +171,7 @@ bool node_directory::has_other_id() const {
 
 /// If the id were lost and the vote beside it kept, a node with another id would have that vote.
 std::error_code node_directory::keep_id() {
+  fork_depth_ = net::fork_depth();  // a daemon may start a node that its parent has constructed
   if (!is_temporary_ && lock_ == nullptr) {
     auto opened = std::make_shared<net::locked_directory>();
     if (const std::error_code error = opened->open(path_)) return error;

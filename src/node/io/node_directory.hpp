@@ -77,6 +77,7 @@ private:
   std::shared_ptr<net::locked_directory> lock_;
   bool is_id_kept_ = true;
   bool is_temporary_ = false;
+  std::uint32_t fork_depth_ = 0;  ///< of the process that removes a temporary directory
 };
 
 [[nodiscard]] node_id draw_node_id();
