@@ -33,6 +33,11 @@ class Test(unittest.TestCase):
             self.assertLessEqual({"py.typed", "LICENSE-MIT", "LICENSE-APACHE", "THIRD-PARTY-NOTICES"},
                                  {os.path.basename(path) for path in files.namelist()})
             metadata = email.message_from_bytes(files.read(f"{name}.dist-info/METADATA"))
+            self.assertIn(b"Root-Is-Purelib: false", files.read(f"{name}.dist-info/WHEEL"))
+            self.assertEqual([metadata[field] for field in ("Metadata-Version", "License-Expression", "License")],
+                             ["2.4", "MIT OR Apache-2.0", None])
+            for licence in metadata.get_all("License-File"):
+                self.assertIn(f"{name}.dist-info/licenses/{licence}", files.namelist())
             self.assertRegex(metadata.get_payload(), r"needs the system's .*libc\.so\.6.* GLIBC_2\.\d\d")
 
         run(sys.executable, "-m", "venv", "--without-pip", "venv")

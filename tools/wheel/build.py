@@ -43,23 +43,37 @@ def requirements_of(library: pathlib.Path) -> str:
     return f"{', '.join(needed)}, with the symbols of {', '.join(map('_'.join, newest.items()))}"
 
 
+def complete_metadata(info: pathlib.Path) -> None:
+    """Marks the wheel as platform-specific, and states its licences as in PEP 639, with any version of setuptools."""
+    wheel, metadata = info / "WHEEL", info / "METADATA"
+    wheel.write_text(wheel.read_text().replace("Root-Is-Purelib: true", "Root-Is-Purelib: false"))
+    head, description = metadata.read_text().split("\n\n", 1)
+    fields = [re.sub("^License:", "License-Expression:", line) for line in head.splitlines()
+              if not line.startswith(("Metadata-Version:", "Dynamic:"))]
+    files = [f"License-File: {name}" for name in LICENCES]
+    metadata.write_text("\n".join(["Metadata-Version: 2.4", *fields, *files, "", description]))
+    (info / "licenses").mkdir()
+    for name in LICENCES:
+        shutil.copy(ROOT / name, info / "licenses")
+
+
 def make_wheel(library: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     needs = requirements_of(library)
     with tempfile.TemporaryDirectory() as scratch:
         source = pathlib.Path(scratch, "source")
         leftovers = shutil.ignore_patterns("build", "*.egg-info", "__pycache__")
         shutil.copytree(ROOT / "src/python", source, ignore=leftovers)
-        for name in LICENCES:
-            shutil.copy(ROOT / name, source)
         run("strip", "--strip-unneeded", "-o", source / "artillery" / SONAME, library)
         with open(source / "README.md", "a") as description:
             description.write(f"\nThis wheel contains the library. It needs the system's {needs}.\n")
-        project = source / "pyproject.toml"
-        table = "[tool.setuptools]\n"
-        project.write_text(project.read_text().replace(table, f"{table}license-files = {list(LICENCES)}\n"))
-        (source / "setup.cfg").write_text(f"[bdist_wheel]\nplat_name = {sysconfig.get_platform()}\n")
+        with open(source / "setup.cfg", "a") as settings:
+            settings.write(f"[bdist_wheel]\nplat_name = {sysconfig.get_platform()}\n")
         run(sys.executable, "-c", "from setuptools import build_meta; build_meta.build_wheel('dist')", folder=source)
         [made] = source.glob("dist/*.whl")
+        run(sys.executable, "-m", "wheel", "unpack", "--dest", source / "unpacked", made)
+        [info] = source.glob("unpacked/*/*.dist-info")
+        complete_metadata(info)
+        run(sys.executable, "-m", "wheel", "pack", "--dest-dir", made.parent, info.parent)
         folder.mkdir(parents=True, exist_ok=True)
         print(f"wheel: it needs {needs}", file=sys.stderr)
         return pathlib.Path(shutil.copy(made, folder))
