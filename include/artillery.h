@@ -49,7 +49,8 @@ enum artillery_status {
   ARTILLERY_OTHER_ERROR = -17,          /**< see the message; a write may have taken effect */
   ARTILLERY_NO_SPACE = -18,             /**< the disks are full, or `store_bytes_max` is reached; erasing still works */
   ARTILLERY_MAP_FULL = -19,             /**< this node's map would exceed 2 MiB or 32,768 keys */
-  ARTILLERY_SESSION_ENDED = -20         /**< the session with which an object should end has already ended */
+  ARTILLERY_SESSION_ENDED = -20,        /**< the session with which an object should end has already ended */
+  ARTILLERY_NOT_JOINED = -21            /**< the node found no other member in time; it continues to search */
 };
 
 /** Any bytes. `data` may be NULL if `size` is 0. In a result, `data` is never NULL, and a zero byte follows the data.
@@ -255,11 +256,12 @@ typedef struct artillery_options {
   artillery_callback callback; /**< receives the result; may be NULL */
   void* user_data;             /**< copied into the result */
   /** Time limit of a read, write, scan, transaction, `artillery_session_open` or `artillery_try_lock` (0: 5 s), of
-   * `artillery_lock` (0: none), of `artillery_send` (0: 10 s), or of the wait for another copy in `artillery_leave`
-   * (0: 60 s). Other calls, including writes to a map, ignore it. */
+   * `artillery_lock` (0: none), of `artillery_send` or `artillery_wait_synced` (0: 10 s), or of the wait for another
+   * copy in `artillery_leave` (0: 60 s). Other calls, including writes to a map, ignore it. */
   int64_t timeout_ms;
   /** put: the chain erases the object after this time (0: never). Session, lock: the chain ends it if it is not renewed
-   * for this time (0: 10 s; at least 100 ms). Choose a time well above the duration of a failover. */
+   * for this time (0: 10 s; at least 100 ms). Choose a time well above the duration of a failover.
+   * Write to a map: the keys that it sets expire after this time (0: never; at most 365 days). */
   int64_t ttl_ms;
   uint64_t bound;            /**< get, scan: see `artillery_consistency` */
   artillery_version version; /**< put, erase: see `artillery_condition` */
@@ -305,6 +307,14 @@ void artillery_node_destroy(artillery_node* node);
 /** Completes when the node's sockets are bound, or with the reason why the node cannot start. Other calls need not
  * wait for this one. */
 artillery_call artillery_started(artillery_node* node, const artillery_options* options);
+
+/** Completes when this node has joined, and has the member list and the shared state of the other members. After
+ * `timeout_ms`, it fails with `ARTILLERY_NOT_JOINED` if no other member is present, or with `ARTILLERY_TIMED_OUT` if
+ * state is still missing. It does not wait for the chain. */
+artillery_call artillery_wait_synced(artillery_node* node, const artillery_options* options);
+
+/** Returns this node's id as 32 hexadecimal digits, or "" for NULL. The text is valid until the node is destroyed. */
+const char* artillery_node_id(artillery_node* node);
 
 /** Leaves the cluster and ends the node. A node with the last copy of the data first waits until another node has one,
  * if such a node exists. Before that, it closes its sessions and locks. `reason` has at most 64 bytes. Cancellation
@@ -449,6 +459,12 @@ artillery_call artillery_health(artillery_node* node, const artillery_options* o
 /** Adds "address:port" or "host:port" of another node, through which this node joins the cluster. Returns a status. */
 int artillery_add_seed(artillery_node* node, const char* seed);
 
+/** Replaces all tags of this node. The other members then report `ARTILLERY_EVENT_UPDATED`. Completes when the node
+ * has accepted the tags; `artillery_members` shows them shortly afterwards. Fails with `ARTILLERY_TOO_LARGE`, or with
+ * `ARTILLERY_INVALID_ARGUMENT` for a reserved key. */
+artillery_call artillery_set_tags(artillery_node* node, const artillery_tag* tags, size_t tag_count,
+                                  const artillery_options* options);
+
 /** Waits for the next event. Sets `event`. The node queues `events_max` events. Cancellation loses no event. */
 artillery_call artillery_next_event(artillery_node* node, const artillery_options* options);
 
@@ -475,7 +491,8 @@ artillery_call artillery_send(artillery_node* node, const char* member_id, artil
  * the id of a member, or NULL for this node. docs/guides/shared-state.md explains the guarantees. */
 
 /** Sets a key of this node's map. Completes when reads at this node return it. With `directory`, it is then on disk.
- * Options with a condition or a lifetime are refused. */
+ * With `ttl_ms`, each member removes the key after that time, also if this node has failed. A later write of the key
+ * replaces or removes its expiry. Options with a condition or a session are refused. */
 artillery_call artillery_state_put(artillery_node* node, artillery_bytes key, artillery_bytes value,
                                    const artillery_options* options);
 
@@ -483,7 +500,7 @@ artillery_call artillery_state_put(artillery_node* node, artillery_bytes key, ar
 artillery_call artillery_state_erase(artillery_node* node, artillery_bytes key, const artillery_options* options);
 
 /** Changes several keys as one, and completes like `artillery_state_put`. There may be 65,536 steps. Each is an
- * `ARTILLERY_STEP_PUT` without a lifetime, or an `ARTILLERY_STEP_ERASE`. The last step for a key counts. */
+ * `ARTILLERY_STEP_PUT` with the `number` 0, or an `ARTILLERY_STEP_ERASE`. The last step for a key counts. */
 artillery_call artillery_state_write(artillery_node* node, const artillery_step* steps, size_t count,
                                      const artillery_options* options);
 

@@ -61,7 +61,7 @@ membership::map_change map_change_from(const artillery_step& step) {
   if (step.kind == ARTILLERY_STEP_ERASE) return {map_key_from(step.key), std::nullopt};
   if (step.kind != ARTILLERY_STEP_PUT)
     refuse("the kind is " + std::to_string(step.kind) + ": expected ARTILLERY_STEP_PUT or ARTILLERY_STEP_ERASE");
-  if (step.number != 0) refuse("the keys of a map have no lifetime: set the number to 0");
+  if (step.number != 0) refuse("a step for a map has no lifetime: set its number to 0, and use the option ttl_ms");
   return {map_key_from(step.key), bytes_from(step.value, "value", membership::map_value_size_max)};
 }
 
@@ -196,13 +196,21 @@ std::vector<membership::map_change> map_changes_from(const artillery_step* steps
   return all;
 }
 
-membership::tag_map tags_from(const artillery_tag* tags, std::size_t count) {
-  using membership::tags_size_max;
-  check_list(tags, count, "tags", tags_size_max);
+std::optional<duration> map_ttl_from(const artillery_options& options) {
+  if (condition_from(options) != replication::condition{} || options.session != 0)
+    refuse("a map has no conditions or sessions: remove them from the options");
+  if (options.ttl_ms == 0) return std::nullopt;
+  if (options.ttl_ms < 0 || options.ttl_ms > membership::map_ttl_max / milliseconds{1})
+    refuse("the ttl is " + std::to_string(options.ttl_ms) + " ms: expected 1 ms to 365 days");
+  return milliseconds{options.ttl_ms};
+}
+
+membership::tag_map tags_from(const artillery_tag* tags, std::size_t count, std::size_t size_max) {
+  check_list(tags, count, "tags", size_max);
   membership::tag_map all;
   for (std::size_t i = 0; i < count; ++i) {
-    const std::string key{bytes_from(tags[i].key, "key of a tag", tags_size_max).text()};
-    if (!all.emplace(key, bytes_from(tags[i].value, "value of a tag", tags_size_max).text()).second)
+    const std::string key{bytes_from(tags[i].key, "key of a tag", size_max).text()};
+    if (!all.emplace(key, bytes_from(tags[i].value, "value of a tag", size_max).text()).second)
       refuse("the tag '" + key + "' is repeated: give one value for each key");
   }
   return all;

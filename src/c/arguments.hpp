@@ -40,7 +40,10 @@ class session_table;
 [[nodiscard]] std::string map_key_from(artillery_bytes given);
 [[nodiscard]] std::string map_prefix_from(artillery_bytes given);
 [[nodiscard]] std::vector<membership::map_change> map_changes_from(const artillery_step* steps, std::size_t count);
-[[nodiscard]] membership::tag_map tags_from(const artillery_tag* tags, std::size_t count);
+/// Returns the time to live of a write to a map, if it has one.
+[[nodiscard]] std::optional<duration> map_ttl_from(const artillery_options& options);
+[[nodiscard]] membership::tag_map tags_from(const artillery_tag* tags, std::size_t count,
+                                            std::size_t size_max = membership::tags_size_max);
 [[nodiscard]] membership::owner_options owner_options_from(const artillery_owner_options* given);
 
 [[nodiscard]] duration timeout_from(const artillery_options& options, duration usual = call_options::default_timeout);

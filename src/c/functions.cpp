@@ -222,6 +222,21 @@ artillery_call artillery_started(artillery_node* host, const artillery_options* 
   });
 }
 
+artillery_call artillery_wait_synced(artillery_node* host, const artillery_options* given) {
+  return begin_call(host, given, [](const artillery_options& options) -> starter {
+    return [timeout = timeout_from(options, std::chrono::seconds{10})](node& at, operation& call) {
+      at.async_wait_synced(timeout, call.handler([](result& outcome) {
+        if (outcome.status == ARTILLERY_TIMED_OUT)  // the usual message is about the chain
+          outcome.fail(outcome.status, "the node has joined, but still lacks state of other members: allow more time");
+      }));
+    };
+  });
+}
+
+const char* artillery_node_id(artillery_node* host) {
+  return host == nullptr ? "" : host->id_text().c_str();
+}
+
 artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, const artillery_options* given) {
   return begin_call(host, given, [&](const artillery_options& options) {
     const leave_options how{timeout_from(options, leave_options::default_timeout)};
@@ -240,7 +255,7 @@ artillery_call artillery_leave(artillery_node* host, artillery_bytes reason, con
 // ---- fetching results ----
 
 const artillery_result* artillery_wait(artillery_node* host, artillery_call call, int timeout_ms) {
-  if (call < 0 && call >= ARTILLERY_SESSION_ENDED) return static_result(static_cast<int>(call));
+  if (call < 0 && call >= ARTILLERY_NOT_JOINED) return static_result(static_cast<int>(call));
   return guarded_result(host, [&] { return host->calls().wait(call, timeout_ms); });
 }
 
@@ -385,6 +400,19 @@ int artillery_add_seed(artillery_node* host, const char* seed) {
   return guarded(host, [&] { return seed == nullptr ? int{ARTILLERY_INVALID_ARGUMENT} : host->add_seed(seed); });
 }
 
+artillery_call artillery_set_tags(artillery_node* host, const artillery_tag* tags, size_t tag_count,
+                                  const artillery_options* given) {
+  return begin_call(host, given, [&](const artillery_options&) {
+    constexpr std::size_t copied_max = std::size_t{1} << 20U;  // the node checks its own, lower limit
+    return once_started([wanted = tags_from(tags, tag_count, copied_max)](node& at, operation& call) {
+      const std::error_code error = at.set_tags(wanted);
+      call.host->complete(call, error, [&](result& outcome) {
+        if (error) outcome.fail(outcome.status, at.validate_tags(wanted));
+      });
+    });
+  });
+}
+
 artillery_call artillery_next_event(artillery_node* host, const artillery_options* given) {
   return begin_call(host, given, [](const artillery_options&) -> starter {
     return [](node&, operation& call) { call.host->next_event(call); };
@@ -438,11 +466,11 @@ artillery_call artillery_state_erase(artillery_node* host, artillery_bytes key, 
 artillery_call artillery_state_write(artillery_node* host, const artillery_step* steps, size_t count,
                                      const artillery_options* given) {
   return begin_call(host, given, [&](const artillery_options& options) {
-    if (has_terms_of_put(options))
-      throw refusal{ARTILLERY_INVALID_ARGUMENT, "a map has no conditions or lifetimes: remove them from the options"};
-    return once_started([changes = map_changes_from(steps, count)](node& at, operation& call) {
-      at.shared_state().async_write(changes, call.handler());
-    });
+    return once_started(
+        [ttl = map_ttl_from(options), changes = map_changes_from(steps, count)](node& at, operation& call) {
+          if (ttl) return at.shared_state().async_write(changes, *ttl, call.handler());
+          at.shared_state().async_write(changes, call.handler());
+        });
   });
 }
 

@@ -47,7 +47,9 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_NO_SPACE, "the chain is full: erase objects, free disk space, or raise store_bytes_max"),
     plain_result(ARTILLERY_MAP_FULL, "the map of this node would exceed 2 MiB or 32,768 keys: erase some keys"),
     plain_result(ARTILLERY_SESSION_ENDED,
-                 "the session or its lock has ended, and its objects are erased: open a new one")};
+                 "the session or its lock has ended, and its objects are erased: open a new one"),
+    plain_result(ARTILLERY_NOT_JOINED,
+                 "the node found no other member: check the seeds, the cluster name and the keys")};
 static_assert(static_results.back().status == 1 - static_cast<int>(static_results.size()));
 
 artillery_version to_c(const replication::version& which) noexcept {
@@ -81,6 +83,7 @@ int status_of(std::error_code error) noexcept {
     case errc::disk_full: return ARTILLERY_NO_SPACE;
     case errc::map_full: return ARTILLERY_MAP_FULL;
     case errc::session_ended: return ARTILLERY_SESSION_ENDED;
+    case errc::not_joined: return ARTILLERY_NOT_JOINED;
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
     case errc::too_many_watches:

@@ -63,6 +63,14 @@ void set_admin_socket(settings& all, std::string_view text) {
   all.admin.socket = text;
 }
 
+void set_forget_after(settings& all, std::string_view text) {
+  using std::chrono::milliseconds;
+  constexpr auto representable = static_cast<std::uint64_t>(duration::max() / milliseconds{1});
+  const auto time = number_in<std::uint64_t>(text);
+  if (time > representable) expected(text, "at most 365 days, in milliseconds");
+  all.node.forget_after = milliseconds{time};
+}
+
 void set_log_level(settings& all, std::string_view text) {
   for (const log_level level : {log_level::debug, log_level::info, log_level::warning, log_level::error}) {
     all.least_logged = level;
@@ -107,6 +115,7 @@ constexpr auto known_settings = std::to_array<setting>({
      [](settings& all, std::string_view text) {
        all.node.timings = present(parse_timing_preset(text), text, "local, lan or wan");
      }},
+    {"forget_after_ms", set_forget_after},
     {"expect", [](settings& all, std::string_view text) { all.node.expect = number_in<std::size_t>(text); }},
     {"needs_chain", [](settings& all, std::string_view text) { all.node.needs_chain = choice_in(text); }},
     {"replicas_min",

@@ -99,7 +99,10 @@ static_assert(sizeof(void*) != 8 ||
 }  // namespace
 
 TEST_CASE("every function accepts NULL for the node") {
+  CHECK(std::string_view{artillery_node_id(nullptr)}.empty());
   for (const artillery_call call : {artillery_started(nullptr, nullptr),
+                                    artillery_wait_synced(nullptr, nullptr),
+                                    artillery_set_tags(nullptr, nullptr, 0, nullptr),
                                     artillery_leave(nullptr, key, nullptr),
                                     artillery_get(nullptr, key, nullptr),
                                     artillery_put(nullptr, key, key, nullptr),
@@ -273,7 +276,7 @@ TEST_CASE("a lock refuses a session, and other calls refuse what is no session")
   node.refuses(artillery_lock(node.at, key, key, &options), "a session of its own");
   node.refuses(artillery_put(node.at, key, key, &options), "has ended", ARTILLERY_SESSION_ENDED);
   node.refuses(artillery_transact(node.at, nullptr, 0, &options), "into the steps");
-  node.refuses(artillery_state_put(node.at, key, key, &options), "no conditions or lifetimes");
+  node.refuses(artillery_state_put(node.at, key, key, &options), "no conditions or sessions");
   node.refuses(artillery_session_close(node.at, 0, nullptr), "the session is 0");
   node.refuses(artillery_session_lost(node.at, -1, nullptr), "the session is -1");
 }

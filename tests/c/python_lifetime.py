@@ -1,5 +1,6 @@
 """How a node ends when the program does not close it. Each scenario is a process, which must print no warning."""
 import asyncio
+import atexit
 import gc
 import os
 import signal
@@ -115,6 +116,68 @@ def unclosed():
     assert ready.wait(PATIENCE) and os.listdir(os.environ["TMPDIR"])
 
 
+def killed_with_a_worker():
+    settings = {"discover": False, "directory": os.environ["TMPDIR"] + "/data", "start_patience_ms": 0}
+    from_first, to_second = os.pipe()
+    until_exit, kept_open = os.pipe()
+
+    async def serve():
+        node = artillery.Node(**settings)
+        await node.put("k", "v", timeout=PATIENCE)
+        address = node.members()[0].address
+        if os.fork() == 0:
+            os.close(kept_open)
+            os.write(to_second, address.encode())
+            os.read(until_exit, 1)
+        os._exit(0)
+
+    async def start_again():
+        async with artillery.Node(bind=os.read(from_first, 100).decode(), **settings) as node:
+            assert await node.get("k", timeout=PATIENCE)
+
+    warnings.filterwarnings("ignore", ".*multi-threaded, use of fork")
+    if os.fork() == 0:
+        asyncio.run(serve())
+    assert os.wait()[1] == 0
+    asyncio.run(start_again())
+
+
+def busy_at_exit():
+    ready = threading.Event()
+    tasks = []
+
+    async def work(is_daemon):
+        async with artillery.Node(discover=False) as node, node.lock("held"):
+            await node.put("taken", "")
+            tasks.extend(map(asyncio.ensure_future, (node.lock("taken"), anext(await node.watch("none")))))
+            await node.started()
+            if is_daemon:
+                ready.set()
+                await asyncio.Future()
+
+    daemon = threading.Thread(target=asyncio.run, args=[work(True)], daemon=True)
+    atexit.register(daemon.join)  # runs after the node has stopped
+    asyncio.run(work(False))
+    assert all(one.cancelled() for one in tasks)
+    daemon.start()
+    assert ready.wait(PATIENCE)
+
+
+def private_chains():
+    async def lock_at_both():
+        caught = asyncio.Queue()
+        warnings.showwarning = lambda warning, *_: caught.put_nowait(warning)
+        ann, bob = (artillery.Node(discover=False, name=name, log_level="error") for name in ("ann", "bob"))
+        async with ann, bob, ann.lock("k"):
+            assert caught.empty()
+            bob.add_seed(ann.members()[0].address)
+            assert "bob can both get the same lock" in str(await caught.get())
+            async with bob.lock("k"), ann.lock("other"):
+                assert isinstance(await caught.get(), artillery.PrivateChainWarning) and caught.empty()
+
+    asyncio.run(asyncio.wait_for(lock_at_both(), PATIENCE))
+
+
 class Test(unittest.TestCase):
     def start(self, scenario):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
@@ -140,6 +203,15 @@ class Test(unittest.TestCase):
 
     def test_a_forked_child_makes_its_own_node(self):
         self.check_end(self.start(forked))
+
+    def test_a_forked_worker_keeps_neither_the_directory_nor_the_port(self):
+        self.check_end(self.start(killed_with_a_worker))
+
+    def test_tasks_and_daemon_threads_print_no_traceback_at_exit(self):
+        self.check_end(self.start(busy_at_exit))
+
+    def test_two_default_nodes_warn_that_both_get_a_lock(self):
+        self.check_end(self.start(private_chains))
 
     def test_a_program_exits_while_nodes_run_and_leaves_no_files(self):
         self.check_end(self.start(unclosed))

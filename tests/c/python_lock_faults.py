@@ -90,6 +90,18 @@ class Test(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(((await asyncio.wait_for(process.communicate(), PATIENCE))[0].decode(), process.returncode),
                          (output, 0))
 
+    async def test_a_majority_finds_its_data_after_all_blocks_have_ended(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+
+        def node(name, seed=None):
+            return artillery.Node(discover=False, expect=3, timings="local", directory=f"{folder}/{name}",
+                                  seeds=[one.address for one in seed.members()] if seed else [], log_level="error")
+
+        async with node("ann") as ann, node("bob", ann), node("eve", ann):
+            await ann.put("k", "v", timeout=PATIENCE)
+        async with node("bob") as bob, node("eve", bob) as eve:  # without the node that ended last
+            self.assertEqual((await eve.get("k", timeout=PATIENCE)).value, b"v")
+
     async def test_a_holder_that_is_stopped_loses_the_lock_and_its_late_write_is_refused(self):
         holder = await self.start(hold, self.seed, 1)
         self.assertEqual(await self.line_of(holder), "holding")

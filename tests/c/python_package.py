@@ -48,6 +48,19 @@ class Test(unittest.TestCase):
             for one in values:
                 self.assertEqual(constants.get(prefix + one.name, 0), one.value, one)
 
+    def test_mypy_knows_all_settings_of_the_library(self):
+        known = re.findall(r'^    {"(\w+)",', (ROOT / "src/c/settings.cpp").read_text(), flags=re.M)
+        if shutil.which("mypy") is None:
+            self.skipTest("this machine has no mypy")
+        program = f"""from artillery import Node
+Node({", ".join(f"{name}=None" for name in known)})
+Node(cluster="shop", expect=3, discover=False, seeds=["a:1"])
+Node(clutser="shop")
+Node(expect="three")"""
+        done = subprocess.run(["mypy", "--strict", "--cache-dir", os.devnull, "-c", program], text=True, timeout=150,
+                              cwd=ROOT / "src/python", env={"PATH": os.environ["PATH"]}, capture_output=True)
+        self.assertEqual(re.findall(r":(\d+): error", done.stdout), ["4", "5"], done.stdout)
+
     def test_structures_have_the_members_of_the_header(self):
         for name in ("Version", "Object", "Tag", "Member", "Map", "Event", "Result", "Options", "Step"):
             body = re.search(rf"struct artillery_{name.lower()} {{(.*?)}}", HEADER, flags=re.S)[1]

@@ -25,7 +25,10 @@ class Test(unittest.IsolatedAsyncioTestCase):
     async def node(self, seed=None, **settings):
         asyncio.get_running_loop().slow_callback_duration = PATIENCE
         seeds = [one.address for one in seed.members()] if seed else []
-        return await self.enterAsyncContext(artillery.Node(discover=False, expect=0, seeds=seeds, **settings))
+        node = artillery.Node(discover=False, expect=0, seeds=seeds, **settings)
+        self.addCleanup(node.close)
+        await node.started()
+        return node
 
     async def owners_become(self, node, count):
         async with asyncio.timeout(PATIENCE):
@@ -55,6 +58,53 @@ class Test(unittest.IsolatedAsyncioTestCase):
         self.assertCountEqual([(one.is_self, one.state, one.status, one.entries) for one in bob.state.maps("a/n")],
                               [(False, MemberState.LEFT, MapStatus.COMPLETE, {b"a/new": b"2"}),
                                (True, MemberState.ALIVE, MapStatus.COMPLETE, {b"a/next": b"3"})])
+
+    async def test_a_synced_node_has_the_state_of_the_others(self):
+        ann = await self.node(forget_after_ms=100 * 86_400_000)
+        await ann.state.put("k", "v")
+        with self.assertRaisesRegex(artillery.NotJoined, "seed"):
+            await ann.wait_synced(timeout=0.001)
+        bob = await self.node(ann)
+        await bob.wait_synced(timeout=PATIENCE)
+        self.assertEqual(bob.state.get(ann.id, "k"), b"v")
+        self.assertCountEqual([one.id for one in {*bob.members(), *bob.members()}], [ann.id, bob.id])
+
+    async def test_others_see_new_tags_and_the_end_of_a_block(self):
+        ann = await self.node()
+        with self.assertRaises(TimeoutError):
+            async with asyncio.timeout(None) as limit, await self.node(ann, tags={"old": "1"}) as bob:
+                await bob.set_tags({"new": "2"})
+                await first(ann.events(), lambda one: one.member and one.member.tags == {"new": "2"})
+                limit.reschedule(0)
+                await asyncio.Future()
+        gone = await first(ann.events(), lambda one: one.kind in (EventKind.LEFT, EventKind.FAILED))
+        self.assertEqual((gone.kind, gone.member.id), (EventKind.LEFT, bob.id))
+
+    async def test_a_cancellation_at_the_end_of_a_block_closes_the_node(self):
+        with self.assertRaises(TimeoutError):
+            async with asyncio.timeout(None) as limit, await self.node() as node:
+                limit.reschedule(0)
+        self.assertRaises(artillery.NotRunning, node.members)
+
+    async def test_keys_expire(self):
+        state = (await self.node()).state
+        await state.write({"a": "1", "b": "2", "kept": "3"})
+        with state.subscribe() as updates:
+            await first(updates)
+            await state.put("a", "4", ttl=0.001)
+            await state.write({"b": "5"}, ttl=0.001)
+            await first(updates, lambda _: state.map_of(None).entries == {b"kept": b"3"})
+        self.assertIsNone(await first(updates))
+
+    async def test_bad_times_and_tags_are_refused_with_their_limits(self):
+        node = await self.node()
+        for time in (1000, 2**40, 2**63):
+            self.assertRaisesRegex(InvalidArgument, "forget_after", artillery.Node, forget_after_ms=time)
+        for call, cause in ((node.set_tags({"k": "v" * 2000}), r"tags.*200\d.* to \d+"),
+                            (node.set_tags({"chain": ""}), "reserved"), (node.wait_synced(-1), "timeout is -1"),
+                            (node.state.put("k", "", ttl=0), "ttl is 0"), (node.state.put("k", "", ttl=1e9), "365")):
+            with self.assertRaisesRegex(InvalidArgument, cause):
+                await call
 
     async def test_a_slow_reader_receives_many_writes_as_one_update(self):
         state = (await self.node()).state

@@ -61,6 +61,7 @@ node_host::node_host(settings given)
   context_.emplace(1);
   node_.emplace(context_->get_executor(), std::move(given.node));
   id_ = node_->self().id;
+  id_text_ = to_string(id_);
   for (const std::string& seed : given.seed_names) {
     // With another error the directory cannot be used, which the start reports.
     if (add_any_seed(*node_, seed) == errc::invalid_argument)
@@ -219,6 +220,7 @@ void node_host::complete(operation& call, std::error_code error, const std::func
 std::string node_host::explain(std::error_code error) {
   const int status = status_of(error);
   if (status == ARTILLERY_CANCELLED || !node_) return {};
+  if (error == errc::not_joined) return node_->join_remark();
   if (error == errc::cross_slot)
     return "the cluster has many chains, so a watch or a transaction must stay within one slot: give the keys the same "
            "tag, and watch a prefix with the whole tag, such as {cart7}/";

@@ -75,6 +75,7 @@ public:
   /// Returns true for the first caller only.
   [[nodiscard]] bool begin_destruction() noexcept { return !is_being_destroyed_.exchange(true); }
   [[nodiscard]] const node_id& id() const noexcept { return id_; }
+  [[nodiscard]] const std::string& id_text() const noexcept { return id_text_; }
   /// Returns `work(node)`, which must be quick. Throws `refusal` if the node has stopped.
   template <class Work>
   auto with_node(Work work) {
@@ -115,6 +116,7 @@ private:
   std::optional<node> node_;
   std::shared_ptr<admin::server> admin_;  // this type of pointer also links in a build without the component
   node_id id_;
+  std::string id_text_;
 
   std::mutex subscriptions_mutex_;  // taken after `mutex_`; separate, so that readers never delay the node's thread
   std::map<artillery_subscription, membership::map_subscription> subscriptions_;

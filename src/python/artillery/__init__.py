@@ -4,8 +4,8 @@
         await node.put("limit", "100")
 """
 
-from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, LockLost, MapFull, NoSpace, NotRunning,
-                      OutcomeUnknown, SessionEnded, Status, TimedOut)
+from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, LockLost, MapFull, NoSpace, NotJoined,
+                      NotRunning, OutcomeUnknown, PrivateChainWarning, SessionEnded, Status, TimedOut)
 from ._library import library_version
 from ._health import Finding, Health, Severity
 from ._node import Node, Watch
@@ -17,7 +17,7 @@ from ._values import (EVENTUAL, STRONG, Change, ChangeKind, Consistency, Data, E
 __all__ = [
     "EVENTUAL", "STRONG", "Change", "ChangeKind", "Compacted", "Consistency", "Data", "Error", "Event", "EventKind",
     "Finding", "Health", "InvalidArgument", "LibraryNotFound", "Lock", "LockLost", "Loss", "MapFull", "MapStatus",
-    "MapSubscription", "MapUpdate", "Member", "MemberMap", "MemberState", "Node", "NoSpace", "NotRunning", "Object",
-    "Opening", "OutcomeUnknown", "Page", "Session", "SessionEnded", "Severity", "SharedState", "Status", "TimedOut",
-    "Transaction", "TransactionResult", "Version", "Watch", "library_version",
+    "MapSubscription", "MapUpdate", "Member", "MemberMap", "MemberState", "Node", "NoSpace", "NotJoined", "NotRunning",
+    "Object", "Opening", "OutcomeUnknown", "Page", "PrivateChainWarning", "Session", "SessionEnded", "Severity",
+    "SharedState", "Status", "TimedOut", "Transaction", "TransactionResult", "Version", "Watch", "library_version",
 ]

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import ctypes
 import logging
 import os
 import weakref
+from collections.abc import Iterator
 from typing import Any
 
 from . import _library as c
@@ -61,6 +63,8 @@ class Calls:
         weakref.finalize(self, _destroy, self._node).atexit = False
         self._process = os.getpid()
         self._futures: dict[int, asyncio.Future[Outcome]] = {}
+        self._urgent: weakref.WeakSet[asyncio.Future[Outcome]] = weakref.WeakSet()
+        self._deferred: list[tuple[asyncio.Future[Outcome], Outcome]] | None = None
         self._descriptor: int = self._library.artillery_descriptor(self._node)
         self._loop.add_reader(self._descriptor, self._fetch)
         self._is_attached = True
@@ -95,6 +99,8 @@ class Calls:
         if call < 0:
             raise c.error_of_status(call)
         future = self._futures[call] = self._loop.create_future()
+        if name in ("leave", "session_lost"):
+            self._urgent.add(future)
         return call, future
 
     async def call(self, name: str, *arguments: object, **options: object) -> Outcome:
@@ -130,8 +136,33 @@ class Calls:
             line = event_of(outcome.result)
             logging.getLogger("artillery." + line.topic).log(
                 _LOG_LEVELS[line.number], "%s", line.payload.decode(errors="backslashreplace"))
-        elif future is not None and not future.done() and not self._loop.is_closed():
+        elif future is not None:
+            self._deliver(future, outcome)
+
+    def _deliver(self, future: asyncio.Future[Outcome], outcome: Outcome) -> None:
+        if self._deferred is not None and future not in self._urgent:
+            self._deferred.append((future, outcome))
+        elif not future.done() and not self._loop.is_closed():
             future.set_result(outcome)
+
+    @contextlib.contextmanager
+    def deferring_results(self) -> Iterator[None]:
+        """Lets other tasks receive their results only after the caller's next `await` behind this block.
+
+        So the program, or `asyncio.run`, can cancel them before they fail. The loss of a lock is never deferred.
+        """
+        self.check_caller()
+        self._deferred = self._deferred or []
+        try:
+            yield
+        finally:
+            if not self._loop.is_closed():
+                self._loop.call_soon(self._deliver_deferred)
+
+    def _deliver_deferred(self) -> None:
+        deferred, self._deferred = self._deferred or [], None
+        for future, outcome in deferred:
+            self._deliver(future, outcome)
 
     def close(self) -> None:
         """Stops the node. Any thread may call this. A forked child must not touch the loop, whose epoll it shares."""

@@ -27,6 +27,7 @@ class Status(enum.IntEnum):
     NO_SPACE = -18
     MAP_FULL = -19
     SESSION_ENDED = -20
+    NOT_JOINED = -21
 
 
 class Error(Exception):
@@ -47,6 +48,10 @@ class InvalidArgument(Error, ValueError):
 
 class TimedOut(Error, TimeoutError):
     """The time limit has passed. A write has changed nothing. A message may still arrive."""
+
+
+class NotJoined(TimedOut):
+    """The node found no other member in time. It continues to search."""
 
 
 class OutcomeUnknown(Error):
@@ -82,11 +87,16 @@ class LockLost(SessionEnded):
     """The lock was lost before its block had ended. Another may hold it."""
 
 
+class PrivateChainWarning(RuntimeWarning):
+    """This node has a chain of its own, so its locks do not exclude the other nodes of its cluster."""
+
+
 _CLASSES: dict[int, type[Error]] = {
     Status.INVALID_ARGUMENT: InvalidArgument,
     Status.INVALID_CONFIGURATION: InvalidArgument,
     Status.TOO_LARGE: InvalidArgument,
     Status.TIMED_OUT: TimedOut,
+    Status.NOT_JOINED: NotJoined,
     Status.OUTCOME_UNKNOWN: OutcomeUnknown,
     Status.CANCELLED: NotRunning,
     Status.NOT_RUNNING: NotRunning,

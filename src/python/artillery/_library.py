@@ -102,6 +102,7 @@ _FUNCTIONS: dict[str, list[Any]] = {
     "status_text": [c_char_p, c_int],
     "result_free": [None, POINTER(Result)],
     "node_create": [c_int, POINTER(c_char_p), POINTER(c_void_p), c_char_p, c_size_t],
+    "node_id": [c_char_p, c_void_p],
     "node_stop": [None, c_void_p],
     "node_destroy": [None, c_void_p],
     "descriptor": [c_int, c_void_p],
@@ -120,6 +121,8 @@ _FUNCTIONS: dict[str, list[Any]] = {
 # Name: the types of the arguments between the node and the options.
 _CALLS: dict[str, list[Any]] = {
     "started": [],
+    "wait_synced": [],
+    "set_tags": [POINTER(TagArgument), c_size_t],
     "health": [],
     "leave": [Bytes],
     "get": [Bytes],

@@ -4,21 +4,29 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import contextlib
+import functools
 import os
-import weakref
 from collections.abc import AsyncIterator, Iterable, Mapping
+from typing import TYPE_CHECKING
 
 from . import _library as c
 from . import _values as values
 from ._calls import Calls, Outcome, Stream
-from ._errors import InvalidArgument, NotRunning, Status
+from ._closing import Closing
+from ._errors import Error, InvalidArgument, NotRunning, Status
+from ._exit import stop_with
 from ._health import Health, health_of
+from ._replicas import PrivateChainCheck, other_replicas
 from ._sessions import Lock, Opening, Session, open_with
 from ._state import SharedState
 from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
                       Version, milliseconds, to_bytes, to_text, version_of)
 
 Setting = str | int | bool | os.PathLike[str] | None
+
+# Seconds for which the end of `async with` tries to leave the cluster.
+_LEAVING_TIME_MAX = 2
 
 
 def _setting(name: str, value: Setting) -> bytes:
@@ -57,8 +65,56 @@ class Node:
     node's log goes to the logger "artillery".
     """
 
-    def __init__(self, *, seeds: Iterable[str] = (), tags: Mapping[str, str] | None = None,
-                 **settings: Setting) -> None:
+    if TYPE_CHECKING:  # at run time, the library checks the settings
+        def __init__(
+            self, *,
+            seeds: Iterable[str] = (),
+            tags: Mapping[str, str] | None = None,
+            cluster: str | None = None,
+            name: str | None = None,
+            id: str | None = None,
+            tag: str | None = None,
+            directory: str | os.PathLike[str] | None = None,
+            store_objects: bool | None = None,
+            bind: str | None = None,
+            replication_port: int | None = None,
+            advertise: str | None = None,
+            advertise_interface: str | None = None,
+            seed: str | None = None,
+            discover: bool | None = None,
+            discovery_port: int | None = None,
+            timings: str | None = None,
+            forget_after_ms: int | None = None,
+            expect: int | None = None,
+            needs_chain: bool | None = None,
+            replicas_min: int | None = None,
+            chains: int | None = None,
+            copies: int | None = None,
+            replace_after_ms: int | None = None,
+            leases: str | None = None,
+            beat_min_ms: int | None = None,
+            value_size_max: int | None = None,
+            store_bytes_max: int | None = None,
+            watches_max: int | None = None,
+            history_bytes_max: int | None = None,
+            maps_bytes_max: int | None = None,
+            events_bytes_max: int | None = None,
+            events_max: int | None = None,
+            start_patience_ms: int | None = None,
+            key_file: str | os.PathLike[str] | None = None,
+            keys: str | None = None,
+            log_level: str | None = None,
+            admin_socket: str | os.PathLike[str] | None = None,
+            admin_http: str | None = None,
+            admin_insecure: bool | None = None,
+            admin_commands_max: int | None = None,
+        ) -> None: ...
+    else:
+        def __init__(self, *, seeds: Iterable[str] = (), tags: Mapping[str, str] | None = None,
+                     **settings: Setting) -> None:
+            self._create(seeds, tags, settings)
+
+    def _create(self, seeds: Iterable[str], tags: Mapping[str, str] | None, settings: Mapping[str, Setting]) -> None:
         if isinstance(seeds, str):
             raise TypeError("seeds is a str: expected a list of addresses")
         if any("=" in key for key in tags or {}):
@@ -68,7 +124,12 @@ class Node:
         listed += [_setting("tag", f"{key}={value}") for key, value in (tags or {}).items()]
         self._calls = Calls(listed)
         self._events = Stream(self._calls, "next_event")
-        weakref.finalize(self, self._calls.run, "node_stop")  # also at exit
+        expect = 1 if settings.get("expect") is None else int(str(settings["expect"]))
+        self._private_chain = PrivateChainCheck(self._calls) if expect == 1 else None
+        # A leave removes this replica from the view. After a restart, every majority of the voters must still include
+        # a replica of that view, so this many must stay.
+        self._replicas_to_stay = (expect + 1) // 2 if expect > 2 and settings.get("directory") else 0
+        stop_with(self, self._calls)
 
     async def __aenter__(self) -> Node:
         try:
@@ -79,11 +140,30 @@ class Node:
         return self
 
     async def __aexit__(self, *details: object) -> None:
-        self.close()
+        """Tries to leave for at most two seconds, and closes the node. A cancellation meanwhile closes it at once."""
+        try:
+            if GeneratorExit not in details:  # a coroutine that is being destroyed cannot wait
+                with contextlib.suppress(Error, RuntimeError), self._calls.deferring_results():
+                    if len(other_replicas(self._calls)) >= self._replicas_to_stay:
+                        await asyncio.wait([self._calls.start("leave", to_bytes(b""))[1]], timeout=_LEAVING_TIME_MAX)
+        finally:
+            self.close()
+
+    @functools.cached_property
+    def id(self) -> str:
+        """This node's id, as in `Member.id`: 32 hexadecimal digits."""
+        return str(self._calls.run("node_id").decode())
 
     async def started(self) -> None:
         """Waits until the node's sockets are bound. Raises the reason if the node cannot start."""
         await self._calls.call("started")
+
+    async def wait_synced(self, timeout: float = 10) -> None:
+        """Waits until this node has joined, and has the member list and the shared state of the other members.
+
+        After `timeout`, it raises NotJoined if no other member is present, or TimedOut if state is still missing.
+        """
+        await self._calls.call("wait_synced", timeout_ms=milliseconds(timeout, "timeout"))
 
     async def leave(self, reason: Data = b"", *, timeout: float | None = None) -> None:
         """Closes sessions and locks, and leaves. A node with the last copy of the data waits until another has one."""
@@ -189,6 +269,8 @@ class Node:
 
     async def _lock(self, name: str, key: Data, value: Data, grace: float, terms: dict[str, object]) -> Lock | None:
         key = values.raw(key)
+        if self._private_chain is not None:
+            self._private_chain.before_lock()
         outcome = await open_with(self._calls, name, to_bytes(key), to_bytes(value), **terms)
         taken = outcome.result
         return Lock(self, self._calls, taken.session, key, version_of(taken.version), grace) if taken.applied else None
@@ -221,6 +303,11 @@ class Node:
             raise InvalidArgument(f"invalid seed {seed!r}: expected host:port")
         if status != Status.OK:
             raise c.error_of_status(status)
+
+    async def set_tags(self, tags: Mapping[str, str]) -> None:
+        """Replaces all tags of this node. `members()` shows them shortly afterwards, and others report UPDATED."""
+        listed = values.to_tags(tags)
+        await self._calls.call("set_tags", listed, len(listed))
 
     async def next_event(self) -> Event:
         """Waits for the next event. Cancellation loses no event."""
@@ -273,7 +360,7 @@ class Node:
         return int(outcome.result.revision)
 
 
-class Watch:
+class Watch(Closing):
     """Yields each committed change once, in order, also through failovers. Cancellation loses no change.
 
     After TimedOut (no replica has answered for 80 s), the iteration can continue.

@@ -9,8 +9,9 @@ from dataclasses import dataclass
 
 from . import _library as c
 from ._calls import Calls, Stream
+from ._closing import Closing
 from ._errors import InvalidArgument, NotRunning, Status
-from ._values import Data, MemberState, Transaction, change_of, to_bytes, to_text
+from ._values import Data, MemberState, Transaction, change_of, milliseconds, to_bytes, to_text
 
 
 class MapStatus(enum.Enum):
@@ -77,21 +78,25 @@ class SharedState:
         self._node = node  # keeps it running
         self._calls = calls
 
-    async def put(self, key: Data, value: Data) -> None:
-        """Sets a key of 1 to 256 bytes to a value of at most 256 KiB."""
-        await self._calls.call("state_put", to_bytes(key), to_bytes(value))
+    async def put(self, key: Data, value: Data, *, ttl: float | None = None) -> None:
+        """Sets a key of 1 to 256 bytes to a value of at most 256 KiB.
+
+        Each member removes the key after `ttl`, also if this node has failed. A later write replaces the expiry.
+        """
+        await self._calls.call("state_put", to_bytes(key), to_bytes(value), ttl_ms=milliseconds(ttl, "ttl"))
 
     async def erase(self, key: Data) -> None:
         """Erasing an absent key succeeds."""
         await self._calls.call("state_erase", to_bytes(key))
 
-    async def write(self, changes: Mapping[str, Data | None] | Mapping[bytes, Data | None]) -> None:
-        """Changes several keys as one. The value None erases a key."""
+    async def write(self, changes: Mapping[str, Data | None] | Mapping[bytes, Data | None], *,
+                    ttl: float | None = None) -> None:
+        """Changes several keys as one. The value None erases a key. The keys that it sets expire after `ttl`."""
         listed = Transaction()
         for key, value in changes.items():
             listed = listed.erase(key) if value is None else listed.put(key, value)
         steps = (c.Step * len(listed._steps))(*listed._steps)
-        await self._calls.call("state_write", steps, len(steps))
+        await self._calls.call("state_write", steps, len(steps), ttl_ms=milliseconds(ttl, "ttl"))
 
     def get(self, owner: str | None, key: Data) -> bytes | None:
         """Returns the value, or None if the key or the map is absent."""
@@ -109,7 +114,7 @@ class SharedState:
         return [_map_of(outcome.result.maps[i].contents) for i in range(outcome.result.count)]
 
     def subscribe(self, prefix: Data = b"") -> MapSubscription:
-        """Follows the keys that begin with `prefix` in all maps."""
+        """Follows the keys that begin with `prefix` in all maps. `with` or `async with` closes the subscription."""
         wanted = to_bytes(prefix)
         number = self._calls.run("state_subscribe", wanted)
         if number == Status.TOO_LARGE:
@@ -119,7 +124,7 @@ class SharedState:
         return MapSubscription(self._node, self._calls, number)
 
 
-class MapSubscription:
+class MapSubscription(Closing):
     """Yields what exists, and then each difference, until the node is closed or has left.
 
     A slow reader receives several writes of an owner as one update. Cancellation loses no update.
@@ -130,6 +135,7 @@ class MapSubscription:
         self._number = number
         self._stream = Stream(calls, "state_next")
         self._unsubscribe = weakref.finalize(self, calls.run, "state_unsubscribe", number)
+        self._unsubscribe.atexit = False  # the node ends its subscriptions
 
     def __aiter__(self) -> MapSubscription:
         return self

@@ -6,7 +6,7 @@ import ctypes
 import enum
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple
 
 from . import _library as c
@@ -65,11 +65,13 @@ class MemberState(enum.Enum):
 
 @dataclass(frozen=True)
 class Member:
+    """Snapshot of a member. Equal snapshots agree in all fields: use `id` to follow a member through changes."""
+
     id: str
     name: str
     address: str
     state: MemberState
-    tags: dict[str, str]
+    tags: dict[str, str] = field(hash=False)
     is_self: bool
 
 
