@@ -53,6 +53,11 @@ foreach(commit IN ITEMS 27cdf93 054ca21f)
   set_tests_properties("${name}" PROPERTIES
     FIXTURES_REQUIRED artillery_${commit} SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "upgrade;long")
 endforeach()
+set(name "upgrade from 0a508c66: a released agent reads and relays keys that expire")
+add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/expiring_keys.py" $<TARGET_FILE:artillery>
+  "${released}/0a508c66/artillery")
+set_tests_properties("${name}" PROPERTIES
+  FIXTURES_REQUIRED artillery_0a508c66 SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "upgrade;long")
 upgrade_test(27cdf93 "in memory, and back again from the tail on" and-back tail)
 upgrade_test(27cdf93 "lifetimes and large values outlive the way back" with-data-model head)
 upgrade_test(27cdf93 "a chain on disks names the way back, which works" back-from-disks head)

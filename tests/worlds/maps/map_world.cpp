@@ -48,7 +48,7 @@ public:
     }
     for (const auto phase :
          {&map_run::run_faults, &map_run::heal, &map_run::check_rest, &map_run::check_gossip, &map_run::check_repair,
-          &map_run::check_narrow_links, &map_run::check_expiry, &map_run::check_leave}) {
+          &map_run::check_narrow_links, &map_run::check_expiry, &map_run::check_generations, &map_run::check_leave}) {
       if (cluster_.violations().empty()) (this->*phase)();
     }
     const map_cluster::figures& seen = cluster_.seen();
@@ -277,6 +277,26 @@ private:
     world().heal();
     world().resume(1);
     expect_expiry("ttl", expiry, 100ms);
+  }
+
+  /// The second member misses the start of a generation, and then receives a delta whose version fits its old copy.
+  void check_generations() {
+    const host owner = cluster_.members().back();
+    if (owner < 2 || !swarm_.has(fault_family::restart) || !swarm_.has(fault_family::reset)) return;
+    cluster_.restart(owner, map_cluster::keeps::id);
+    cluster_.write(owner, {{"old", "1"}});
+    cluster_.converge(60s);
+    world().isolate(1);
+    cluster_.restart(owner, map_cluster::keeps::id);
+    cluster_.write(owner, {{"new", "1"}});
+    world().run_for(150ms);
+    world().set_faults({.stream_reset = 1'000});
+    world().heal();
+    world().run_for(2s);
+    cluster_.write(owner, {{"next", "1"}});
+    world().run_for(100ms);
+    world().set_faults({});
+    cluster_.converge(60s);
   }
 
   /// The link is so slow that gossip ends before a stream has fetched the value.
