@@ -82,7 +82,7 @@ int main(int count, char** words) {
       ->delimiter(',')
       ->check(CLI::Range(4, 200))
       ->capture_default_str();
-  app.add_option("--rounds", wanted.rounds, "How often all start at once")
+  app.add_option("--rounds", wanted.rounds, "How often all start at once, and many are killed at once")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   app.add_option("--events", wanted.events, "How many events, for each size")

@@ -20,8 +20,8 @@ struct wish {
   statistic how;
   const char* text;
   const char* unit;
-  enum class kind : std::uint8_t { none, at_most, faster_peer } target = kind::none;
-  double at_most = 0;
+  enum class kind : std::uint8_t { none, at_most, faster_peer, half_of_memberlist } target = kind::none;
+  double at_most = 0;  ///< with `half_of_memberlist`: the target if that half is less
 };
 
 using kind = wish::kind;
@@ -51,6 +51,10 @@ constexpr std::array wishes{
     wish{measure::first_report, statistic::worst, "SIGKILL until the first report, worst", "s", kind::at_most, 12.0},
     wish{measure::last_report, statistic::median, "first report until the last, median", "s", kind::at_most, 0.5},
     wish{measure::last_report, statistic::worst, "first report until the last, worst", "s", kind::at_most, 2.0},
+    wish{measure::half_killed, statistic::median, "half killed until every list is correct, median", "s",
+         kind::half_of_memberlist, 45.0},
+    wish{measure::all_but_one_killed, statistic::median, "all but one killed until its list is correct, median", "s",
+         kind::half_of_memberlist, 45.0},
     wish{measure::rejoin, statistic::median, "started again until every view is full, median", "s"},
     wish{measure::leave, statistic::median, "leave at the last node, median", "s"},
     wish{measure::leave, statistic::worst, "leave at the last node, worst", "s", kind::at_most, 1.0},
@@ -87,7 +91,7 @@ std::vector<double> values_of(const std::vector<sample>& samples, measure what, 
 std::optional<bench::row> row_of(const std::vector<sample>& samples, const wish& wanted, std::size_t nodes) {
   bench::row made{std::to_string(nodes) + " nodes: " + wanted.text, wanted.unit, 0, {}, {}, {}};
   made.shows_percentiles = wanted.how == statistic::median;
-  if (wanted.target == kind::at_most) made.target = wanted.at_most;
+  if (wanted.target == kind::at_most || wanted.target == kind::half_of_memberlist) made.target = wanted.at_most;
   for (const library of : all_libraries) {
     const auto values = values_of(samples, wanted.what, nodes, of);
     if (values.empty() && of == library::ours) return std::nullopt;
@@ -99,6 +103,8 @@ std::optional<bench::row> row_of(const std::vector<sample>& samples, const wish&
       continue;
     }
     made.peers.emplace_back(to_string(of), figure);
+    if (wanted.target == kind::half_of_memberlist && of == library::memberlist)
+      made.target = std::max(wanted.at_most, figure / 2);
     if (wanted.target == kind::faster_peer && of == with_defaults(of))
       made.target = std::min(made.target.value_or(figure), figure);
   }
@@ -125,6 +131,8 @@ std::string_view to_string(measure what) noexcept {
     case measure::missed_under_loss: return "missed_under_loss";
     case measure::first_report: return "first_report";
     case measure::last_report: return "last_report";
+    case measure::half_killed: return "half_killed";
+    case measure::all_but_one_killed: return "all_but_one_killed";
     case measure::rejoin: return "rejoin";
     case measure::leave: return "leave";
     case measure::false_idle: return "false_idle";

@@ -28,6 +28,8 @@ enum class measure : std::uint8_t {
   missed_under_loss,
   first_report,
   last_report,
+  half_killed,
+  all_but_one_killed,
   rejoin,
   leave,
   false_idle,

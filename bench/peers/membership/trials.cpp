@@ -27,6 +27,7 @@ namespace {
 constexpr auto start_limit = 30s;
 constexpr auto views_limit = 10s;
 constexpr auto report_limit = 60s;
+constexpr auto mass_limit = 360s;
 constexpr auto word_limit = 20s;
 
 /// Time after which nodes with an incomplete view join again, unless joining is measured.
@@ -44,11 +45,11 @@ trials::trials(settings wanted, std::string directory, int interrupt)
     : wanted_{std::move(wanted)}, directory_{std::move(directory)}, patience_{interrupt} {}
 
 std::vector<std::string> trials::groups() {
-  return {"views", "idle", "events", "kills", "leaves", "loss", "stopped", "starved"};
+  return {"views", "idle", "events", "kills", "mass", "leaves", "loss", "stopped", "starved"};
 }
 
 void trials::run() {
-  constexpr std::array steps{&trials::views,  &trials::idle, &trials::events,  &trials::kills,
+  constexpr std::array steps{&trials::views,  &trials::idle, &trials::events,  &trials::kills,  &trials::mass,
                              &trials::leaves, &trials::loss, &trials::stopped, &trials::starved};
   const auto names = groups();
   for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -220,6 +221,39 @@ void trials::kills() {
     bring_back(them, victim, true);
     std::fprintf(stderr, "kills: %d of %d\n", i + 1, wanted_.kills);
   }
+}
+
+void trials::mass() {
+  for (int round = 0; round < wanted_.rounds; ++round) {
+    kill_all_but(usual_size() / 2, measure::half_killed);
+    kill_all_but(1, measure::all_but_one_killed);
+    std::fprintf(stderr, "mass: %d of %d rounds\n", round + 1, wanted_.rounds);
+  }
+}
+
+void trials::kill_all_but(std::size_t survivors, measure counted) {
+  const crowds them = assemble(usual_size());
+  patience_.wait(all_of(them), settling);
+  std::vector<time_point> killed;
+  for (const auto& one : them) {
+    killed.push_back(clock::now());
+    for (std::size_t i = survivors; i < one->size(); ++i) one->at(i).end();
+  }
+  const auto is_correct = [&](std::size_t k) {
+    for (std::size_t i = 0; i < them[k]->size(); ++i) {
+      const peer& it = them[k]->at(i);
+      if (i < survivors ? it.view_size() != survivors - 1 : !them[k]->all_told("failed", it, killed[k])) return false;
+    }
+    return true;
+  };
+  std::vector<std::optional<artillery::duration>> took(them.size());
+  (void)patience_.wait_until(all_of(them), mass_limit, [&] {
+    for (std::size_t k = 0; k < them.size(); ++k) {
+      if (!took[k] && is_correct(k)) took[k] = clock::now() - killed[k];
+    }
+    return std::find(took.begin(), took.end(), std::nullopt) == took.end();
+  });
+  for (std::size_t k = 0; k < them.size(); ++k) keep(counted, *them[k], seconds(took[k].value_or(mass_limit)));
 }
 
 void trials::bring_back(const crowds& among, std::size_t victim, bool measured) {

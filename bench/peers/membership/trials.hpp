@@ -19,7 +19,7 @@ inline constexpr std::chrono::seconds settling{5};
 struct settings {
   std::vector<library> libraries;
   std::vector<std::size_t> sizes{8, 32, 64};
-  int rounds = 5;                  ///< simultaneous starts of all nodes
+  int rounds = 5;                  ///< simultaneous starts of all nodes, and mass failures
   int events = 200;                ///< for each cluster size
   int kills = 20;                  ///< and the same number of leaves
   std::chrono::seconds quiet{60};  ///< length of measurements in which nothing changes
@@ -45,6 +45,7 @@ private:
   void idle();
   void events();
   void kills();
+  void mass();
   void leaves();
   void loss();
   void stopped();
@@ -67,6 +68,7 @@ private:
   /// Restarts the node in each cluster, and waits until all nodes know it.
   void bring_back(const crowds& among, std::size_t victim, bool measured);
   void wait_for_full_views(const crowds& among) const;
+  void kill_all_but(std::size_t survivors, measure counted);
   void lose(unsigned percent, measure counted);
   void keep(measure what, const crowd& of, double value);
 
