@@ -96,8 +96,9 @@ void core::expire(time_point now, effects_type& out) {
   datagrams_.refill(now);
   if (leave_.has_timed_out(now)) return finish_leave(step);
   expire_probe(step);
+  expire_roll_call(step);
   detector_.expire_relays(datagrams_, step);
-  while (member_row* row = roster_.expired_suspect(now)) declare_failed(*row, step);
+  while (member_row* row = roster_.expired_suspect(now)) declare_failed(*row, step, !roll_call_.may_be_cut_off(now));
   expire_events(step);
   try_seeds(step);
   for (const stream& late : streams_.overdue(now)) {
@@ -127,6 +128,7 @@ std::optional<time_point> core::next_deadline() const {
   maps_.add_deadlines(first);
   gossip_.add_deadlines(first, config_);
   joining_.add_deadlines(first);
+  roll_call_.add_deadlines(first);
   first.add(events_.next_deadline());
   return first.value();
 }
@@ -139,7 +141,7 @@ void core::detect_pause(const step_context& step) {
   if (late <= config_.probe_timeout / 2 || mutant(mutation::trusts_after_pause)) return;
   ++counters_.pauses_noticed;
   const auto postpone = [&](auto&... part) { (part.postpone(late), ...); };
-  postpone(streams_, events_, fetches_, messages_, queries_, joining_);
+  postpone(streams_, events_, fetches_, messages_, queries_, joining_, roll_call_);
   postpone(self_, roster_, gossip_, exchange_, seeds_, reconnector_, leave_);
   detector_.on_pause(late);
   if (late < config_.probe_interval) return;
@@ -240,6 +242,7 @@ void core::announce_leave(const step_context& step) {
   self_.begin_leave();
   leave_.begin(joining_.leave_delay(step), step);
   detector_.on_leave();
+  roll_call_ = {};
   seeds_.clear();
   gossip_.add_claim(self_.id());
   gossip_.add_group_claim(self_.id(), config_);
@@ -494,6 +497,7 @@ void core::on_response(stream& by, packet& m, const step_context& step) {
   // Any other frame is the last one of its stream, or unexpected, or late.
   const stream ended = by;
   streams_.close(ended.number, step);
+  if (acked != nullptr) roll_call_.on_stream_ack(*acked);
   if (compares) {
     compare(theirs, ended.peer, step);
   } else if (ended.purpose == stream_purpose::fetch && std::holds_alternative<event_reply>(m.body)) {
@@ -547,6 +551,9 @@ void core::on_opened(stream& by, const step_context& step) {
   if (sends_later(by.purpose)) {
     by.deadline = step.now + config_.stream_timeout;
   } else if (by.purpose == stream_purpose::ping) {
+    if (const auto call = roll_call_.call_to(by.who, table())) {
+      return streams_.send(by, make_ping(call->sequence, call->target->tag(), step), step);
+    }
     const auto& current = detector_.current();
     if (!current || current->answered || current->at != by.peer) return streams_.close(by.number, step);
     streams_.send(by, make_ping(current->sequence, current->addressee, step), step);
@@ -589,6 +596,7 @@ void core::expire_probe(const step_context& step) {
   }
   if (const member_row* row = detector_.expire_refused(roster_.table(), step.now)) suspect(*row, step);
   if (!has_expired(detector_.interval_end(), step.now)) return;
+  if (current && current->health_penalty() > 0) roll_call_.start(detector_, step);
   if (const member_row* row = detector_.end_probe(roster_.table(), step)) suspect(*row, step);
   const member_row* target = detector_.start_probe(roster_.table(), step);
   if (target == nullptr) return;
@@ -597,6 +605,24 @@ void core::expire_probe(const step_context& step) {
     send_ping(datagrams_.way_to(current->elsewhere), current->sequence, current->addressee, target, step);
   }
   paths_.test_streams(*target, streams_, step);
+}
+
+void core::expire_roll_call(const step_context& step) {
+  const roll_call::actions due = roll_call_.expire(detector_, datagrams_, streams_, step);
+  for (const auto& [target, sequence] : due.pings) {
+    // These pings carry no news, since failed members would use up its transmissions.
+    datagram_writer writer = datagrams_.begin(make_ping(sequence, target->tag(), step));
+    add_accusation(writer, target);
+    datagrams_.send(target->at(), writer, step);
+  }
+  for (const node_id& id : due.failed) declare_failed(*roster_.table().find(id), step, false);
+  // More members may have failed since they answered.
+  if (!due.failed.empty() && !mutant(mutation::single_roll_call)) roll_call_.start(detector_, step);
+  if (!due.has_contact || mutant(mutation::suspicions_stay_lost)) return;
+  for (const member_row& row : table()) {
+    const bool is_suspect = row.standing.state == member_state::suspect;
+    if (is_suspect && roster_.claim_about(row, self_).accuser == self_.name()) gossip_.add_claim(row.key);
+  }
 }
 
 void core::on_ping(const endpoint& from, const ping& m, const step_context& step) {
@@ -625,6 +651,7 @@ void core::on_datagram_ack(const endpoint& from, const ack& m, const step_contex
   member_table& rows = roster_.table();
   if (member_row* row = detector_.acking_target(from, m, rows)) paths_.choose_way(*row, from, rows, step);
   paths_.on_ack(from, m, rows, step);
+  roll_call_.on_datagram_ack(from, m);
   if (const member_row* row = detector_.measure_round_trip(from, m, rows, step.now)) {
     publish_address(addresses_.on_observed(*row, m.seen_at, step), step);
   }
@@ -699,10 +726,11 @@ node_id core::add_accusation(datagram_writer& writer, const member_row* receiver
 }
 
 /// Sends one ping now, besides the regular probe. The system chooses the source address: if members cannot reach the
-/// advertised one, their acks to this ping still arrive, and name the right one.
-void core::check_member(const member_row& row, const step_context& step) {
+/// advertised one, their acks to this ping still arrive, and name the right one. Returns false if too many wait.
+bool core::check_member(const member_row& row, const step_context& step) {
   const auto sequence = detector_.add_check(member_check(row), counters_);
   if (sequence) send_ping(connection::datagram(row.at()), *sequence, row.tag(), &row, step);
+  return sequence.has_value();
 }
 
 void core::check_twin(const std::optional<check>& what, const step_context& step) {
@@ -740,8 +768,8 @@ void core::apply(const claim& heard, claim_source how, const step_context& step)
     case ruling::kind::expel: return declare_failed(*row, step);
     case ruling::kind::verify:
       update_member(*row, next, heard, step);
-      roster_.shorten_suspicion(*row, heard.accuser, step);
-      return check_member(*row, step);
+      if (!check_member(*row, step) && !mutant(mutation::verifies_without_ping)) return;
+      return roster_.shorten_suspicion(*row, heard.accuser, step);
   }
 }
 
@@ -811,12 +839,13 @@ void core::suspect(const member_row& row, const step_context& step) {
   apply(accusation_of(row, member_state::suspect, self_), claim_source::gossip, step);
 }
 
-void core::declare_failed(member_row& row, const step_context& step) {
+void core::declare_failed(member_row& row, const step_context& step, bool is_gossiped) {
   ARTILLERY_INVARIANT(row.present());
   ++counters_.failures_declared;
-  gossip_.add_group_claim(row.key, config_);
+  if (is_gossiped) gossip_.add_group_claim(row.key, config_);
   const claim failure = accusation_of(row, member_state::failed, self_);
   update_member(row, {failure.boot, failure.incarnation, failure.state}, failure, step);
+  if (!is_gossiped) gossip_.remove_claim(row.key);
 }
 
 /// The record of a member's events and messages is kept as long as its row: if it comes back, they must not be
@@ -1048,6 +1077,7 @@ std::uint64_t core::hash(time_point now) const {
   add(self_, roster_, detector_, gossip_, view_repair_, exchange_, seeds_, reconnector_, leave_);
   joining_.hash(into, now);
   paths_.hash(into);
+  roll_call_.hash(into, now);
   event_repair_.hash(into, now, config_);
   return into.add(should_have_run(now) - now).value();
 }

@@ -23,6 +23,7 @@
 #include "membership/swim/leave_handshake.hpp"
 #include "membership/swim/local_member.hpp"
 #include "membership/swim/reconnector.hpp"
+#include "membership/swim/roll_call.hpp"
 #include "membership/swim/roster.hpp"
 #include "membership/swim/seed_list.hpp"
 #include "membership/swim/state_exchange.hpp"
@@ -181,6 +182,7 @@ private:
 
   // --- failure detection ---
   void expire_probe(const step_context& step);
+  void expire_roll_call(const step_context& step);
   void on_ping(const endpoint& from, const ping& m, const step_context& step);
   void on_ping_request(const endpoint& from, const ping_request& m, const step_context& step);
   void on_datagram_ack(const endpoint& from, const ack& m, const step_context& step);
@@ -192,7 +194,7 @@ private:
   void send_ping(const connection& to, std::uint32_t sequence, std::uint32_t addressee, const member_row* target,
                  const step_context& step);
   node_id add_accusation(datagram_writer& writer, const member_row* receiver) const;
-  void check_member(const member_row& row, const step_context& step);
+  bool check_member(const member_row& row, const step_context& step);
   void check_twin(const std::optional<check>& what, const step_context& step);
   void send_farewells(const step_context& step);
 
@@ -204,7 +206,7 @@ private:
   void on_joined(member_row& row, const step_context& step);
   [[nodiscard]] bool counts_from_facts(std::size_t known) const;
   void suspect(const member_row& row, const step_context& step);
-  void declare_failed(member_row& row, const step_context& step);
+  void declare_failed(member_row& row, const step_context& step, bool is_gossiped = true);
   void reap(const step_context& step);
   void carry_out(self_action action, const step_context& step);
   bool publish_address(const endpoint& address, const step_context& step);
@@ -251,6 +253,7 @@ private:
   local_member self_;
   roster roster_;
   failure_detector detector_;
+  roll_call roll_call_;
   disseminator gossip_;
   view_repair view_repair_;
   state_exchange exchange_;

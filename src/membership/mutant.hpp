@@ -29,6 +29,15 @@ enum class mutation : std::uint8_t {
   any_ack_counts,            ///< any ack answers the current probe, whatever it was for
   answers_for_anybody,       ///< a ping that names another process at this address is answered
   probes_one_only,           ///< the same member is probed in every interval
+  nacks_counted_twice,       ///< a repeated nack counts as that of another helper
+  no_roll_call,              ///< only regular probes find the members of a mass failure
+  roll_call_only_direct,     ///< a roll call asks no helpers
+  roll_call_only_udp,        ///< a roll call ignores acks over streams
+  single_roll_call,          ///< no second roll call follows one that has found failures
+  dead_helpers_count,        ///< local health stays poor although the silent helpers have failed
+  gossips_when_cut_off,      ///< a node that was cut off gossips the failures of its suspects
+  suspicions_stay_lost,      ///< suspicions that were gossiped during an isolation are not sent again
+  verifies_without_ping,     ///< a failure from an exchange gets the short suspicion even if no ping was sent
   no_digest_repair,          ///< news that gossip did not deliver is never requested
   no_reconnect,              ///< a failed member is never contacted again
   no_seed_retry,             ///< a seed that did not answer is not tried again
@@ -64,9 +73,12 @@ inline constexpr std::size_t mutations = static_cast<std::size_t>(mutation::shor
 inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutations>();
 
 /// `shortage_is_refusal` shows only if one member is slow while another has no file descriptors.
-/// tests/sim/shortage_test.cpp finds it.
+/// tests/sim/shortage_test.cpp finds it. tests/membership/roll_call_test.cpp finds the others, which change only local
+/// health, or need hundreds of members to do harm.
 [[nodiscard]] constexpr bool is_found_by_seeds(mutation which) noexcept {
-  return which != mutation::shortage_is_refusal;
+  return which != mutation::shortage_is_refusal && which != mutation::nacks_counted_twice &&
+         which != mutation::single_roll_call && which != mutation::dead_helpers_count &&
+         which != mutation::suspicions_stay_lost && which != mutation::verifies_without_ping;
 }
 
 using detail::mutant;

@@ -34,6 +34,7 @@ if(TARGET artillery_sim_membership)
       replay_test.cpp
       replayed_datagrams_test.cpp
       robustness_test.cpp
+      roll_call_test.cpp
       round_trip_test.cpp
       seeds_test.cpp
       sending_test.cpp

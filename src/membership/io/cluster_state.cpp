@@ -43,6 +43,8 @@ net::driver_options driver_options_of(const config& options) {
 
 net::datagram_options datagram_options_of(const config& options) {
   net::datagram_options result;
+  // A datagram to a host that is switched off stays in this buffer until ARP gives up. A roll call sends many.
+  result.send_buffer = result.receive_buffer;
   if (options.group.none()) return result;
   result.broadcast = !options.group.is_multicast();
   result.multicast_interface = net::interface_of(options.bind);

@@ -53,7 +53,8 @@ const member_row* failure_detector::start_probe(member_table& members, const ste
                  .sent_at = step.now,
                  .timeout_at = step.now + timeout,
                  .given_up_at = {},
-                 .helpers = {}};
+                 .helpers = {},
+                 .silent_helpers = {}};
   return target;
 }
 
@@ -66,6 +67,7 @@ std::optional<ping_request> failure_detector::ask_helpers(const step_context& st
   for (const member_row* helper : step.members.draw_alive(step.settings.indirect_probes, target->key, step.random)) {
     probe_->helpers.push_back(helper->at());
   }
+  probe_->silent_helpers = probe_->helpers;
   const duration left = std::max(*probe_at_ - step.now, duration::zero());
   return ping_request{
       .sequence = probe_->sequence,
@@ -90,9 +92,7 @@ member_row* failure_detector::end_probe(member_table& members, const step_contex
   const probe ended = *std::exchange(probe_, std::nullopt);
   if (ended.answered) return nullptr;
   ++step.counted.probes_unanswered;
-  // If helpers send neither ack nor nack, this node's own messages may be lost (Lifeguard, section IV.A).
-  const auto silent = static_cast<std::uint32_t>(ended.helpers.size()) - ended.nacks;
-  awareness_.worse(ended.helpers.empty() ? 1 : silent);
+  awareness_.worse(ended.health_penalty());
   return missed_target(ended, members);
 }
 
@@ -197,11 +197,9 @@ const member_row* failure_detector::measure_round_trip(const endpoint& from, con
 
 void failure_detector::on_nack(const endpoint& from, const nack& m) {
   if (!probe_ || probe_->sequence != m.sequence) return;
-  const auto helper = std::find(probe_->helpers.begin(), probe_->helpers.end(), from);
-  if (helper == probe_->helpers.end()) return;
-  ++probe_->nacks;
-  // Repeated nacks do not raise the count above the number of helpers. A helper may still send an ack.
-  if (probe_->nacks > probe_->helpers.size()) probe_->nacks = static_cast<std::uint32_t>(probe_->helpers.size());
+  std::vector<endpoint>& silent = probe_->silent_helpers;
+  const bool is_repeated = std::erase(silent, from) == 0;
+  if (mutant(mutation::nacks_counted_twice) && is_repeated && !silent.empty()) silent.pop_back();
 }
 
 member_row* failure_detector::on_stranger(const endpoint& from, const stranger& m, member_table& members) {

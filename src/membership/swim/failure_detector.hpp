@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -24,6 +25,10 @@ public:
   void add_target(member_row& row, detail::random& random) { ring_.add(row, random); }
   void remove_target(member_row& row) { ring_.remove(row); }
   [[nodiscard]] std::uint32_t next_sequence() noexcept { return ++last_sequence_; }
+  /// Returns the first of `count` consecutive sequence numbers.
+  [[nodiscard]] std::uint32_t reserve_sequences(std::uint32_t count) noexcept {
+    return std::exchange(last_sequence_, last_sequence_ + count) + 1;
+  }
 
   // --- the probe, in the order of its steps ---
   /// Begins an interval. Returns the member to ping, or null.
@@ -75,6 +80,8 @@ public:
   // --- this node ---
   /// A node that had to refute a suspicion may be slow itself (Lifeguard, section IV.A).
   void on_own_refutation() noexcept { awareness_.worse(); }
+  /// Restores local health, once a mass failure explains the missing nacks.
+  void reset_health() noexcept { awareness_.reset(); }
   /// Handles a pause of this process. The probe that it interrupted says nothing about its target.
   void on_pause(duration length) noexcept;
   void on_leave() noexcept {

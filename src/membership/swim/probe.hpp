@@ -53,18 +53,25 @@ struct probe {
   bool answered = false;
   bool timed = false;  ///< the ack to the ping itself has arrived
   std::vector<endpoint> helpers;
-  std::uint32_t nacks = 0;
+  std::vector<endpoint> silent_helpers;  ///< those that have sent no nack
 
   /// Returns true if the target itself answers from `from`.
   [[nodiscard]] bool is_direct(const endpoint& from) const noexcept {
     return from == at || (!elsewhere.is_none() && from == elsewhere);
   }
+  /// Returns by how much the probe worsens local health if it ends now. If helpers send neither ack nor nack, this
+  /// node's own messages may be lost (Lifeguard, section IV.A).
+  [[nodiscard]] std::uint32_t health_penalty() const noexcept {
+    if (answered) return 0;
+    return helpers.empty() ? 1 : static_cast<std::uint32_t>(silent_helpers.size());
+  }
   void hash(detail::state_hash& into, time_point now) const {
     into.add(sequence).add(target).add(addressee).add(incarnation).add(at).add(elsewhere).add(timeout_at, now);
-    into.add(asked).add(answered).add(nacks).add(helpers.size());
+    into.add(asked).add(answered).add(silent_helpers.size()).add(helpers.size());
     into.add(sent_at, now).add(timed).add(given_up_at.has_value());
     if (given_up_at) into.add(*given_up_at, now);
     for (const endpoint& helper : helpers) into.add(helper);
+    for (const endpoint& helper : silent_helpers) into.add(helper);
   }
 };
 

@@ -69,6 +69,7 @@ class awareness {
 public:
   explicit constexpr awareness(std::uint32_t max) noexcept : max_{max} {}
   constexpr void worse(std::uint32_t by = 1) noexcept { score_ = std::min(score_ + by, max_); }
+  constexpr void reset() noexcept { score_ = 0; }
   constexpr void better() noexcept { score_ -= score_ > 0 ? 1U : 0U; }
   [[nodiscard]] constexpr std::uint32_t score() const noexcept { return score_; }
   [[nodiscard]] constexpr duration scale(duration base) const noexcept { return base * (score_ + 1); }

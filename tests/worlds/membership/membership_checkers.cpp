@@ -192,6 +192,10 @@ void membership_checkers::check_suspicion(std::size_t process, const membership:
 void membership_checkers::check_failure(std::size_t process, const membership::member& about,
                                         const membership_truth& truth, time_point now) {
   if (truth.living) ++totals_.false_positives;
+  const auto is_reporter = [&](const auto& one) { return one.second == process; };
+  if (healthy_.contains(about.id) && std::any_of(healthy_.begin(), healthy_.end(), is_reporter)) {
+    violate(now, process_name(process) + " reported " + about.name + " failed, although both are healthy");
+  }
   if (!no_false_positives_ || !truth.undisturbed) return;
   if (truth.living) violate(now, process_name(process) + " reported " + about.name + " failed with no cause");
   if (truth.left) violate(now, process_name(process) + " reported " + about.name + " failed, which had left");

@@ -47,6 +47,8 @@ public:
   void expect_no_baseless_suspicions(bool expected) { no_baseless_suspicions_ = expected; }
   /// For a run whose network loses so little that no undisturbed member can be reported as failed.
   void expect_no_false_positives(bool expected) { no_false_positives_ = expected; }
+  /// None of these members, given with their processes, may report another one of them as failed.
+  void expect_no_failures_among(std::map<node_id, std::size_t> healthy) { healthy_ = std::move(healthy); }
 
   [[nodiscard]] bool reported_failed(std::size_t process, const node_id& id) const;
   [[nodiscard]] bool reported_left(std::size_t process, const node_id& id) const;
@@ -136,6 +138,7 @@ private:
   std::set<node_id> known_;
   std::vector<std::string> violations_;
   totals totals_;
+  std::map<node_id, std::size_t> healthy_;
   bool no_suspicions_ = false;
   bool no_baseless_suspicions_ = false;
   bool no_false_positives_ = false;

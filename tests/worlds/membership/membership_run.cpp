@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "worlds/membership/mass_failure.hpp"
 #include "worlds/membership/membership_forgery.hpp"
 #include "worlds/membership/membership_liveness.hpp"
 #include "worlds/membership/membership_swarm.hpp"
@@ -58,6 +59,7 @@ public:
     demands_.completeness();
     demands_.memory();
     demands_.last_event();
+    mass_deaths_ = mass_failure{world_, random_}.run();
     return summary();
   }
 
@@ -348,6 +350,7 @@ private:
                   {"left", seen.left},
                   {"updated", seen.updated},
                   {"deaths_detected", reached.deaths_detected},
+                  {"mass_deaths", mass_deaths_},
                   {"detection_last_ms", reached.detection_last_ms},
                   {"detection_permille_max", reached.detection_permille_max},
                   {"convergence_last_ms", reached.convergence_last_ms},
@@ -369,6 +372,7 @@ private:
   std::uint64_t bridges_ = 0;
   std::uint64_t clogs_ = 0;
   std::uint64_t midway_crashes_ = 0;
+  std::uint64_t mass_deaths_ = 0;
   std::uint64_t chatters_ = 0;
   std::uint64_t shortages_ = 0;
   std::uint64_t leaves_ = 0;
